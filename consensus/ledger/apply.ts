@@ -9,14 +9,17 @@ import type { BlockContext } from './rules/rule.ts';
 import { comesLast, RULES_KNOWN, rulesAt } from './schema/index.ts';
 import { decodeTransaction, type DecodedTransaction } from './transaction.ts';
 
-/** A state after a block, what the block changed (sorted by key) and what happened, in order. */
+/** The result of executing a block: the new state, its changes (sorted by key) and its events (in order). */
 export interface Applied {
   readonly state: LedgerState;
   readonly changes: StateChange[];
   readonly events: LedgerEvent[];
 }
 
-/** Which transaction of a block does not apply, and why; -1 stands for its evidence, or for the block as a whole. */
+/**
+ * The transaction that makes a block invalid, and why. `index` is -1 if the fault is in the evidence or the whole
+ * block.
+ */
 export interface BlockRefusal {
   readonly ok: false;
   readonly index: number;
@@ -25,9 +28,9 @@ export interface BlockRefusal {
 }
 
 /**
- * Records the evidence of a block and runs its transactions (wire form) in order. All apply, or the block is invalid and nothing happened.
- * Deterministic: the same state, context and transactions give the same root on every machine. Never throws for what
- * is in a transaction.
+ * Records a block's evidence and runs its transactions (in wire form) in order. If any of them is refused, the block is
+ * invalid and nothing changes. The same state, context and transactions give the same root on every machine. A
+ * transaction's content never causes an exception.
  */
 export function applyTransactions(
   backend: Backend,
@@ -60,7 +63,7 @@ export function applyTransactions(
 
 const isLast = ({ transaction }: DecodedTransaction): boolean => comesLast(transaction.kind);
 
-/** A program that does not know the rules of a height judges nothing there, and changes nothing. */
+/** Refuses everything at a height whose rules are newer than this program knows. */
 function unknownRules(state: LedgerState, context: BlockContext): Refusal | undefined {
   const { height, rulesKnown: known = RULES_KNOWN } = context;
   const version = rulesAt(readsOf(state), height);
@@ -79,7 +82,7 @@ function decodedOrRefusal(
   }
 }
 
-/** Would this transaction apply as the first of the next block? Changes nothing. */
+/** Checks whether a transaction would apply as the first of the next block, without changing the state. */
 export function checkTransaction(
   backend: Backend,
   state: LedgerState,
@@ -92,18 +95,18 @@ export function checkTransaction(
   return result.ok ? { ok: true } : result;
 }
 
-/** What a proposer puts into a block, already executed, and what did not apply. */
+/** The transactions that a proposer chose for a block, the result of executing them, and those that were refused. */
 export interface Selection extends Applied {
   readonly chosen: DecodedTransaction[];
-  /** `nonce-ahead` means: not now; the transaction waits for an earlier one of its sender. */
+  /** `nonce-ahead` is not final: the transaction is waiting for an earlier one from the same sender. */
   readonly refused: { readonly transaction: DecodedTransaction; readonly refusal: Refusal }[];
 }
 
 /**
- * Takes the candidates in order and leaves out what does not apply, so that the block of `chosen` always does. The
- * evidence must be good (`checkEvidence`) and name each occasion once.
- * A transaction that comes before its sender's earlier one is taken as soon as that one was. Kinds that come last
- * (`shownAs`) are moved to the end, and any other kind that follows one of them waits for the next block.
+ * Executes the candidates in order and skips those that are refused, so that a block of `chosen` is always valid. The
+ * evidence must have passed `checkEvidence` and report each fault only once. A transaction that precedes its sender's
+ * earlier nonce is included right after that one. Kinds that come last (`shownAs`) are moved to the end, and any other
+ * kind that follows one of them waits for the next block.
  */
 export function selectTransactions(
   backend: Backend,

@@ -1,6 +1,9 @@
 import type { Role } from './schema/index.ts';
 
-/** Roles that two administrators must approve: who could harm many, and who could make such a one alone. */
+/**
+ * Roles that need two administrators' approval: clinical roles, which could harm many patients, and administrators,
+ * because one who could appoint a second could then approve clinicians alone.
+ */
 const DUAL_CONTROL: ReadonlySet<string> = new Set(['doctor', 'staff', 'administrator']);
 
 /** How many distinct administrators must approve, or reinstate, someone in this role. */

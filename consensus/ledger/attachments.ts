@@ -3,14 +3,14 @@ import { KINDS, type Get, type TransactionKind } from './schema/index.ts';
 import type { TransactionOf } from './transaction.ts';
 
 /**
- * Sealed blocks that a transaction links, headers of records aside: profiles, reasons, keyring boxes, share boxes, terms.
- * They are small, and every node holds them.
+ * The sealed blocks that a transaction links, other than record headers: profiles, reasons, keyring boxes, share boxes
+ * and terms. They are small, and every node stores them.
  */
 export function attachmentsOf({ kind, body }: TransactionOf<TransactionKind>): CID[] {
   return KINDS[kind].about ? linksIn(body) : [];
 }
 
-/** Whose erasure takes the attachments of a transaction along. `get` is of its block or any later one. */
+/** The person whose erasure also deletes a transaction's attachments. `get` reads the state at its block or later. */
 export function personConcerned<K extends TransactionKind>(
   transaction: TransactionOf<K>,
   get: Get,

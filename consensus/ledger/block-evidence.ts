@@ -14,12 +14,12 @@ import { append, type BlockContext } from './rules/rule.ts';
 import { readEvidence, STATE, type EvidenceEntry, type Get, type ProxyEvidenceBody } from './schema/index.ts';
 import { bytesShape, decodeShape, integerShape, listShape, oneOf, ShapeError } from './shape.ts';
 
-/** What nodes put into blocks themselves, without a person: the same proofs as the bodies of `evidence.*`. */
+/** Evidence that a node puts into a block itself. It carries the same proofs as the `evidence.*` transactions. */
 export type NodeEvidence =
   | { readonly kind: 'equivocation'; readonly votes: Uint8Array }
   | ({ readonly kind: 'proxy' } & ProxyEvidenceBody);
 
-/** Evidence of a block and the node that proposes it. */
+/** A block's evidence items. The reporter is the node that proposed the block. */
 export interface EvidenceOfBlock {
   readonly reporter: Uint8Array;
   readonly items: readonly Uint8Array[];
@@ -29,14 +29,14 @@ export const NO_EVIDENCE: EvidenceOfBlock = { reporter: new Uint8Array(32), item
 
 const KINDS = ['equivocation', 'proxy'] as const;
 
-/** Canonical bytes, as blocks and gossip carry them. */
+/** Encodes evidence in the canonical form that blocks and gossip carry. */
 export function encodeNodeEvidence(evidence: NodeEvidence): Uint8Array {
   return evidence.kind === 'equivocation'
     ? encode([evidence.kind, evidence.votes])
     : encode([evidence.kind, evidence.payload, evidence.signature, evidence.item]);
 }
 
-/** Undefined for bytes that are no evidence of any kind. */
+/** Decodes an evidence item. Returns undefined if the bytes are malformed. */
 export function decodeNodeEvidence(bytes: Uint8Array): NodeEvidence | undefined {
   try {
     return decodeShape('transaction-malformed', bytes, BLOCK_EVIDENCE_BYTES_MAX, (value) => {
@@ -58,7 +58,10 @@ export function decodeNodeEvidence(bytes: Uint8Array): NodeEvidence | undefined 
   }
 }
 
-/** What evidence shows under a state; undefined when that is nothing (yet: the access request may be to come). */
+/**
+ * The fault that an evidence item proves in this state, or undefined if it proves none. It may still prove one later,
+ * once the access request that it refers to is committed.
+ */
 export function faultOf(
   backend: Backend,
   get: Get,
@@ -74,7 +77,7 @@ export function faultOf(
   return fault && { ...fault, kind: evidence.kind };
 }
 
-/** Would this be new on the ledger? */
+/** Checks that an evidence item proves a fault that the ledger has not recorded yet. */
 export function checkEvidence(
   backend: Backend,
   get: Get,
@@ -87,7 +90,9 @@ export function checkEvidence(
   return isKnown ? { ok: false, code: 'evidence-known' } : { ok: true, fault };
 }
 
-/** Records the evidence of a block, before its transactions. Gives the code of the first that does not belong there. */
+/**
+ * Records a block's evidence, before its transactions run. Returns the refusal code of the first invalid or known item.
+ */
 export function recordEvidence(
   backend: Backend,
   state: Overlay,

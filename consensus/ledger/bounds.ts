@@ -1,4 +1,4 @@
-/** Every bound of the ledger: what exceeds one is refused before anything is executed. LEDGER.md refers here. */
+/** The ledger's limits. A transaction that exceeds one is refused and changes nothing. */
 export const TRANSACTION_BYTES_MAX = 256 * 1024;
 /** A transaction may name an expiry height at most this far above the block that takes it. */
 export const EXPIRY_HEIGHTS_MAX = 100_000;
@@ -6,101 +6,116 @@ export const HEIGHT_MAX = 2 ** 48;
 export const TIME_MS_MAX = 2 ** 48;
 export const NONCE_MAX = 2 ** 48;
 export const SIGNATURE_BYTES = 64;
-/** Institutions of one consortium, so receipts of one anchor and shares of one grant. */
+/** Maximum number of member institutions, and therefore of receipts in an anchor and of shares in a grant. */
 export const INSTITUTIONS_MAX = 64;
-/** Share indices: one for each institution that ever belonged, none given twice. */
+/** Maximum share index. Every institution that ever joins gets a new one. */
 export const SEATS_MAX = 255;
-/** A consortium that began with so many, or more, never falls below: three tolerate no fault. */
+/** A consortium that started with at least this many members never drops below it, because three tolerate no fault. */
 export const MEMBERS_MIN = 4;
 /** A proposal to change the consortium is void after this much block time. */
 export const PROPOSAL_LIFETIME_MS = 30 * 24 * 3_600_000;
-/** What an applicant signs to join is good for so long at most, in block time. */
+/** How long an applicant's signed request to join can stay valid, in block time. */
 export const ADMISSION_LIFETIME_MS_MAX = 60 * 24 * 3_600_000;
-/** Far more changes of the rules than a network will see. */
+/** Maximum rules version, far higher than any network will reach. */
 export const RULES_VERSION_MAX = 65_535;
-/** A change may be stated for at most this many blocks ahead. */
+/** How many blocks ahead a proposal may schedule its change. */
 export const PROPOSAL_AHEAD_HEIGHTS_MAX = 100_000;
 /**
- * A re-sharing that not all members confirm is settled by a quorum of them this long, in block time, after its last
- * deal: whoever was dealt something false has that long to say so.
+ * If not all members confirm a re-sharing, a quorum can settle it this long (in block time) after its last deal. The
+ * delay gives a member that was dealt a bad share time to object.
  */
 export const RESHARE_WINDOW_MS = 30_000;
 export const ADMINISTRATORS_MAX = 16;
-/** Suspended administrators of one institution that the state lists; the oldest give way. */
+/**
+ * Maximum number of suspended administrators that the state lists for one institution. The oldest are dropped first.
+ */
 export const SUSPENDED_ADMINISTRATORS_MAX = 64;
 /** How long a member can object to new administrators, in block time from the proposal. */
 export const APPOINTMENT_WINDOW_MS = 7 * 24 * 3_600_000;
-/** The same for a new node key or address. It is shorter, because the member itself must agree and its node may be down. */
+/**
+ * How long a member can object to a new node key or address. This is shorter than for administrators, because the
+ * member itself must agree and its node may be down.
+ */
 export const NODE_UPDATE_WINDOW_MS = 24 * 3_600_000;
-/** Open updates of members that one institution has proposed. */
+/** Maximum number of open member updates that one institution may have proposed. */
 export const OPEN_UPDATES_MAX = 4;
-/** Replaced node keys of one network. Each stays in the state, so that it cannot return. */
+/** Maximum number of replaced node keys in a network. Each stays in the state, so that it cannot be used again. */
 export const NODE_KEY_CHANGES_MAX = 255;
 export const GENESIS_BYTES_MAX = 4 * 1024 * 1024;
 export const KEYRING_ENTRIES_MAX = 32;
 /** Boxes in one `keyring.start`: enough for the patient with all her doctors, covers and guardians, and 256 devices. */
 export const GENERATION_BOXES_MAX = 384;
-/** Earlier generations that one start links to. A chain with more breaks is repaired in several starts. */
+/**
+ * Maximum number of earlier generations that one `keyring.start` links to. More breaks are repaired over several
+ * starts.
+ */
 export const BACK_LINKS_MAX = 16;
-/** Supplements of one patient at a time. Every reader fetches them all. */
+/** Maximum number of supplements that a patient has at a time. Every reader fetches all of them. */
 export const SUPPLEMENTS_MAX = 8;
 export const TEAM_MEMBERS_MAX = 256;
-/** Members who hold a team's key, so that one lost account loses no records. */
+/** Minimum number of members who hold a team's key, so that losing one account loses no records. */
 export const TEAM_MEMBERS_MIN = 2;
-/** Boxes of one team key. A lead makes the next key when they are used up. */
+/** Maximum number of boxes for one team key. When they are used up, a lead creates the next key. */
 export const TEAM_BOXES_MAX = 512;
-/** Staff of one team whose job a lead has chosen: all its members, and as many receptionists. */
+/** Maximum number of staff with an assigned job in one team: all its members, and as many receptionists. */
 export const TEAM_STAFF_MAX = 2 * TEAM_MEMBERS_MAX;
-/** Repairs of the link to one earlier team key. They cannot be verified, so a false one must not displace a true one. */
+/**
+ * Maximum number of repair links to one earlier team key. They cannot be verified, so a new one must not evict another.
+ */
 export const TEAM_LINKS_MAX = 256;
-/** Grounds of one team's care period besides the one that it shows. */
+/** Maximum number of fallback grounds for a team's care period, besides the current one. */
 export const OTHER_GROUNDS_MAX = 4;
-/** Live shares of one patient that rest on a team's care, and those that one team gave. A bar revokes them in one block. */
+/**
+ * Maximum number of a patient's live shares that depend on teams, in all and from one team. A bar revokes them in one
+ * block.
+ */
 export const TEAM_SHARES_MAX = 256;
 export const SHARES_OF_TEAM_MAX = 64;
-/** Merged records that are erased together with the surviving one. */
+/** Maximum number of merged records that are erased together with the surviving one. */
 export const DUPLICATES_MAX = 16;
-/** Teams that care for one patient at a time. */
+/** Maximum number of teams that care for one patient at a time. */
 export const CARE_PERIODS_MAX = 32;
 /** Boxes with two locks in one transaction: enough for every team, the card's two scopes and the emergency service. */
 export const LOCKED_READERS_MAX = CARE_PERIODS_MAX + 3;
-/** Those of one institution, so that a copied card cannot take all the places. */
+/** Maximum number of a patient's care periods at one institution, so that a copied card cannot fill the whole list. */
 export const INSTITUTION_PERIODS_MAX = 24;
 export const INSTITUTION_PERIODS_BEFORE_V5_MAX = 8;
 export const BARRED_TEAMS_MAX = 64;
-/** The latest uses of a patient's cards that can be found without reading her whole audit list. */
+/** Number of a patient's most recent card uses that can be found without reading her whole audit list. */
 export const CARD_USES_MAX = 8;
 /** How long care lasts after the last consent of the patient or her card. */
 export const CARE_LIFETIME_MS_MAX = 92 * 24 * 3_600_000;
-/** Boxes with two locks in one generation, and those of one reader and scope. */
+/** Maximum number of boxes with two locks in one generation, in all and for one reader and scope. */
 export const LOCKED_BOXES_MAX = 160;
 export const READER_BOXES_MAX = 4;
-/** People who got one generation's secret through a team. */
+/** Maximum number of people who are recorded as having obtained one generation's secret through a team. */
 export const REQUESTERS_MAX = 256;
-/** Generations after which a former carer's late report is no longer taken. */
+/** Number of generations after which a former carer's late report is refused. */
 export const LATE_REPORT_GENERATIONS = 16;
-/** Generations of one patient that her teams may start within `GENERATION_AGE_MS`. */
+/** Maximum number of generations that a patient's teams may start within `GENERATION_AGE_MS`. */
 export const TEAM_STARTS_MAX = 32;
 /** The age from which a discharge or a departure makes a generation stale. */
 export const GENERATION_AGE_MS = 24 * 3_600_000;
 /** How long the desk may write for a patient whom it has enrolled. */
 export const ENROLMENT_WINDOW_MS = 3_600_000;
-/** How long an act waits for its second sender. */
+/** How long a joint act waits for its second sender. */
 export const JOINT_ACT_LIFETIME_MS = 7 * 24 * 3_600_000;
 export const JOINT_ACT_BYTES_MAX = 2048;
 /** How long an erasure waits when the patient has no account with which to object. */
 export const UNCLAIMED_ERASURE_WINDOW_MS = 30 * 24 * 3_600_000;
 export const ANCHOR_RECORDS_MAX = 64;
 export const RECORD_TAGS_MAX = 64;
-/** Provisional records of one lane, which one anchor has to name when it replaces them: 50 bytes each. */
+/**
+ * Maximum number of provisional records in one lane. The anchor that replaces them must name each, at 50 bytes apiece.
+ */
 export const PROVISIONAL_RECORDS_MAX = 1024;
-/** A grant may run at most five years; a longer need is a new decision. */
+/** A grant lasts at most five years. Longer access needs a new grant. */
 export const GRANT_LIFETIME_MS_MAX = 5 * 366 * 24 * 3_600_000;
-/** Running grants of one patient that have not ended. Whoever starts a generation extends each of them. */
+/** Maximum number of a patient's live running grants. Whoever starts a generation must extend all of them. */
 export const RUNNING_GRANTS_MAX = 64;
-/** Grants of 64 compartments each that a running grant may take for one generation. */
+/** Maximum number of grants, of 64 compartments each, that a running grant may use for one generation. */
 export const GRANT_PARTS_MAX = 32;
-/** Extensions that every running grant may have. Its revocation rewrites them all in one block. */
+/** Number of extensions that every running grant is allowed. A revocation rewrites all of them in one block. */
 export const GRANT_EXTENSIONS_MAX = 512;
 /** From version 5, a grant gets further extensions while the patient's running grants have fewer than this together. */
 export const PATIENT_EXTENSIONS_MAX = 8192;
@@ -110,67 +125,77 @@ export const KEY_REQUEST_ITEMS_MAX = 64;
 export const KEY_REQUEST_LIFETIME_MS = 10 * 60_000;
 export const REPORT_RECORDS_MAX = 64;
 export const ACKNOWLEDGE_RECORDS_MAX = 64;
-/** Open notices of one patient. Further urgent records share the last place, so a writer cannot grow the state. */
+/**
+ * Maximum number of a patient's open notices. Further urgent records reuse the last slot, so a writer cannot grow the
+ * state.
+ */
 export const NOTICES_MAX = 16;
 export const MAILED_DOCTORS_MAX = 64;
-/** Devices of one patient that are given her limits. */
+/** Maximum number of devices that receive a patient's alert limits. */
 export const LIMIT_BOXES_MAX = 256;
 export const SILENCE_HOURS_MAX = 31 * 24;
 export const CUSTODIANS_MAX = 32;
-/** Writers of one patient: as many as fit into one state value, so that a client cannot miss part of the list. */
+/**
+ * Maximum number of writers for one patient. The list fits into one state value, so a client cannot miss part of it.
+ */
 export const WRITERS_MAX = 15_000;
 export const WRITERS_BEFORE_V5_MAX = 4096;
-/** Before care teams, which bring dozens of writers with each stay. */
+/** The limit on writers before version 4. Care teams needed more, because each stay adds dozens of writers. */
 export const EARLIER_WRITERS_MAX = 1024;
-/** Writers that a chart's head names. A client that is further behind counts every lane. */
+/** Number of recent writers that a chart head lists. A client that is further behind must check every lane. */
 export const RECENT_WRITERS_MAX = 32;
-/** Buckets of a doctor's or a team's change list, and patients in each. A write rewrites one bucket, and a client reads few. */
+/**
+ * Number of buckets in a doctor's or team's change list, and of patients in each. A write rewrites only one bucket, and
+ * a client reads only a few.
+ */
 export const CHANGE_BUCKETS = 64;
 export const CHANGED_PATIENTS_MAX = 128;
 export const ERASE_RECORDS_MAX = 64;
-/** Tags of one identity: names with birthday, and a number for life, each with two witnesses. */
+/** Maximum number of identity tags: name with date of birth, and a lifelong identifier, each with two witnesses. */
 export const IDENTIFIERS_MAX = 4;
-/** A superseded writer kit is taken for this many blocks more. */
+/** Number of blocks for which a superseded writer kit is still accepted. */
 export const KIT_GRACE_HEIGHTS = 256;
-/** How often one person may change keys; each change stays readable. */
+/** Maximum number of key changes for one person. All former keys stay in the state. */
 export const KEY_CHANGES_MAX = 64;
 /** A recovery can be finished this long after its start, in block time. */
 export const RECOVERY_WINDOW_MS = 7 * 24 * 3_600_000;
-/** A patient is received by another institution this long after she asked, unless hers belongs no more. */
+/**
+ * How long a patient's move waits before the new institution can receive her, unless her old one has left the network.
+ */
 export const MOVE_WINDOW_MS = 3 * 24 * 3_600_000;
 export const COVER_DOCTORS_MAX = 16;
-/** Doctors who cover for one patient at a time. */
+/** Maximum number of covers for one patient at a time. */
 export const COVERS_MAX = 32;
 export const COVER_LIFETIME_MS_MAX = 92 * 24 * 3_600_000;
-/** Guardians of one patient, past ones included. */
+/** Maximum number of guardians for one patient, including past ones. */
 export const GUARDIANS_MAX = 16;
-/** A guardianship is decided anew at least every two years, so that its end tells no birthday. */
+/** A guardianship must be renewed at least every two years, so that its end date does not reveal a birthday. */
 export const GUARDIANSHIP_LIFETIME_MS_MAX = 2 * 366 * 24 * 3_600_000;
 /** How long a guardianship that nobody accepted, or a requested erasure, waits for objections, in block time. */
 export const OBJECTION_WINDOW_MS = 7 * 24 * 3_600_000;
 /** An erasure request lapses this long after it was made. */
 export const ERASURE_REQUEST_LIFETIME_MS = 37 * 24 * 3_600_000;
-/** Open erasure requests for one patient. */
+/** Maximum number of open erasure requests for one patient. */
 export const ERASURE_REQUESTS_MAX = 16;
 /** How long a doctor whom administrators took off a patient's care can still object on her behalf. */
 export const DISMISSED_STANDING_MS = 92 * 24 * 3_600_000;
 /** An emergency request that was not countersigned within this time is void. */
 export const COUNTERSIGN_WINDOW_MS = 3_600_000;
-/** Reviews of one emergency, those of institutions and those of the patient's side. */
+/** Maximum number of reviews of one emergency, by institutions and by the patient's side together. */
 export const REVIEWS_MAX = 24;
-/** Of these, places that institutions leave to the patient and her guardians. */
+/** Number of those reviews that are reserved for the patient and her guardians. */
 export const REVIEWS_OF_PATIENT = 8;
-/** Waiting or open emergencies of one patient that a renewal of her deposit takes into account. */
+/** Maximum number of waiting or open emergencies that are tracked for the renewal of a patient's deposit. */
 export const RUNNING_EMERGENCIES_MAX = 32;
 export const EMERGENCY_LIFETIME_MS_MAX = 72 * 3_600_000;
-/** Two signed votes as the protocol writes them. */
+/** Maximum size of two encoded, signed votes. */
 export const EVIDENCE_BYTES_MAX = 1024;
-/** A proxy's signed answer to the largest access request. */
+/** Maximum size of a proxy's signed answer to the largest access request. */
 export const PROXY_PAYLOAD_BYTES_MAX = 16 * 1024;
-/** One item of evidence in a block: as `EVIDENCE_BYTES_MAX` of block.ts. */
+/** Maximum size of one evidence item in a block. It equals `EVIDENCE_BYTES_MAX` in block.ts. */
 export const BLOCK_EVIDENCE_BYTES_MAX = 17 * 1024;
-/** Largest state value: a grant for 64 institutions with the most rekeys. */
+/** Maximum size of a state value. The largest is a grant for 64 institutions with the most rekeys. */
 export const STATE_VALUE_BYTES_MAX = 512 * 1024;
-/** Keys of one proof and bytes of one proof that a client will read. */
+/** Maximum number of keys, and of bytes, that a client accepts in one proof. */
 export const PROOF_KEYS_MAX = 4096;
 export const PROOF_BYTES_MAX = 8 * 1024 * 1024;

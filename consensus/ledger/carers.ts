@@ -35,7 +35,7 @@ export interface LockedReader extends LockedBoxReader {
   readonly networkKeyNumber: number;
 }
 
-/** A reader's boxes of one scope that somebody may have unlocked, and the team through which she may. */
+/** The right to have one reader's boxes of one scope unlocked, and the team that gives this right. */
 export interface UnlockRight extends Pick<LockedBox, 'reader' | 'scope'> {
   readonly team: Uint8Array | null;
 }
@@ -61,11 +61,11 @@ export function findMember(get: Get, team: Uint8Array, id: Uint8Array): TeamMemb
   );
 }
 
-/** Undefined until a lead has chosen one. */
+/** A person's job in a team. Undefined until a lead has assigned one. */
 export const readJob = (get: Get, team: Uint8Array, id: Uint8Array): TeamJob | undefined =>
   readTeamStaff(get, team).find(({ person }) => equalBytes(person, id))?.job;
 
-/** Includes those whose accounts were recovered since, see `isPresent`. */
+/** A team's receptionists, including those whose accounts were recovered since. See `isPresent`. */
 export const readReceptionists = (get: Get, team: Uint8Array): TeamStaff[] =>
   readTeamStaff(get, team).filter(({ job }) => job === 'receptionist');
 
@@ -136,7 +136,7 @@ export function isClaimedByCard(get: Get, patient: Uint8Array): boolean {
   );
 }
 
-/** Everything of this patient that nodes unlock for `id`. */
+/** The boxes of this patient that nodes will unlock for `id`. */
 export function unlockRights(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): UnlockRight[] {
   const care = readCare(get, patient);
   const { card } = care;
@@ -194,7 +194,10 @@ export const isBoxFor = (
   box.keyNumber === reader.keyNumber &&
   box.networkKey === reader.networkKeyNumber;
 
-/** What a card signs to consent to one transaction. It names how many consents came before, so it works once. */
+/**
+ * The bytes that a card signs to consent to one transaction. They include the number of earlier consents, to prevent
+ * replay.
+ */
 export const cardConsentBytes = (
   { chainId, sender, kind, body }: { chainId: Uint8Array; sender: Uint8Array; kind: string; body: object },
   consentCount: number,

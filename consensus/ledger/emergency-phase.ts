@@ -19,18 +19,18 @@ import {
 } from './schema/index.ts';
 
 /**
- * `waiting`: for the countersignature. `lapsed`: it did not come in time, nothing was ever open. `open`: nodes release.
- * `over`: ended, or expired by block time.
+ * `waiting`: not countersigned yet. `lapsed`: never countersigned, so it never opened. `open`: nodes release their
+ * parts. `over`: ended, or expired by block time.
  */
 export type EmergencyPhase = 'waiting' | 'lapsed' | 'open' | 'over';
 
-/** What came of the reviews: one that is against it counts; null without any. */
+/** The overall verdict: `not-justified` if any review says so, and null if there is no review. */
 export function verdictOf(reviews: readonly EmergencyReview[]): EmergencyVerdict | null {
   if (reviews.length === 0) return null;
   return reviews.every(({ verdict }) => verdict === 'justified') ? 'justified' : 'not-justified';
 }
 
-/** Where an emergency is at `timeMs` of block time. */
+/** The phase of an emergency at the block time `timeMs`. */
 export function emergencyPhase(
   { status, timeMs: requestedMs, expiresAtMs, countersignedBy }: Emergency,
   timeMs: number,
@@ -46,8 +46,8 @@ export function isDepositOutdated(get: Get, { patient, height }: EmergencySharin
 }
 
 /**
- * Whether an emergency keeps a deposit from being renewed. Any doctor can send one request after another, so requests
- * that wait do so only for an hour from the first.
+ * Whether an emergency blocks the renewal of a deposit. Any doctor can send one request after another, so waiting
+ * requests block it for only an hour from the first.
  */
 export function holdsDeposit(
   emergency: Emergency,
@@ -61,8 +61,8 @@ export function holdsDeposit(
 }
 
 /**
- * Whether nodes still serve a delegate or a doctor of an emergency: staff of an institution that was removed act no more,
- * from the first height without it on, whatever was requested before.
+ * Whether nodes still serve a delegate or an emergency doctor. Staff of a removed institution are refused from the
+ * first height without it, even for requests that were committed earlier.
  */
 export function isServed(get: Get, person: Uint8Array, height: number): boolean {
   const found = readPerson(get, person);
@@ -70,9 +70,10 @@ export function isServed(get: Get, person: Uint8Array, height: number): boolean 
 }
 
 /**
- * All that a node asks of the state before it releases its part, `timeMs` and `height` being those of its newest
- * certified block: the emergency is open, its deposit is the patient's newest and not taken back, the doctor is active,
- * the record is open, and the doctor's institution, which vouched for him, belongs. Gives the emergency, or undefined.
+ * Returns the emergency if a node may release its part of the deposit, and undefined otherwise. The emergency must be
+ * open, its deposit must be the patient's newest and not withdrawn, the record must be open, the doctor must be active,
+ * and the institution that vouched for the doctor must be a member. `timeMs` and `height` are those of the node's
+ * newest certified block.
  */
 export function readReleasable(
   get: Get,

@@ -42,7 +42,7 @@ import {
 } from './shape.ts';
 import { unlockContextOf } from './unlocking.ts';
 
-/** A node and 32 bytes that name the occasion, so that one fault is recorded once. */
+/** A faulty node. The 32-byte `slot` identifies the incident, so that each fault is recorded only once. */
 export interface Fault {
   readonly node: Uint8Array;
   readonly slot: Uint8Array;
@@ -80,8 +80,9 @@ function voteFrom(value: unknown): EvidenceVote {
 }
 
 /**
- * Two different votes of one validator for one (kind, height, round), both signed by it on this chain: an honest
- * validator writes its vote down before it sends it and never signs another. The set is that of the votes' height. Undefined when they do not show that.
+ * Returns the fault if `votes` holds two different votes that one validator signed for the same kind, height and round
+ * on this chain, and undefined otherwise. An honest validator saves each vote before sending it and never signs a
+ * second one. The validator is looked up in the set of the votes' height.
  */
 export function equivocationOf(
   backend: Backend,
@@ -146,9 +147,9 @@ const payloadShape = objectShape<{
 });
 
 /**
- * An answer that a node signed, whose conversion does not fit the grant's commitments: an honest node proves what it
- * converts with the share that it checked against them. Everything but the answer comes from the state, and an answer
- * that names another request, height or index than the state does is no evidence. Undefined when it shows nothing.
+ * Returns the fault if a node signed an answer whose conversion does not match the grant's commitments, and undefined
+ * otherwise. An honest node converts only with a share that it has checked against them. Every input except the answer
+ * comes from the state, and an answer whose request, height or index differs from the state's proves nothing.
  */
 export function falseConversionOf(
   backend: Backend,
@@ -171,7 +172,7 @@ export function falseConversionOf(
   const [conversion] = given;
   if (!node || !access || !grant || !asked || !rekey || !conversion || given.length !== 1) return undefined;
   if (node.index !== answer.index || access.height !== answer.height) return undefined;
-  // Under shares that were held before: the commitments of today say nothing about it.
+  // The conversion used shares from before a re-sharing, so the current commitments say nothing about it.
   if (access.height < grant.sharesHeight) return undefined;
   if (!verifyTagged(backend, DOMAIN.proxyResponse, payload, signature, node.validatorKey)) return undefined;
   const context = {
@@ -195,8 +196,9 @@ export function falseConversionOf(
 }
 
 /**
- * A signed answer to the reporter's key request whose proof fails. The signature covers the height of the shares, so an honest
- * answer from before a re-sharing is no evidence. Undefined when it shows nothing.
+ * Returns the fault if a node signed an answer to the reporter's key request whose proof fails, and undefined
+ * otherwise. The signature covers the height of the shares, so an honest answer from before a re-sharing is not
+ * evidence.
  */
 export function falseUnlockOf(
   backend: Backend,
@@ -217,7 +219,7 @@ export function falseUnlockOf(
   return isFalse ? { node: node.id, slot: hash(DOMAIN.evidence, request.id) } : undefined;
 }
 
-/** The value, or undefined for bytes that are not of the shape. */
+/** Returns the decoded value, or undefined if the bytes are malformed. */
 function decoded<T>(decode: () => T): T | undefined {
   try {
     return decode();

@@ -53,20 +53,19 @@ import {
 import type { DecodedTransaction, Transaction, TransactionOf } from './transaction.ts';
 import { verifyTransaction } from './verify.ts';
 
-/** What a committed transaction did, for those who watch. Ids only. */
+/** The event that listeners receive for a committed transaction. It identifies people only by id. */
 export interface LedgerEvent {
   readonly kind: TransactionKind;
   readonly height: number;
   readonly timeMs: number;
   readonly transaction: Uint8Array;
   readonly sender: Uint8Array;
-  /** The patient concerned. */
   readonly patient: Uint8Array | null;
-  /** Sender, patient and whoever else is concerned; each once. */
+  /** The sender, the patient and anybody else who is affected, without duplicates. */
   readonly persons: readonly Uint8Array[];
 }
 
-/** A kind without a rule does not compile. */
+/** The rule of each kind. The type makes a missing rule a compile error. */
 const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...ACCESS_RULES,
   ...ALERT_RULES,
@@ -103,8 +102,8 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
 };
 
 /**
- * Runs one decoded transaction on a state. Every check comes before the first write, and all writes lie in the
- * overlay that is returned, so what is refused has done nothing.
+ * Runs one decoded transaction on a state. All writes go to the returned overlay, so a refused transaction has no
+ * effect.
  */
 export function execute(
   backend: Backend,
@@ -127,7 +126,10 @@ export function execute(
   return { ok: true, writes: state, event: eventOf(context, decoded, outcome) };
 }
 
-/** All that can refuse a transaction, and what its rule writes: enough for who asks only whether it would apply. */
+/**
+ * Runs all checks and the kind's rule, without updating the nonce, audit lists or change lists. This is enough to tell
+ * whether a transaction would apply.
+ */
 export function judge(
   backend: Backend,
   below: Get,
@@ -161,7 +163,7 @@ function applyRule<K extends TransactionKind>(
   return outcome;
 }
 
-/** The checks that every kind shares, the cheap ones first. Gives the sender. */
+/** Runs the checks that all kinds share, cheapest first. Returns the sender or a refusal. */
 function admit(
   backend: Backend,
   get: Get,
@@ -180,7 +182,7 @@ function admit(
   if (sender === undefined) return refusal('sender-unknown', { sender: toHex(transaction.sender) });
   const expected = readNonce(get, transaction.sender);
   if (nonce < expected) return refusal('nonce-used', { expected, given: nonce });
-  // Before the nonce may be found too high: only what its sender really signed may wait in a mempool.
+  // Verify the signature before reporting `nonce-ahead`, so that only authentic transactions can wait in a mempool.
   const fault = verifyTransaction(backend, context, get, decoded, sender.keys.sign);
   if (fault !== undefined) return fault;
   if (nonce > expected) return refusal('nonce-ahead', { expected, given: nonce });
@@ -190,7 +192,7 @@ function admit(
   if (sender.status !== 'active' && !isHeard) return refusal('sender-not-active', { status: sender.status });
   const isAdded = alsoBy?.roles.includes(sender.role) === true && rulesAt(get, height) >= alsoBy.since;
   if (!by.includes(sender.role) && !isAdded) return refusal('role-not-allowed', { role: sender.role, kind });
-  // Staff act for their institution; a patient, and her devices, are nobody's.
+  // Staff act for their institution and need it to be a member. Patients and their devices do not.
   const isStaff = sender.role !== 'patient' && sender.role !== 'device';
   if (isStaff && !isMemberAt(get, height, sender.home))
     return refusal('institution-not-member', { institution: toHex(sender.home) });
@@ -202,7 +204,7 @@ function refusal(code: RefusalCode, facts: Facts = {}): Refusal {
   return { ok: false, code, facts };
 }
 
-/** Who registers is a pending person as of this transaction. */
+/** The pending `Person` that represents the sender of a registration, who is not in the state yet. */
 function applicantOf(transaction: Transaction): Person | undefined {
   if (transaction.kind !== 'person.register') return undefined;
   const { role, home, keys, profile } = transaction.body;
@@ -222,7 +224,7 @@ function applicantOf(transaction: Transaction): Person | undefined {
   };
 }
 
-/** A node speaks for its institution with its validator key, and is nobody's to approve or suspend. */
+/** The `Person` that represents a node as a sender. A node signs with its validator key and is always active. */
 function nodeOf(get: Get, { kind, sender }: Transaction): Person | undefined {
   if (!KINDS[kind].by.includes('node')) return undefined;
   const institution = readInstitution(get, sender);

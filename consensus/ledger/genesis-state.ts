@@ -7,8 +7,8 @@ import { append } from './rules/rule.ts';
 import { CONSORTIUM, readPerson, STATE } from './schema/index.ts';
 
 /**
- * The state before block 1: the institutions, and their first administrators, who are active and whose registration
- * counts as done, so their next nonce is 1. Throws LedgerError('genesis-malformed') when one is named twice.
+ * The state before block 1: the institutions and their first administrators. These are active and count as registered,
+ * so their next nonce is 1. Throws LedgerError('genesis-malformed') if an administrator is listed twice.
  */
 export function genesisState(genesis: Genesis): LedgerState {
   const empty = new LedgerState(null);

@@ -33,17 +33,17 @@ import {
 
 /** Rules that a consortium chooses once. */
 export interface GenesisParameters {
-  /** Least threshold t of a grant, 1..n. Default q(n): fewer nodes can never convert without an audit entry. */
+  /** Minimum threshold t of a grant, 1..n. With the default, q(n), no conversion is possible without an audit entry. */
   grantThresholdMin: number;
   /** Proxies serve an access request for this many blocks. Default 32. */
   accessWindowHeights: number;
 }
 
 export interface Institution {
-  /** Node id, 32 bytes: the hash of its first two keys. */
+  /** Node id, 32 bytes: the hash of the node's original validator key and seal key. */
   id: Uint8Array;
   name: string;
-  /** Ed25519, 32 bytes: votes and receipts. */
+  /** Ed25519, 32 bytes. It signs votes and receipts. */
   validatorKey: Uint8Array;
   /** X-Wing, 1216 bytes: grant shares are sealed to it. */
   sealKey: Uint8Array;
@@ -56,7 +56,7 @@ export interface Institution {
 
 /** What every member must agree on before the first block; its hash is the chain id. */
 export interface Genesis {
-  /** Of the ledger's rules that are in force from the first block on, see `RULES_KNOWN`. */
+  /** The version of the ledger's rules that applies from the first block. See `RULES_KNOWN`. */
   version: number;
   name: string;
   timeMs: number;
@@ -65,7 +65,7 @@ export interface Genesis {
   institutions: Institution[];
 }
 
-/** A node as grants see it: `index` is its share index, 1..n by ascending id. */
+/** A founding node with its share index: 1..n, in ascending order of id. */
 export interface GenesisNode {
   readonly id: Uint8Array;
   readonly index: number;
@@ -100,8 +100,8 @@ const genesisShape = objectShape<Genesis>({
 });
 
 /**
- * Names of development networks begin so, and no other network's name does. The name is part of the genesis hash, so
- * the mark cannot be taken off a chain.
+ * The prefix that marks a development network's name. The name is part of the genesis hash, so the mark cannot be
+ * removed from a chain.
  */
 export const DEVNET_NAME_PREFIX = 'devnet-';
 
@@ -114,7 +114,10 @@ export function defaultParameters(n: number): GenesisParameters {
   return { grantThresholdMin: quorum(n), accessWindowHeights: 32 };
 }
 
-/** Canonical bytes; institutions are sorted by id first. Throws LedgerError('genesis-malformed') if the content is not sound. */
+/**
+ * Encodes a genesis canonically, with institutions sorted by id. Throws LedgerError('genesis-malformed') if it is
+ * invalid.
+ */
 export function encodeGenesis(genesis: Genesis): Uint8Array {
   const sorted = { ...genesis, institutions: sortedInstitutions(genesis) };
   const bytes = encode(sorted);
@@ -122,7 +125,9 @@ export function encodeGenesis(genesis: Genesis): Uint8Array {
   return bytes;
 }
 
-/** Inverse of `encodeGenesis`: shape, order, ids that are the hash of their keys, parameters that fit. */
+/**
+ * Inverse of `encodeGenesis`. Checks the shape, the order, the parameters, and that each id is the hash of its keys.
+ */
 export function decodeGenesis(bytes: Uint8Array): Genesis {
   return decodeShape('genesis-malformed', bytes, GENESIS_BYTES_MAX, (value) => {
     const genesis = genesisShape(value, 'genesis');
@@ -158,7 +163,7 @@ export function chainIdOf(genesis: Genesis): Uint8Array {
   return hash(DOMAIN.genesis, encodeGenesis(genesis));
 }
 
-/** The validators: every institution of the genesis, sorted by id. The set does not change yet. */
+/** The validators of block 1: every institution of the genesis, sorted by id. `validatorsAt` gives later sets. */
 export function validatorsOf(genesis: Genesis): ValidatorSet {
   return validatorSetOf(
     genesis.institutions.map(({ id, validatorKey }) => ({ id, publicKey: validatorKey })),

@@ -4,7 +4,10 @@ function keyChangeBytes(chainId: Uint8Array, person: Uint8Array, keys: PublicKey
   return encode([chainId, person, personIdOf(keys)]);
 }
 
-/** What shows that whoever holds the new keys wants them to be this person's: 64 bytes, under DOMAIN.keyChange. */
+/**
+ * Signs, with the new key, that its holder wants `keys` to become this person's. Returns 64 bytes, under
+ * DOMAIN.keyChange.
+ */
 export function signKeyChange(
   backend: Backend,
   chainId: Uint8Array,
@@ -15,7 +18,7 @@ export function signKeyChange(
   return signTagged(backend, DOMAIN.keyChange, keyChangeBytes(chainId, person, keys), newSecretKey);
 }
 
-/** The counterpart of `signKeyChange`; `signer` is the former key where that vouches for the new ones. Never throws. */
+/** Verifies `signKeyChange`. Pass the former key as `signer` when it vouches for the new keys. Never throws. */
 export function verifyKeyChange(
   backend: Backend,
   chainId: Uint8Array,
@@ -32,9 +35,9 @@ function deviceConsentBytes(chainId: Uint8Array, patient: Uint8Array, keys: Publ
 }
 
 /**
- * What shows that a device wants to be this patient's: 64 bytes, under DOMAIN.deviceConsent. Keys and their proof of
- * possession can be copied out of anybody's transaction; without this a patient could take the id of somebody who is
- * about to register, or the keys of a recovery that is under way.
+ * Signs, with a device's key, that the device agrees to belong to this patient. Returns 64 bytes, under
+ * DOMAIN.deviceConsent. Keys and their proof of possession can be copied from anybody's transaction. Without this
+ * signature a patient could take the id of somebody who is about to register, or the keys of a pending recovery.
  */
 export function signDeviceConsent(
   backend: Backend,

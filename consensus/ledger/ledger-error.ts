@@ -1,7 +1,7 @@
-/** Facts beside a code: ids and hashes as hex, numbers, names of fields. Never plaintext, keys or names of people. */
+/** Details of an error: ids and hashes in hex, numbers and field names. Never plaintext, keys or people's names. */
 export type Facts = Readonly<Record<string, string | number | boolean | null>>;
 
-/** Every code with which the ledger refuses a transaction; each has its line in LEDGER.md, "Refusals". */
+/** Every code with which the ledger refuses a transaction. docs/ERRORS.md explains each of them. */
 export const REFUSAL_CODES = [
   'malformed',
   'other-chain',
@@ -133,14 +133,16 @@ export const REFUSAL_CODES = [
 ] as const;
 export type RefusalCode = (typeof REFUSAL_CODES)[number];
 
-/** Why a transaction does not apply. `nonce-ahead` may apply later; every other code only after the state changed. */
+/**
+ * Why a transaction was refused. With `nonce-ahead` it may apply later; with any other code, only if the state changes.
+ */
 export interface Refusal {
   readonly ok: false;
   readonly code: RefusalCode;
   readonly facts: Facts;
 }
 
-/** Codes of `LedgerError`, see LEDGER.md, "Errors". */
+/** The codes of `LedgerError`. */
 export const LEDGER_ERROR_CODES = [
   'transaction-malformed',
   'genesis-malformed',
@@ -151,7 +153,7 @@ export const LEDGER_ERROR_CODES = [
 ] as const;
 export type LedgerErrorCode = (typeof LEDGER_ERROR_CODES)[number];
 
-/** The one error class of `consensus/ledger/`: thrown for bytes that are not what they claim to be. */
+/** The error that `consensus/ledger/` throws for malformed or invalid bytes. */
 export class LedgerError extends Error {
   override readonly name = 'LedgerError';
   readonly code: LedgerErrorCode;

@@ -12,15 +12,21 @@ import {
 import { wordsToBytes } from './map/tree-hash.ts';
 import type { Reads } from './reads.ts';
 
-/** What a block does to the state: key (32 bytes) and new value, or null where the key was removed; sorted by key. */
+/** One write to the state: a 32-byte key and its new value, or null if the key was removed. */
 export type StateChange = [key: Uint8Array, value: Uint8Array | null];
 
-/** One version of the ledger's state: never changed; a new version shares all that stayed the same. */
+/** An immutable version of the ledger's state. Later versions share its unchanged parts. */
 export class LedgerState {
   readonly tree: Tree | null;
-  /** Whoever holds a state holds this, which those that follow from it have in common: see `StoredStates`. */
+  /**
+   * A token that is shared with all states derived from this one. The node keeps a weak reference to it, to learn when
+   * none of them reads its stored pages any more. See `StoredStates.renew`.
+   */
   readonly reader: object;
-  /** Of `readsOf`. Not in a weak map: there each state would live on until the next full collection, with all it has changed. */
+  /**
+   * The cache of `readsOf`. In a WeakMap it would keep each state and its changes alive until the next full garbage
+   * collection.
+   */
   reads: Reads | undefined;
   readonly #root: Uint8Array;
 
@@ -46,7 +52,7 @@ export class LedgerState {
     return prove(this.tree, keys);
   }
 
-  /** Everything, in ascending order of key. */
+  /** All entries, in ascending order of key. */
   *entries(): Generator<[Uint8Array, Uint8Array]> {
     for (const leaf of leavesOf(this.tree)) yield [textToBytes(leaf.key), textToBytes(leaf.value)];
   }
@@ -57,7 +63,7 @@ export class LedgerState {
     return leaf === null ? undefined : textToBytes(leaf.key);
   }
 
-  /** The state after the changes, which may come in any order, each key once. */
+  /** Returns the state with these changes applied. They may be in any order, but each key may appear only once. */
   with(changes: Iterable<readonly [Uint8Array, Uint8Array | null]>): LedgerState {
     const sorted: Change[] = [];
     for (const [key, value] of changes) {
@@ -68,7 +74,7 @@ export class LedgerState {
   }
 }
 
-/** The state that holds exactly these rows, as `entries` gave them. */
+/** Rebuilds a state from the rows that `entries` returned. */
 export function restoreState(rows: Iterable<readonly [Uint8Array, Uint8Array]>): LedgerState {
   return new LedgerState(null).with(rows);
 }

@@ -16,8 +16,8 @@ import { LedgerError } from './ledger-error.ts';
 import type { Get } from './schema/index.ts';
 
 /**
- * One change of the validators, as a chain of trust needs it: the last header that the old ones certified, which
- * promises the hash of the new set, and the new set itself.
+ * The proof of one change of validators: the last header that the old set certified, which commits to the hash of the
+ * new set, and the new set itself.
  */
 export interface SetChange {
   readonly header: Uint8Array;
@@ -32,8 +32,8 @@ interface KnownSet {
 }
 
 /**
- * The validator sets that a verifier has followed from the genesis, one certified change after the other. A set counts
- * for its heights and no others: what removed validators sign for later heights is nothing. Grows only.
+ * The validator sets that a verifier has followed from the genesis, one certified change at a time. Each set is valid
+ * only for its own heights, so signatures of removed validators on later heights are rejected. The history only grows.
  */
 export class ValidatorHistory {
   readonly genesis: Genesis;
@@ -41,7 +41,7 @@ export class ValidatorHistory {
   readonly #backend: Backend;
   readonly #sets: KnownSet[];
   readonly #changes: SetChange[] = [];
-  /** What a header that was verified says of the set after it: from then on the set before counts no more. */
+  /** The next set, as announced by a verified header. The current set is not accepted from that height on. */
   #promise: { readonly fromHeight: number; readonly hash: Uint8Array } | undefined;
 
   constructor(backend: Backend, genesis: Genesis) {
@@ -52,15 +52,15 @@ export class ValidatorHistory {
     this.#sets = [{ fromHeight: 1, validators, hash: validatorsHashOf(validators) }];
   }
 
-  /** The changes that were followed, in order: what somebody else needs to get here from the genesis. */
+  /** The changes followed so far, in order. Another verifier can replay them from the genesis. */
   get changes(): readonly SetChange[] {
     return this.#changes;
   }
 
   /**
-   * Takes the next change. One that is known already is passed over; one that contradicts a known one is refused:
-   * two certified changes away from one set mean that more than f of its validators signed twice.
-   * Throws LedgerError('head-invalid').
+   * Adds the next change. A known change is ignored. One that contradicts a known change is refused, because two
+   * certified changes from one set mean that more than f of its validators signed twice. Throws
+   * LedgerError('head-invalid').
    */
   follow(change: SetChange): void {
     const header = this.#verified(change.header, change.certificate);
@@ -87,9 +87,9 @@ export class ValidatorHistory {
   }
 
   /**
-   * The header, if a quorum of the validators of its height committed it: everything a client believes about the
-   * ledger starts here. Needs nothing from the node that answered; how new the header is, it does not say.
-   * Throws LedgerError('head-invalid'); field `validatorsHash` also when a change is not known here yet.
+   * Returns the header if a quorum of its height's validators committed it. This is the root of a client's trust in the
+   * ledger, and needs no trust in the node that answered. It does not show how recent the header is. Throws
+   * LedgerError('head-invalid'), with the field `validatorsHash` if a change of validators is not known yet.
    */
   verifyHead(headerBytes: Uint8Array, certificateBytes: Uint8Array): Header {
     return this.#verified(headerBytes, certificateBytes);
@@ -166,7 +166,7 @@ function decodeHead(headerBytes: Uint8Array, certificateBytes: Uint8Array) {
   }
 }
 
-/** Shows that a transaction is in a block: 32-byte siblings from the leaf upwards. */
+/** A Merkle proof that a transaction is in a block. `path` has the 32-byte siblings from the leaf upwards. */
 export interface TransactionProof {
   readonly index: number;
   readonly count: number;
@@ -189,8 +189,8 @@ export function verifyTransactionInclusion(
 }
 
 /**
- * `get` over what `verifyProof` gave. Throws LedgerError('proof-invalid') for a key that the proof was not asked about,
- * so that "not asked" is never read as "absent".
+ * A `Get` over the result of `verifyProof`. Throws LedgerError('proof-invalid') for a key that was not proven, so that
+ * an unproven key is never mistaken for an absent one.
  */
 export function provenReader(values: ReadonlyMap<string, Uint8Array | undefined>): Get {
   return (key) => {

@@ -25,7 +25,10 @@ import {
 } from './schema/index.ts';
 import type { Given } from './shape.ts';
 
-/** Heights between a decision and the first height that it can change: what header h promises of h+1 is settled by then. */
+/**
+ * Minimum number of heights between a decision and its effect. Header h commits to the validators of h+1, so they must
+ * be settled before block h.
+ */
 export const CHANGE_DELAY_HEIGHTS = 2;
 
 /** More than two thirds of n institutions: 3 of 4, 4 of 5, 5 of 6. */
@@ -33,7 +36,7 @@ export function membershipMajority(n: number): number {
   return Math.floor((2 * n) / 3) + 1;
 }
 
-/** Read by every transaction and vote, changed a few times a year: decoded once for the same bytes. */
+/** The last decoded schedule. Every transaction and vote reads it, and it changes only a few times a year. */
 let decoded: { readonly bytes: Uint8Array; readonly schedule: Schedule } | undefined;
 
 /** The newest two epochs. Throws LedgerError('state-malformed') for a state without any. */
@@ -72,7 +75,7 @@ export function validatorsAt(get: Get, height: number): ValidatorSet {
 
 const setsByEpoch = new WeakMap<Epoch, ValidatorSet>();
 
-/** The same list for the same epoch. */
+/** An epoch's validators. The result is cached for each `Epoch` object. */
 export function validatorsOfEpoch(epoch: Epoch): ValidatorSet {
   const set =
     setsByEpoch.get(epoch) ?? epoch.members.map(({ id, validatorKey }) => ({ id, publicKey: validatorKey }));
@@ -80,7 +83,7 @@ export function validatorsOfEpoch(epoch: Epoch): ValidatorSet {
   return set;
 }
 
-/** What headers say of the set of a height, 32 bytes. */
+/** The 32-byte hash by which headers commit to the validators of a height. */
 export function validatorsHashAt(get: Get, height: number): Uint8Array {
   return validatorsHashOf(validatorsAt(get, height));
 }
@@ -95,8 +98,8 @@ export function isMemberAt(get: Get, height: number, institution: Uint8Array): b
 }
 
 /**
- * The least threshold of a grant among `n` institutions. What the genesis chose for its own number keeps its distance
- * from the quorum: a consortium that chose the quorum has the quorum of its present number.
+ * The minimum threshold of a grant among `n` institutions. It keeps the distance from the quorum that the genesis
+ * chose: if the genesis chose the quorum, the result is the quorum of `n`.
  */
 export function grantThresholdLeast(genesis: Genesis, n: number): number {
   const distance = genesis.parameters.grantThresholdMin - quorum(genesis.institutions.length);
@@ -104,8 +107,8 @@ export function grantThresholdLeast(genesis: Genesis, n: number): number {
 }
 
 /**
- * The threshold of shares that were held by `before` institutions, among `after` of them: its distance from the least
- * stays what the issuer chose, within what is possible.
+ * The threshold for shares that move from `before` institutions to `after` institutions. As far as possible, it keeps
+ * the distance from the minimum that the issuer chose.
  */
 export function thresholdAmong(genesis: Genesis, threshold: number, before: number, after: number): number {
   const least = grantThresholdLeast(genesis, after);
@@ -113,7 +116,10 @@ export function thresholdAmong(genesis: Genesis, threshold: number, before: numb
   return Math.min(after, Math.max(least, kept));
 }
 
-/** What an institution signs to join: the chain, its keys, addresses and administrators, and until when that is good. */
+/**
+ * The bytes that an institution signs to join: the chain id, its name, keys, addresses and administrators, and an
+ * expiry.
+ */
 export function admissionBytes(chainId: Uint8Array, applicant: Given<Applicant>): Uint8Array {
   const { name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs } = applicant;
   return encode([chainId, name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs]);
@@ -175,7 +181,7 @@ export function verifyNodeKeyChange(
   );
 }
 
-/** The applicant's own words in a proposal to admit it. */
+/** Picks the fields that the applicant signed from a `membership.admit` body. */
 export function applicantOf(body: Given<Applicant>): Given<Applicant> {
   const { name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs } = body;
   return { name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs };

@@ -1,4 +1,4 @@
-/** When network keys are created and re-shared, and by how many members (LEDGER.md, "The network key"). */
+/** When network keys are created and re-shared, and by how many members (spec/NETWORK-KEY.md). */
 import { equalBytes } from '#crypto';
 import { faultBound } from '../block.ts';
 import { DEPOSIT_THRESHOLD_LEAST } from './resharing.ts';
@@ -37,7 +37,10 @@ export function dueNetworkKeys(get: Get, epoch: Epoch): number[] {
   return newest === undefined || hasFormerHolders(get, newest, epoch) ? [...due, keys.length + 1] : due;
 }
 
-/** Each epoch is one join, removal or replaced node key. So if the network grew by less, not all of them were joins. */
+/**
+ * Whether a holder has left or changed its node key since the key was created. Each epoch is one join, removal or key
+ * replacement, so that is so if the network grew by less than the number of epochs.
+ */
 function hasFormerHolders(get: Get, { createdEpoch }: NetworkKey, { number, members }: Epoch): boolean {
   if (number === createdEpoch) return false;
   return members.length - (readEpoch(get, createdEpoch)?.members.length ?? 0) < number - createdEpoch;

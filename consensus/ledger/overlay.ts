@@ -2,7 +2,7 @@ import type { StateChange } from './ledger-state.ts';
 import { bytesToText } from './map/tree.ts';
 import type { Get } from './schema/index.ts';
 
-/** Writes on top of a state that stays as it is. Overlays stack: one for the block, one for each transaction. */
+/** Buffers writes on top of an unchanged state. Overlays stack: one for the block, and one for each transaction. */
 export class Overlay {
   readonly #below: Get;
   readonly #writes = new Map<string, StateChange>();
@@ -12,7 +12,7 @@ export class Overlay {
   }
 
   readonly get: Get = (key) => {
-    // Rules read first and write last.
+    // Most reads come before the first write, so skip the key conversion while the overlay is empty.
     const written = this.#writes.size === 0 ? undefined : this.#writes.get(bytesToText(key));
     return written === undefined ? this.#below(key) : (written[1] ?? undefined);
   };
@@ -25,7 +25,7 @@ export class Overlay {
     this.#writes.set(bytesToText(key), [key, null]);
   }
 
-  /** Takes over all writes of an overlay that was stacked on this one. */
+  /** Copies in all writes of an overlay that was stacked on this one. */
   absorb(above: Overlay): void {
     above.#writes.forEach((change, name) => this.#writes.set(name, change));
   }

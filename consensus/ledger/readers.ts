@@ -1,9 +1,9 @@
 /**
- * Readers: the people to whom a patient's keys are sealed without anybody being asked.
+ * Readers are the people to whom clients seal a patient's new keys automatically.
  *
- * Administrators can appoint a guardian and recover an account, so being in charge of a patient is not enough. A reader is
- * in charge and was also given the keys, by another reader, during the present appointment and under the present account
- * keys. The chain of gifts starts with the patient herself.
+ * Administrators can appoint a guardian and recover an account, so being in charge of a patient is not enough. A reader
+ * is in charge and was also given the keys, by another reader, during the present appointment and under the present
+ * account keys. The chain of gifts starts with the patient herself.
  */
 import { equalBytes } from '#crypto';
 import { homeTeamDoctors } from './carers.ts';

@@ -2,11 +2,14 @@ import type { LedgerState, StateChange } from './ledger-state.ts';
 import { bytesToText } from './map/tree.ts';
 import type { Get } from './schema/index.ts';
 
-/** More are read in the time of some blocks only by who has no good use for them. */
+/**
+ * Limits of the read cache, which is emptied when it reaches either. Normal traffic stays below them for several
+ * blocks.
+ */
 const READS_MAX = 4096;
 const READ_BYTES_MAX = 8 * 1024 * 1024;
 
-/** What was read of one state. */
+/** A cache of the values that were read from one state. */
 export class Reads {
   readonly #state: LedgerState;
   #known = new Map<string, Uint8Array | undefined>();
@@ -27,7 +30,7 @@ export class Reads {
     return read;
   };
 
-  /** For the state after these changes. Whoever still asks the former one begins anew. */
+  /** Moves the cache to the state that results from `changes`. The old state continues with an empty cache. */
   passOn(to: LedgerState, changes: readonly StateChange[]): Reads {
     const reads = new Reads(to);
     reads.#known = this.#known;
@@ -35,7 +38,8 @@ export class Reads {
     this.#forget();
     for (const [key, value] of changes) {
       const name = bytesToText(key);
-      // What was read before it was written, a count or a nonce, will be read again.
+      // Update only cached keys. A value that was read and then written, such as a count or a nonce, will be read
+      // again.
       if (!reads.#known.has(name)) continue;
       reads.#bytes += (value?.length ?? 0) - (reads.#known.get(name)?.length ?? 0);
       reads.#known.set(name, value ?? undefined);
@@ -50,14 +54,14 @@ export class Reads {
 }
 
 /**
- * `get` of a state for whoever decodes what he reads, and changes nothing of it. Rules read the same few entries again and
- * again: the same array comes back, by which its decoded entry is found as well (`remembering`).
+ * A cached `get` for callers that never modify the returned bytes. Rules read the same few entries repeatedly. Each
+ * read returns the same array, which also lets `remembering` find the decoded entry by identity.
  */
 export function readsOf(state: LedgerState): Get {
   return (state.reads ??= new Reads(state)).get;
 }
 
-/** What was read of a state stands in the next one as well, but for the `changes` of the block between them. */
+/** Moves a state's read cache to the next state, applying the `changes` of the block between them. */
 export function carryOverReads(from: LedgerState, to: LedgerState, changes: readonly StateChange[]): void {
   if (from.reads !== undefined && from !== to) to.reads = from.reads.passOn(to, changes);
 }

@@ -16,10 +16,10 @@ export interface StoredRecord {
 }
 
 /**
- * What a storage receipt is signed over (DOMAIN.receipt, with the validator key): 32 bytes that name the chain, the
- * patient and every record of the batch with its header, in order. Who signs says: "I hold these headers and all that
- * they link to, durably, and each header names this patient and this record". Since an id belongs to one writer, a
- * header that somebody saw on its way has receipts for its own record alone.
+ * The 32 bytes that a storage receipt signs (DOMAIN.receipt, with the validator key). They cover the chain, the
+ * patient, and each record of the batch with its header, in order. The signer asserts that it durably stores these
+ * headers and everything that they link, and that each header names this patient and this record. An id belongs to one
+ * writer, so somebody who intercepts a header cannot get receipts for it under another record.
  */
 export function storedHashOf(
   chainId: Uint8Array,
@@ -30,7 +30,7 @@ export function storedHashOf(
   return hash(DOMAIN.stored, chainId, patient, encode(named));
 }
 
-/** Every receipt must be good and of another institution. Whether they are enough, of members, the rule says. */
+/** Checks that every receipt is valid and from a different institution. The rule checks their number and membership. */
 export function receiptFault(
   backend: Backend,
   get: Get,

@@ -16,9 +16,9 @@ export interface Recoverable {
 }
 
 /**
- * All that a node asks of the state before it releases its part of a recovery secret: the window passed without a veto
- * and the recovery is finished, the person is active, still has exactly the keys that it gave, and has a deposit that
- * is not taken back. Gives what the release is made of, or undefined.
+ * Returns what a node needs to release its part of a recovery secret, or undefined if it must not. The recovery must be
+ * finished, the person must be active and still have exactly the keys that it installed, and her deposit must not be
+ * withdrawn.
  */
 export function readRecoverable(get: Get, id: Uint8Array): Recoverable | undefined {
   const [person, recovery, sharing] = [

@@ -14,14 +14,14 @@ import {
   type Resharing,
 } from './schema/index.ts';
 
-/** No holder of a deposit opens it alone, whatever a grant may ask for. */
+/** Minimum threshold of a deposit. No holder can open one alone, even where grants allow a threshold of 1. */
 export const DEPOSIT_THRESHOLD_LEAST = 2;
 
 export function isGrant(held: Held): held is Grant {
   return 'rekeys' in held;
 }
 
-/** What the shares of the present holders are checked against: one list a rekey, or a scalar of a deposit. */
+/** The commitments that verify the current shares: one list for each rekey of a grant, or each scalar of a deposit. */
 export function commitmentsOf(held: Held): readonly (readonly Uint8Array[])[] {
   return isGrant(held) ? held.rekeys.map(({ commitments }) => commitments) : held.commitments;
 }
@@ -31,18 +31,18 @@ export function lockOf(held: Held): Uint8Array | undefined {
   return isGrant(held) ? undefined : held.lock;
 }
 
-/** The threshold among so many new holders: its distance from the least stays. */
+/** The threshold after re-sharing among `members` holders. It keeps its distance from the minimum. */
 export function reshareThreshold(genesis: Genesis, held: Held, members: number): number {
   const kept = thresholdAmong(genesis, held.threshold, held.shares.length, members);
   return isGrant(held) ? kept : Math.min(members, Math.max(DEPOSIT_THRESHOLD_LEAST, kept));
 }
 
-/** True while a grant or deposit opens something. */
+/** Whether a grant or deposit is still in force. */
 export function isLive(get: Get, held: Held, timeMs: number): boolean {
   const isOver = isGrant(held)
     ? held.revokedHeight !== null || held.expiresAtMs <= timeMs
     : held.endedHeight !== null;
-  // Everything of a patient who was erased is erased.
+  // Erasing a patient ends all her grants and deposits.
   return !isOver && readPerson(get, held.patient)?.status !== 'revoked';
 }
 
@@ -53,7 +53,7 @@ export function holdersAmong(get: Get, held: Held, members: readonly { readonly 
   return held.shares.filter(({ node }) => able.some(({ id }) => equalBytes(id, node))).length;
 }
 
-/** True while a grant or deposit opens something and its holders, or their keys, are not those of the epoch. */
+/** Whether a live grant or deposit is held by other members, or under other node keys, than those of the epoch. */
 export function isReshareDue(get: Get, held: Held, epoch: Epoch, timeMs: number): boolean {
   if (!isLive(get, held, timeMs)) return false;
   const { members, number } = epoch;
@@ -69,8 +69,8 @@ export function isSameDeals(a: readonly Uint8Array[], b: readonly Uint8Array[]):
 }
 
 /**
- * True when members have confirmed these deals so that they are settled: all of them at once, or a quorum when the
- * time to object is over. An honest member confirms only what it can use, so a quorum is enough that can.
+ * Whether these deals are settled: all members have confirmed them, or a quorum has and the objection window is over.
+ * An honest member confirms only deals that it can use, so a quorum leaves enough members with working shares.
  */
 export function isSettled(
   get: Get,
@@ -83,7 +83,7 @@ export function isSettled(
   return agreeing >= quorum(members) && isWindowOver(get, deals, timeMs);
 }
 
-/** True when the time to object to these deals is over. */
+/** Whether the objection window for these deals is over. */
 export function isWindowOver(get: Get, deals: readonly Uint8Array[], timeMs: number): boolean {
   const last = Math.max(...deals.map((id) => readDeal(get, id)?.timeMs ?? Infinity));
   return timeMs >= last + RESHARE_WINDOW_MS;

@@ -51,7 +51,7 @@ const STANDS_IN: Right = { whilePatient: 'without-keys' };
 const since = RULES.oneModelOfCare;
 
 const KEY_HOLDERS = { patient: KEYS, guardian: KEYS, doctor: KEYS, cover: KEYS } satisfies Rights;
-/** As far as the ledger is concerned. In practice nobody writes or shares without keys. */
+/** The ledger asks only guardians for keys here. In practice nobody can write or share without them. */
 const IN_CHARGE = { patient: YES, guardian: KEYS, doctor: YES, cover: YES } satisfies Rights;
 const TEAM_DOCTORS = { 'home-doctor': YES, 'team-doctor': YES } satisfies Rights;
 const FULL_TEAM = { ...TEAM_DOCTORS, nurse: YES, program: YES } satisfies Rights;

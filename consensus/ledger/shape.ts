@@ -8,14 +8,14 @@ export type ValueOf<S extends Shape<unknown>> = ReturnType<S>;
 export type Fields = Readonly<Record<string, Shape<unknown>>>;
 export type ValuesOf<F extends Fields> = { -readonly [Name in keyof F]: ValueOf<F[Name]> };
 
-/** `T` as a caller hands it in: nothing is added to its lists. */
+/** A read-only view of `T`, for values that a caller passes in. */
 export type Given<T> = T extends Uint8Array | CID
   ? T
   : T extends readonly (infer Item)[]
     ? readonly Given<Item>[]
     : { [Name in keyof T]: Given<T[Name]> };
 
-/** Private to the room: callers turn it into a `LedgerError` that says which bytes were wrong. */
+/** Internal to the ledger. Callers convert it to a `LedgerError` that says what was being decoded. */
 export class ShapeError extends Error {
   override readonly name = 'ShapeError';
   readonly field: string;
@@ -58,7 +58,7 @@ export function textShape(lengthMin: number, lengthMax: number): Shape<string> {
   };
 }
 
-/** One of a fixed list of words. */
+/** One of a fixed list of values. */
 export function oneOf<const W extends readonly (string | boolean)[]>(words: W): Shape<W[number]> {
   return (value, field) => {
     const found = words.find((word) => word === value);
@@ -67,7 +67,10 @@ export function oneOf<const W extends readonly (string | boolean)[]>(words: W): 
   };
 }
 
-/** One of a fixed list of words, or `unknown` for a word that a later version of the rules wrote. Only for state that no rule judges by it. */
+/**
+ * One of a fixed list of strings, or `unknown` for a string that a later version of the rules wrote. Use it only for
+ * state on which no rule depends.
+ */
 export function oneOfOrUnknown<const W extends readonly string[]>(words: W): Shape<W[number] | 'unknown'> {
   const text = textShape(1, 64);
   return (value, field) => {
@@ -94,7 +97,7 @@ const CODEC_RAW = 0x55;
 const CODEC_DAG_CBOR = 0x71;
 const SHA2_256 = 0x12;
 
-/** A CIDv1 link, sha2-256 over raw or DAG-CBOR bytes: the only links that blocks of this project have. */
+/** A CIDv1 with sha2-256 over raw or DAG-CBOR bytes, which is the only kind of link that this project uses. */
 export const linkShape: Shape<CID> = (value, field) => {
   const cid = CID.asCID(value);
   if (cid === null || cid.version !== 1 || cid.multihash.code !== SHA2_256 || cid.multihash.size !== 32) {
@@ -122,7 +125,9 @@ export function objectShape<T extends object>(fields: { [K in keyof T]: Shape<T[
   };
 }
 
-/** SCHEME 3: 32, 1216 (X-Wing), 32 and 64 bytes. Lengths only; `verifyPublicKeys` checks what they are. */
+/**
+ * Public keys (SCHEME 3) of 32, 1216 (X-Wing), 32 and 64 bytes. This checks lengths; `verifyPublicKeys` checks content.
+ */
 export const publicKeysShape: Shape<PublicKeys> = objectShape<PublicKeys>({
   sign: idShape,
   seal: bytesShape(SEAL_PUBLIC_KEY_BYTES),
@@ -130,7 +135,10 @@ export const publicKeysShape: Shape<PublicKeys> = objectShape<PublicKeys>({
   possession: bytesShape(64),
 });
 
-/** Canonical DAG-CBOR of at most `bytesMax` bytes in the shape, or LedgerError(code) with the field that failed. */
+/**
+ * Decodes canonical DAG-CBOR of at most `bytesMax` bytes and checks its shape. Throws LedgerError(code) with the bad
+ * field.
+ */
 export function decodeShape<T>(
   code: LedgerErrorCode,
   bytes: Uint8Array,

@@ -1,5 +1,5 @@
 /**
- * A person's standing towards a patient: the one answer to "who may" for the ledger's rules, the SDK and the pages.
+ * A person's standing towards a patient: the single authorization check for the ledger's rules, the SDK and the pages.
  * The keys that it reads depend on the values that it finds, so clients call it through `followState`.
  */
 import { equalBytes, toHex, type Scope } from '#crypto';
@@ -117,7 +117,7 @@ class Judge {
     return !this.#patientHasKeys || (right.whilePatient === 'absent' && this.#isPatientSuspended());
   }
 
-  /** Staff act for their institution. Patients and guardians go on when theirs leaves. */
+  /** Staff lose their rights when their institution leaves the network. Patients and guardians keep theirs. */
   statusOf(id: Uint8Array): Status {
     const person = readPerson(this.#get, id);
     if (person?.status !== 'active' && person?.status !== 'suspended') return 'gone';

@@ -5,12 +5,16 @@ import { PageCache, type PageStore } from './map/page-cache.ts';
 import { bytesToText, KEY_BYTES, textToBytes } from './map/tree.ts';
 import { setWords, wordsToBytes } from './map/tree-hash.ts';
 
-/** Number of the page with the top (8, float) | weight (8, float) | hash (32) | any key (32); nothing for the empty state. */
+/**
+ * Size of a stored state's name: root page number (8, float) | weight (8, float) | hash (32) | any key (32). The empty
+ * state has an empty name.
+ */
 const NAME_BYTES = 48 + KEY_BYTES;
 
 /**
- * The states of a chain in pages: the one that was stored last, and the next while it is written. A small state is in memory as
- * well. Of a large one only what changed since is: the rest is read when it is needed, by it and by those that follow from it.
+ * Stores a chain's states as pages: the last stored state, and the next one while it is being written. A small state is
+ * also held in memory. For a large one, only the changes since the last write are in memory, and it and its successors
+ * read the rest on demand.
  */
 export class StoredStates {
   readonly #pages: PageCache;
@@ -20,8 +24,8 @@ export class StoredStates {
   #folder: Folder | undefined;
 
   /**
-   * @param name of the state that was stored last, as `write` gave it; empty for none
-   * @param heldWeightMax a state that weighs less, which is about its bytes, lies in memory as a whole
+   * @param name the last stored state, as `write` returned it; empty if there is none
+   * @param heldWeightMax states below this weight (roughly their size in bytes) are held in memory entirely
    */
   constructor(store: PageStore, name: Uint8Array, heldWeightMax: number) {
     this.#pages = new PageCache(store);
@@ -34,22 +38,24 @@ export class StoredStates {
     this.#isHeld = this.#top.weight < heldWeightMax;
   }
 
-  /** The state that was stored last, read when it is needed. */
+  /** The last stored state, with its pages read on demand. */
   get stored(): LedgerState {
     return new LedgerState(this.#top);
   }
 
-  /** The state that was stored last, as those that follow from it are to be. */
+  /** Opens the last stored state as the base for further blocks, loading all of it if it is small enough. */
   open(): LedgerState {
     return this.#isHeld && this.#top !== null ? new LedgerState(this.#top.whole()) : this.stored;
   }
 
-  /** Are states in memory as a whole? Then nobody reads their pages. A state that was too large once is not until the next start. */
+  /**
+   * Whether states are held in memory entirely, so that no pages are read. Once false, it stays false until a restart.
+   */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Of the state that was stored last: about its bytes. */
+  /** The approximate size of the last stored state, in bytes. */
   get weight(): number {
     return this.#top?.weight ?? 0;
   }
@@ -58,14 +64,14 @@ export class StoredStates {
     return this.#folder !== undefined;
   }
 
-  /** Begins to store a state that followed from the last; those that follow from it may come meanwhile. */
+  /** Starts storing a successor of the last stored state. Later states may be derived from it while it is written. */
   begin({ tree }: LedgerState): void {
     this.#folder = new Folder(this.#pages, tree);
   }
 
   /**
-   * Writes up to so many pages of it.
-   * @returns once all are there, what the state is called, and the numbers of pages that only those before it need
+   * Writes up to `pagesMax` pages of the state that is being stored.
+   * @returns once all pages are written, the state's name and the numbers of the pages that only earlier states need
    */
   write(pagesMax: number): { readonly name: Uint8Array; readonly obsolete: readonly number[] } | undefined {
     const folder = this.#folder;
@@ -77,7 +83,10 @@ export class StoredStates {
     return { name: this.#top === null ? new Uint8Array(0) : nameOf(this.#top), obsolete };
   }
 
-  /** The same state once one is stored: in memory only as far as no page has it, if it is not held, and as `reader` apart. */
+  /**
+   * After a write, returns the same state with its stored subtrees dropped from memory and a new `reader` token. A
+   * state that is held in memory is returned unchanged.
+   */
   renew(state: LedgerState): LedgerState {
     return this.#isHeld || state.tree === null ? state : new LedgerState(folded(state.tree));
   }

@@ -42,7 +42,7 @@ export function personalLockOf(get: Get, id: Uint8Array): LockedReader | undefin
 export const isPersonalBox = ({ reader, keyNumber }: LockedBox, id: Uint8Array): boolean =>
   keyNumber > 0 && equalBytes(reader, id);
 
-/** `lockedReaders`, and then as many suspended readers as one transaction has room for. */
+/** `lockedReaders`, followed by as many suspended readers as fit into one transaction. */
 export function lockedRecipients(get: Get, patient: Uint8Array, moment: Moment): LockedReader[] {
   const readers = lockedReaders(get, patient, moment.timeMs);
   if (!isInForce(get, moment)) return readers;

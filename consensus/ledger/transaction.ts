@@ -13,16 +13,16 @@ import {
   ShapeError,
 } from './shape.ts';
 
-/** The envelope of one kind. All of it is signed. */
+/** A transaction of one kind. The signature covers every field. */
 export interface TransactionOf<K extends TransactionKind> {
   readonly version: 1;
   /** 32 bytes: a transaction of another chain is refused. */
   readonly chainId: Uint8Array;
   /** Person or device id, 32 bytes. */
   readonly sender: Uint8Array;
-  /** Exactly the sender's next one, see `readNonce`; 0 is the registration. */
+  /** The sender's next nonce, exactly (see `readNonce`). The registration has nonce 0. */
   readonly nonce: number;
-  /** The last height whose block may take it, at most EXPIRY_HEIGHTS_MAX ahead. */
+  /** The last height at which it may be committed, at most EXPIRY_HEIGHTS_MAX ahead. */
   readonly expiresAtHeight: number;
   readonly kind: K;
   readonly body: Bodies[K];
@@ -78,13 +78,13 @@ export function signTransaction(
   return encode([signedBytes, signTagged(backend, DOMAIN.transactionSignature, signedBytes, secretKey)]);
 }
 
-/** The id of a transaction: 32 bytes over its wire form. */
+/** The id of a transaction: the 32-byte hash of its wire form. */
 export function hashTransaction(wire: Uint8Array): Uint8Array {
   return hash(DOMAIN.transaction, wire);
 }
 
 /**
- * Shape, bounds and canonical form of a wire transaction of at most TRANSACTION_BYTES_MAX bytes.
+ * Decodes a wire transaction of at most TRANSACTION_BYTES_MAX bytes, checking its shape, bounds and canonical form.
  * Throws LedgerError('transaction-malformed') with the field that failed.
  */
 export function decodeTransaction(wire: Uint8Array): DecodedTransaction {
@@ -140,22 +140,24 @@ function decodeWithId(wire: Uint8Array, id: Uint8Array): DecodedTransaction {
   return { transaction, hash: id, wire, signedBytes, signature };
 }
 
-/** Wire bytes of the transactions that a `TransactionDecoder` remembers. Decoded, anchors take 19 times as much memory. */
+/** Limit on the wire bytes that a `TransactionDecoder` caches. A decoded anchor takes 19 times as much memory. */
 export const DECODED_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Emptied when it is forgotten: what a weak map holds would else live on until the next full collection. */
+/**
+ * A cache entry. Eviction clears `decoded`, or the WeakMap would keep it alive until the next full garbage collection.
+ */
 interface Remembered {
   readonly name: string;
   decoded: DecodedTransaction | undefined;
 }
 
 /**
- * `decodeTransaction` that remembers the newest answers by the transaction's id, so that a node decodes what is submitted,
- * proposed and committed once. What it gives is shared and must not be changed.
+ * `decodeTransaction` with a cache by transaction id, so that a node decodes a transaction only once while it is
+ * submitted, proposed and committed. Results are shared and must not be modified.
  */
 export class TransactionDecoder {
   readonly #known = new Map<string, Remembered>();
-  /** By the very bytes: these are asked for again and again while their block is made. */
+  /** Lookup by array identity, which avoids hashing bytes that are decoded repeatedly while their block is built. */
   readonly #same = new WeakMap<Uint8Array, Remembered>();
   readonly #bytesMax: number;
   #bytes = 0;
@@ -164,17 +166,19 @@ export class TransactionDecoder {
     this.#bytesMax = bytesMax;
   }
 
-  /** @throws LedgerError `transaction-malformed`, each time: only what is well-formed is remembered */
+  /** @throws LedgerError `transaction-malformed`; failures are not cached */
   decode(wire: Uint8Array): DecodedTransaction {
     return this.#same.get(wire)?.decoded ?? this.#decodeOnce(wire);
   }
 
-  /** As `decode`, but remembers nothing new. A pass over old blocks would fill the cache with entries that are never forgotten. */
+  /**
+   * Like `decode`, but adds nothing to the cache. A pass over old blocks would fill it with entries that nobody evicts.
+   */
   peek(wire: Uint8Array): DecodedTransaction {
     return this.#same.get(wire)?.decoded ?? decodeTransaction(wire);
   }
 
-  /** Nobody will ask for these very bytes again. */
+  /** Evicts these arrays, which will not be decoded again. */
   forget(wires: readonly Uint8Array[]): void {
     for (const wire of wires) this.#drop(this.#same.get(wire));
   }
@@ -194,7 +198,7 @@ export class TransactionDecoder {
     return decoded;
   }
 
-  /** Gives the bytes that are left. */
+  /** Evicts an entry, and returns the number of bytes that remain cached. */
   #drop(remembered: Remembered | undefined): number {
     if (remembered?.decoded === undefined) return this.#bytes;
     this.#known.delete(remembered.name);

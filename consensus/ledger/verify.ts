@@ -13,7 +13,9 @@ import {
 } from './schema/index.ts';
 import { verifyTransactionSignature, type DecodedTransaction } from './transaction.ts';
 
-/** Remembers the key under which a transaction passed `verifyTransaction` on this node, while somebody has the very object. */
+/**
+ * Remembers the keys under which a transaction passed `verifyTransaction`, for as long as its decoded object is alive.
+ */
 export class VerifiedCache implements VerifiedTransactions {
   readonly #keys = new WeakMap<DecodedTransaction, Uint8Array>();
 
@@ -28,10 +30,9 @@ export class VerifiedCache implements VerifiedTransactions {
 }
 
 /**
- * All that is true of a transaction whatever the state is, once the sender's key (32 bytes) is known: the signature,
- * proofs of possession of new keys, storage receipts (`get` gives the keys of institutions). Keys may
- * change, so the answer "good" is kept in `context.verified`, beside the keys of all signers, and nothing is checked
- * twice on one node. Gives the fault, or undefined.
+ * Runs the checks that depend only on the signers' keys: the sender's signature, proofs of possession of new keys, and
+ * storage receipts (`get` supplies the institutions' keys). `context.verified` caches a success so that a node checks
+ * nothing twice. Keys can change, so the cache entry includes those of all signers. Returns a refusal, or undefined.
  */
 export function verifyTransaction(
   backend: Backend,
@@ -92,7 +93,10 @@ function faultOf(
   return undefined;
 }
 
-/** Keys that are new in a transaction prove themselves, and have signed what they are to be: `isMeant` says of whom. */
+/**
+ * Checks that new keys have a proof of possession and have signed their assignment to `whose`, which `isMeant`
+ * verifies.
+ */
 function newKeysFault(
   backend: Backend,
   chainId: Uint8Array,

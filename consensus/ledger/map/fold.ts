@@ -4,26 +4,26 @@ import { below, PagePart, StoredPage } from './page-tree.ts';
 import { Branch, Folded, Leaf, PAGE_WEIGHT_MAX, type Tree } from './tree.ts';
 import { copyWords } from './tree-hash.ts';
 
-/** A page of pages holds a subtree of up to so many times the weight of those in a page below it. */
+/** The factor by which the maximum weight of a page's subtree grows from one layer to the next. */
 const FANOUT = 64;
-/** What weighs less has no page of its own where it lies beside pages. */
+/** Minimum weight for a subtree to get its own page. Lighter ones are stored inline in the page above. */
 const ALONE_WEIGHT_MIN = PAGE_WEIGHT_MAX / 8;
 
 /**
- * Writes a tree as pages, some at a time: those that are there stay, and only what has changed is written. Where a page begins
- * follows from the weights alone: on layer 0 with each largest subtree that fits into a page, on a layer above with each
- * largest one of FANOUT times that weight.
+ * Writes a tree to pages incrementally, reusing the pages of unchanged subtrees. Page boundaries depend only on
+ * weights: on layer 0 a page holds a largest subtree that fits into one page, and each layer above holds subtrees of up
+ * to FANOUT times the weight of the layer below.
  */
 export class Folder {
   readonly #pages: PageCache;
   readonly #tree: Tree | null;
-  /** What is to be written, and how much of it is. */
+  /** The subtrees that need a new page. The first `#written` of them are done. */
   readonly #changed: Tree[] = [];
   #written = 0;
-  /** Numbers of the pages that stay. */
+  /** Numbers of the existing pages that are reused. */
   readonly #kept = new Set<number>();
 
-  /** The page with the top, once all are there; null for the empty tree. */
+  /** The root page, once all pages are written; null for the empty tree. */
   top: StoredPage | null = null;
 
   constructor(pages: PageCache, tree: Tree | null) {
@@ -32,7 +32,7 @@ export class Folder {
     this.#find(tree, Number.POSITIVE_INFINITY);
   }
 
-  /** Writes up to so many pages. @returns whether all are there */
+  /** Writes up to `pagesMax` pages. @returns whether the whole tree is written */
   write(pagesMax: number): boolean {
     const end = Math.min(this.#written + pagesMax, this.#changed.length);
     for (; this.#written < end; this.#written++) this.#store(this.#changed[this.#written] as Tree);
@@ -41,7 +41,7 @@ export class Folder {
     return true;
   }
 
-  /** Numbers of the pages of a former tree that the written one does without. */
+  /** The numbers of a former tree's pages that the written tree no longer uses. */
   obsoleteOf(former: StoredPage): number[] {
     const obsolete: number[] = [];
     if (!this.#kept.has(former.number)) this.#addObsolete(former, obsolete);
@@ -58,7 +58,7 @@ export class Folder {
     }
   }
 
-  /** Finds what has no page yet and is to have one below one of this layer: subtrees before what they are part of. */
+  /** Collects the subtrees that need a new page below a page of `layer`, children before their parents. */
   #find(tree: Tree | null, layer: number): void {
     if (!(tree instanceof Branch || tree instanceof PagePart) || tree.stored !== undefined) return;
     const own = layerOf(tree);
@@ -85,24 +85,25 @@ export class Folder {
   }
 
   #bytesOf(tree: Tree): Uint8Array {
-    // As a change has made it.
+    // `changedPage` has already built these bytes.
     if (tree instanceof PagePart && tree.isWhole && !tree.page.hasPages) return tree.page.bytes;
     const content = new PageContent();
     this.#gather(tree, layerOf(tree), content);
     return content.bytes();
   }
 
-  /** Adds a subtree to a page of this layer: as a reference where it has a page of its own. */
+  /** Adds a subtree to a page of `layer`, as a reference if the subtree has its own page. */
   #gather(tree: Tree, layer: number, content: PageContent): void {
     if (hasPage(tree, layer)) content.add(this.#store(tree));
     else if (tree instanceof Leaf) content.add(tree);
     else if (tree instanceof PagePart) {
-      // Its ends lie in a page of this layer or a higher one, so they are not heavy enough to be more, nor light enough to be less.
+      // The part comes from a page of this layer or a higher one, so its ends can be copied without splitting or
+      // inlining any.
       tree.stored = undefined;
       for (const number of tree.page.numbers(tree.from, tree.to)) this.#kept.add(number);
       content.add(tree);
     } else if (tree instanceof Folded) {
-      // It had a page of its own, and has none any more.
+      // The subtree had its own page, and is now inlined into this one.
       if (tree instanceof StoredPage) tree.release();
       this.#gather(tree.open(), layer, content);
     } else {
@@ -114,7 +115,7 @@ export class Folder {
   }
 }
 
-/** The same tree, with nothing in memory of what is in pages. */
+/** Returns the same tree with each stored subtree replaced by a reference to its page, which frees its memory. */
 export function folded(tree: Tree): Tree {
   if (tree instanceof PagePart) return tree.stored ?? tree;
   if (!(tree instanceof Branch)) return tree;
@@ -123,7 +124,7 @@ export function folded(tree: Tree): Tree {
   return left === tree.left && right === tree.right ? tree : new Branch(tree.bit, left, right, tree);
 }
 
-/** Has a subtree a page of its own below one of this layer? */
+/** Whether a subtree gets its own page when its parent page is on `layer`. */
 const hasPage = (tree: Tree, layer: number): boolean =>
   layerOf(tree) < layer && tree.weight >= ALONE_WEIGHT_MIN;
 

@@ -23,7 +23,7 @@ export type Outline = readonly (number | readonly [root: Uint8Array, from: Uint8
 export interface PieceContent {
   /** Roughly its size in bytes. */
   readonly weight: number;
-  /** In order of key. */
+  /** The piece's rows, sorted by key. */
   rows(): StateChange[];
   /** Descends until a piece weighs at most `weightMax` or lies `depthMax` branches deep, so it names at most 2^depthMax pieces. */
   outline(weightMax: number, depthMax: number): Outline;
@@ -104,7 +104,7 @@ function outlineOf(tree: Tree, least: string, weightMax: number, depthMax: numbe
 const rowsOf = (tree: Tree): StateChange[] =>
   Array.from(leavesOf(tree), ({ key, value }): StateChange => [textToBytes(key), textToBytes(value)]);
 
-/** The least key with the prefix of the right half of a branch. */
+/** The smallest key that has the prefix of a branch's right child. */
 function leastOf(right: Tree, bit: number): string {
   const bytes = textToBytes(right instanceof Leaf ? right.key : right.sample);
   const last = bit >> 3;

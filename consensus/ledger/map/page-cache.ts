@@ -1,17 +1,21 @@
 import { Page, type PageSource } from './page.ts';
 
 const CACHE_BYTES_MAX = 24 * 1024 * 1024;
-/** What a page takes in memory beside its bytes. */
+/** Memory overhead of a cached page, in addition to its bytes. */
 const OBJECTS_BYTES = 400;
 
-/** Whole pages by number. With each goes a mark, 32 bits of its hash: no other page is to be taken for it. */
+/**
+ * Stores pages by number. Each has a mark, 32 bits of its subtree's hash, so that reading the wrong page is detected.
+ */
 export interface PageStore {
   read(number: number, mark: number): Uint8Array;
-  /** The bytes are good until this returns. */
+  /** Stores a page and returns its number. The bytes are valid only during the call. */
   add(page: Uint8Array, mark: number): number;
 }
 
-/** Pages as they are read, and the newest of them in memory: in two generations, of which the older goes as a whole. */
+/**
+ * A cache of recently read pages, in two generations. When the young one is full, the old one is dropped as a whole.
+ */
 export class PageCache implements PageSource {
   readonly #store: PageStore;
   #young = new Map<number, Page>();
@@ -27,7 +31,8 @@ export class PageCache implements PageSource {
     if (young !== undefined) return young;
     const old = this.#old.get(number);
     const found = old ?? new Page(this, this.#store.read(number, mark));
-    // Pages are read side by side into large arrays: one that stays would keep all its neighbours in memory, and uncounted.
+    // Pages are read into large shared buffers. Copy a long-lived page, or it would keep its whole buffer alive,
+    // uncounted.
     const isStaying = old !== undefined || found.hasPages;
     const isShared = found.bytes.buffer.byteLength > found.bytes.length;
     const page = isStaying && isShared ? new Page(this, found.bytes.slice()) : found;
@@ -41,7 +46,7 @@ export class PageCache implements PageSource {
     return page;
   }
 
-  /** Its number may be that of a page which nobody needs any more. */
+  /** The store may reuse the number of an obsolete page, so any cached page with that number is evicted. */
   add(page: Uint8Array, mark: number): number {
     const number = this.#store.add(page, mark);
     this.#young.delete(number);

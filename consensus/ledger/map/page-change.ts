@@ -4,13 +4,14 @@ import { bitOf, END_BYTES, KEY_BITS, Leaf, PAGE_WEIGHT_MAX, type Change } from '
 import { hashBranch, setWords, zeroWords, type Words } from './tree-hash.ts';
 
 /**
- * What a new value under a key makes of several ends: their bytes in one copy, and only the hashes above the key anew. That is
- * what most changes of a large state are. Undefined where it is more, or nothing.
+ * Fast path for the commonest change in a large state: sets one key within a range of a page's ends, by copying their
+ * bytes and rehashing only the branches above the key. Returns undefined if the change is a removal or changes nothing,
+ * if the page has child pages, or if the result does not fit into a page.
  */
 export function changedPage({ page, from, to }: Ends, { key, value }: Change): Page | undefined {
   if (value === null || page.hasPages) return undefined;
   const apart = page.difference(page.beside(key, from, to, KEY_BITS).from, key);
-  // A new key goes before or after everything that has more in common than with it.
+  // A new key goes directly before or after the subtree whose keys share more bits with each other than with it.
   const beside = page.beside(key, from, to, apart);
   const isThere = apart === KEY_BITS;
   if (isThere && page.value(beside.from) === value) return undefined;
@@ -29,11 +30,11 @@ export function changedPage({ page, from, to }: Ends, { key, value }: Change): P
   return changed;
 }
 
-/** Of one branch at a time: no object is made for a hash. */
+/** Scratch space for one branch at a time, to avoid allocating an object for each hash. */
 const above = zeroWords();
 const other = zeroWords();
 
-/** Makes the hashes of all branches over the ends [from, to) anew that have this leaf, at this end, below. */
+/** Rehashes the branches over the ends [from, to) that lie on the path to `leaf`, which is at index `end`. */
 function hashAbove(writer: PageWriter, page: Page, from: number, to: number, end: number, leaf: Leaf): Words {
   if (to - from === 1) return leaf;
   const bit = page.branchBit(from, to);

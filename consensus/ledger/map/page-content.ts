@@ -7,7 +7,7 @@ type Piece = Leaf | Reference | Ends;
 
 const isEnds = (piece: Piece): piece is Ends => 'from' in piece;
 
-/** What a page is to hold, gathered from left to right before it is known how long it gets. */
+/** Collects a page's content from left to right, before its size is known. */
 export class PageContent {
   readonly #pieces: Piece[] = [];
   /** The branch between each piece and the next. */
@@ -17,7 +17,7 @@ export class PageContent {
     this.#pieces.push(piece);
   }
 
-  /** The branch whose halves meet between the last piece and the next. */
+  /** Adds the branch whose children meet between the last piece and the next. */
   join(branch: Words): void {
     this.#joints.push(branch);
   }

@@ -4,7 +4,7 @@ import type { Ends } from './page-writer.ts';
 import { Branch, Folded, Leaf, type Change } from './tree.ts';
 import { setWords, zeroWords } from './tree-hash.ts';
 
-/** Several ends of a page, as the subtree that they are. */
+/** The subtree that is formed by a range of a page's ends. */
 export class PagePart extends Folded {
   readonly from: number;
   readonly to: number;
@@ -29,19 +29,19 @@ export class PagePart extends Folded {
     return this.#page ?? (this.#stored as StoredPage).page;
   }
 
-  /** Is it all that is in its page? */
+  /** Whether this part covers its whole page. */
   get isWhole(): boolean {
     return this.to - this.from === this.page.size;
   }
 
-  /** The page that has this subtree alone, if any. */
+  /** The stored page that holds exactly this subtree, if any. */
   get stored(): StoredPage | undefined {
     return this.#stored;
   }
 
   set stored(stored: StoredPage | undefined) {
     const { page } = this;
-    // What is on the disk as it is here need not be in memory.
+    // Once the same bytes are on disk, the copy in memory can be dropped.
     this.#page = stored !== undefined && this.isWhole ? undefined : page;
     this.#stored = stored;
   }
@@ -70,7 +70,7 @@ export class PagePart extends Folded {
   }
 }
 
-/** A subtree that has a page of its own, as the page above names it: with its hash and any key below. */
+/** A reference to a subtree that has its own page, as the parent page stores it: with its hash and one of its keys. */
 export class StoredPage extends Folded {
   readonly source: PageSource;
   readonly number: number;
@@ -78,7 +78,7 @@ export class StoredPage extends Folded {
   readonly sample: string;
   #released: Page | undefined;
 
-  /** Its hash is to be set. */
+  /** The caller must set the hash. */
   constructor(source: PageSource, number: number, weight: number, sample: string) {
     super();
     this.source = source;
@@ -95,7 +95,7 @@ export class StoredPage extends Folded {
     return this.#released !== undefined;
   }
 
-  /** The subtree lies in another page from now on. Who has this one in a tree reads on from memory. */
+  /** Call when the subtree moves into another page. Trees that still hold this reference then read a copy in memory. */
   release(): void {
     this.#released = this.page;
   }
@@ -109,7 +109,7 @@ export class StoredPage extends Folded {
     return branch;
   }
 
-  /** The subtree with everything below in memory. */
+  /** Loads the whole subtree into memory. */
   whole(): Leaf | Branch {
     const { page } = this;
     const tree = whole(page, 0, page.size);
@@ -128,7 +128,7 @@ export class StoredPage extends Folded {
   }
 }
 
-/** The page that an end stands for. */
+/** The child page that an end refers to. */
 export function below(page: Page, end: number): StoredPage {
   const stored = new StoredPage(page.source, page.numberOf(end), page.weightOf(end), page.key(end));
   setWords(stored, page.bytes, page.payloadAt(end) + 16);
@@ -141,7 +141,7 @@ function subtree(page: Page, from: number, to: number): Leaf | Folded {
   return page.isPage(from) ? below(page, from) : new Leaf(page.key(from), page.value(from));
 }
 
-/** As `subtree`, with everything below in memory. */
+/** Like `subtree`, but loads all of it into memory. */
 function whole(page: Page, from: number, to: number): Leaf | Branch {
   if (to - from === 1)
     return page.isPage(from) ? below(page, from).whole() : new Leaf(page.key(from), page.value(from));

@@ -9,21 +9,24 @@ export interface Ends {
   readonly to: number;
 }
 
-/** A subtree that has a page of its own: its number, weight, any key below, and its hash. */
+/**
+ * A reference to a subtree that has its own page: the page's number, and the subtree's weight, hash and one of its
+ * keys.
+ */
 export interface Reference extends Words {
   readonly number: number;
   readonly weight: number;
   readonly sample: string;
 }
 
-/** Writes a page down from left to right, as `page.ts` has it. */
+/** Serializes a page from left to right, in the format that `page.ts` describes. */
 export class PageWriter {
   readonly bytes: Uint8Array;
   readonly #view: DataView;
   readonly #keys: number;
   readonly #hashes: number;
   readonly #payloads: number;
-  /** How many ends there are so far, and where the payload of the next one goes. */
+  /** The number of ends written so far, and the offset of the next payload. */
   #size = 0;
   #payload: number;
 
@@ -51,7 +54,7 @@ export class PageWriter {
     this.#ended(this.#payload + REFERENCE_BYTES, 1);
   }
 
-  /** Keys, hashes and payloads in one piece each. */
+  /** Copies a range of another page's ends, with one copy each for the keys, the hashes and the payloads. */
   ends({ page, from, to }: Ends): void {
     if (from === to) return;
     const { bytes } = this;
@@ -63,7 +66,7 @@ export class PageWriter {
       this.#ended(shift + page.payloadAt(end + 1), page.isPage(end) ? 1 : 0);
   }
 
-  /** The branch whose halves meet after so many ends. */
+  /** Writes the hash of the branch whose children meet after `middle` ends. */
   branch(hash: Words, middle = this.#size): void {
     this.#words(hash, this.#hashes + 32 * (middle - 1));
   }
@@ -92,7 +95,9 @@ export class PageWriter {
   }
 }
 
-/** Pages lie side by side in larger arrays: to make one for each takes longer than to fill it. */
+/**
+ * Pages are allocated from shared buffers of this size, because allocating one for each page is slower than filling it.
+ */
 const ROOM_BYTES = 64 * 1024;
 let room = new Uint8Array(0);
 

@@ -1,9 +1,10 @@
 import { bitOf, bytesToText, END_BYTES, KEY_BITS, KEY_BYTES } from './tree.ts';
 
 /**
- * A page is a part of the tree in one piece: its ends in order of key, and the hashes of the branches between them. A branch
- * is the gap between two neighbours in which its halves meet, so there are no pointers. An end is a key with its value, or a
- * subtree that has a page of its own, with any key of it. Numbers are big-endian.
+ * A page is part of the tree as one byte string. It holds its ends, sorted by key, and the hashes of the branches
+ * between them. An end is either a key with its value, or a reference to a child page with one of that page's keys.
+ * Each branch corresponds to the gap between two adjacent ends where its children meet, so no pointers are needed.
+ * Numbers are big-endian.
  *
  *   page   = n, or n + 2^31 if any end is a page (4) | n x (end of the payload << 1 | is a page) (4) | n x key (32) | n-1 x hash (32) | payloads
  *   payload = value, or number of the page (8, float) | weight (8, float) | hash (32)
@@ -12,19 +13,19 @@ export const PAGE_HEAD_BYTES = 4;
 export const REFERENCE_BYTES = 48;
 export const HAS_PAGES = 2 ** 31;
 
-/** Where pages come from. They are never changed: what is written anew gets a new number. */
+/** A source of pages. Pages are immutable: a rewritten page gets a new number. */
 export interface PageSource {
-  /** @param mark `h0` of its subtree: another page than the one that was meant is refused */
+  /** @param mark `h0` of the expected subtree; a page with a different mark is refused */
   page(number: number, mark: number): Page;
 }
 
-/** The bytes of a page and where it came from. */
+/** A page's bytes, and the source from which its child pages are read. */
 export class Page {
   readonly source: PageSource;
   readonly bytes: Uint8Array;
-  /** How many ends. */
+  /** The number of ends. */
   readonly size: number;
-  /** Does any end stand for a page? */
+  /** Whether any end refers to a child page. */
   readonly hasPages: boolean;
   readonly #view: DataView;
 
@@ -37,17 +38,17 @@ export class Page {
     this.size = ends % HAS_PAGES;
   }
 
-  /** Where the key of an end stands. */
+  /** The offset of an end's key. */
   keyAt(end: number): number {
     return PAGE_HEAD_BYTES + 4 * this.size + KEY_BYTES * end;
   }
 
-  /** Where the hash of the branch stands whose halves meet after this end. */
+  /** The offset of the hash of the branch whose children meet after this end. */
   hashAt(end: number): number {
     return PAGE_HEAD_BYTES + (4 + KEY_BYTES) * this.size + 32 * end;
   }
 
-  /** Where the payload of an end begins; with `size` the end of the last. */
+  /** The offset of an end's payload. For `size`, it is the offset just after the last payload. */
   payloadAt(end: number): number {
     const first = PAGE_HEAD_BYTES + END_BYTES * this.size - 32;
     return end === 0 ? first : first + (this.#view.getUint32(PAGE_HEAD_BYTES + 4 * (end - 1)) >>> 1);
@@ -65,12 +66,12 @@ export class Page {
     return bytesToText(this.bytes.subarray(this.payloadAt(end), this.payloadAt(end + 1)));
   }
 
-  /** The number of the page that an end stands for. */
+  /** The number of the child page that an end refers to. */
   numberOf(end: number): number {
     return this.#view.getFloat64(this.payloadAt(end));
   }
 
-  /** How heavy a subtree is that an end stands for. */
+  /** The weight of the subtree that an end refers to. */
   weightOf(end: number): number {
     return this.#view.getFloat64(this.payloadAt(end) + 8);
   }
@@ -83,7 +84,7 @@ export class Page {
     return sum;
   }
 
-  /** Of the pages that the ends [from, to) stand for. */
+  /** The numbers of the child pages that the ends [from, to) refer to. */
   numbers(from: number, to: number): number[] {
     const numbers: number[] = [];
     for (let end = from; this.hasPages && end < to; end++)
@@ -91,7 +92,7 @@ export class Page {
     return numbers;
   }
 
-  /** The value under a key that can only be below the ends [from, to). */
+  /** Looks up a key whose path leads into the ends [from, to). */
   find(key: string, from: number, to: number): string | undefined {
     const end = this.beside(key, from, to, KEY_BITS).from;
     if (this.isPage(end)) {
@@ -101,7 +102,10 @@ export class Page {
     return this.difference(end, key) === KEY_BITS ? this.value(end) : undefined;
   }
 
-  /** Where the path of a key through the ends [from, to) leads, up to the first branch that is not over a bit before this one. */
+  /**
+   * Follows a key's path through the ends [from, to), and returns the range at the first branch on bit `bitsMax` or
+   * later.
+   */
   beside(key: string, from: number, to: number, bitsMax: number): { from: number; to: number } {
     let [low, high] = [from, to];
     while (high - low > 1) {
@@ -114,7 +118,7 @@ export class Page {
     return { from: low, to: high };
   }
 
-  /** The first bit in which the key of an end differs from another one; KEY_BITS when it is the same. */
+  /** The first bit in which an end's key differs from `key`; KEY_BITS if they are equal. */
   difference(end: number, key: string): number {
     const at = this.keyAt(end);
     for (let i = 0; i < KEY_BYTES; i++) {
@@ -124,7 +128,7 @@ export class Page {
     return KEY_BITS;
   }
 
-  /** The first bit in which the keys of the ends [from, to) differ, two at least. */
+  /** The first bit in which the keys of the ends [from, to) differ. The range must have at least two ends. */
   branchBit(from: number, to: number): number {
     const { bytes } = this;
     const [first, last] = [this.keyAt(from), this.keyAt(to - 1)];
@@ -133,7 +137,7 @@ export class Page {
     return 8 * i + Math.clz32((bytes[first + i] as number) ^ (bytes[last + i] as number)) - 24;
   }
 
-  /** The first end in [from, to) whose key has the bit set in which they branch. */
+  /** The first end in [from, to) whose key has the branching bit set. */
   middle(from: number, to: number, bit: number): number {
     const [byte, mask] = [this.keyAt(0) + (bit >> 3), 0x80 >> (bit & 7)];
     let [low, high] = [from + 1, to - 1];

@@ -5,7 +5,7 @@ import { bitOf, Branch, bytesToText, Folded, KEY_BYTES, textToBytes, type Leaf, 
 import { hashBranch, hashLeaf, setWords, wordsToBytes, zeroWords, type Words } from './tree-hash.ts';
 
 /**
- * A proof is the part of the tree that the keys touch, in pre-order; all that is shared is there once.
+ * A proof is the part of the tree that the keys touch, in pre-order; shared nodes appear only once.
  *
  *   proof  = version (1 byte, 1) | node            or, for the empty tree, version | 0
  *   node   = 1 | hash (32)                         a subtree that no key leads into
@@ -13,8 +13,8 @@ import { hashBranch, hashLeaf, setWords, wordsToBytes, zeroWords, type Words } f
  *          | 3 | key (32) | length (4, big-endian) | value       a key that is present
  *          | 4 | key (32) | hash of the value (32)               where the path of an absent key ends
  *
- * Why an absence is proven by another key's leaf: the root fixes one path for every key (go by the bit each branch
- * names), so a key that is present can only be the leaf at the end of its own path.
+ * Another key's leaf proves an absence because the root fixes one path for every key: at each branch, follow the bit
+ * that it names. A key that is present can only be the leaf at the end of its own path.
  */
 const PROOF_VERSION = 1;
 const EMPTY = 0;
@@ -23,7 +23,7 @@ const BRANCH = 2;
 const VALUE = 3;
 const OTHER = 4;
 
-/** One proof for up to PROOF_KEYS_MAX keys of 32 bytes, present or absent; `root` is the hash of the tree. */
+/** Builds one proof of presence or absence for up to PROOF_KEYS_MAX keys of 32 bytes. */
 export function prove(tree: Tree | null, keys: readonly Uint8Array[]): Uint8Array {
   const wanted = [...new Set(keys.map(checkedKey))];
   if (wanted.length > PROOF_KEYS_MAX) throw new LedgerError('proof-invalid', { field: 'keys' });
@@ -77,9 +77,9 @@ type Shown =
   | { kind: 'leaf'; words: Words; key: string; value: Uint8Array | undefined };
 
 /**
- * What the state with this root (32 bytes) holds under each key: its value, or undefined when it is proven absent.
- * The map is keyed by the lowercase hex of the key and holds every key asked for.
- * Throws LedgerError('proof-invalid') unless the proof hashes to the root and covers every key.
+ * Verifies a proof against a 32-byte state root. Returns a map from each requested key, in lowercase hex, to its value,
+ * or to undefined if it is proven absent. Throws LedgerError('proof-invalid') unless the proof hashes to the root and
+ * covers every key.
  */
 export function verifyProof(
   root: Uint8Array,
@@ -105,7 +105,7 @@ function valueIn(shown: Shown | undefined, key: string): Uint8Array | undefined 
   return node.value ?? invalid('coverage');
 }
 
-/** Reads one node; bits grow on the way down, which bounds the depth at 256. */
+/** Reads one node. Bit numbers must increase on the way down, which limits the depth to 256. */
 function readNode(reader: ByteReader, above: number): Shown | undefined {
   const kind = reader.byte();
   const words = zeroWords();

@@ -8,7 +8,7 @@ import { bytesOfWords } from '#crypto/words';
  *   branch = SHA-256( T(stateNode) | T(stateNode) | left | right | bit )        bit: one byte
  */
 
-/** A hash as eight 32-bit words, as tree nodes keep it: small integers inside the object, no array of their own. */
+/** A hash as eight 32-bit words. Tree nodes store these inline, which avoids a separate array for each hash. */
 export interface Words {
   h0: number;
   h1: number;

@@ -13,11 +13,13 @@ import { copyWords, hashBranch, hashLeaf, type Words } from './tree-hash.ts';
 export type Tree = Leaf | Branch | Folded;
 
 export const KEY_BYTES = 32;
-/** What a key takes in a page (`page.ts`) beside its value: the key, a hash and where the value ends. */
+/**
+ * The bytes that an entry takes in a page (`page.ts`) besides its value: the key, a hash and the value's end offset.
+ */
 export const END_BYTES = KEY_BYTES + 32 + 4;
-/** How heavy a subtree may be that fits into one page; a larger value has a page of its own. */
+/** Maximum weight of a subtree that fits into one page. A larger value gets a page to itself. */
 export const PAGE_WEIGHT_MAX = 4000;
-/** More than the number of any bit of a key. */
+/** The number of bits in a key, which is greater than any bit index. */
 export const KEY_BITS = 8 * KEY_BYTES;
 
 export class Leaf {
@@ -47,10 +49,10 @@ export class Branch {
   readonly bit: number;
   readonly left: Tree;
   readonly right: Tree;
-  /** Any key below: it has the prefix that all keys of this subtree share. */
+  /** One of the subtree's keys. It has the prefix that all of them share. */
   readonly sample: string;
   #weight = 0;
-  /** The page that has this subtree, if any. */
+  /** The page that stores this subtree, if any. */
   stored: Folded | undefined = undefined;
   h0 = 0;
   h1 = 0;
@@ -61,7 +63,7 @@ export class Branch {
   h6 = 0;
   h7 = 0;
 
-  /** @param known the hash, where it need not be computed */
+  /** @param known the branch's hash, if it is already known */
   constructor(bit: number, left: Tree, right: Tree, known?: Words) {
     this.bit = bit;
     this.left = left;
@@ -71,14 +73,19 @@ export class Branch {
     else copyWords(this, known);
   }
 
-  /** The sum of what its keys weigh: by that the tree is divided into pages (`fold.ts`). Most branches are never asked. */
+  /**
+   * The total weight of the subtree's entries, which decides page boundaries (`fold.ts`). It is lazy, as most branches
+   * never need it.
+   */
   get weight(): number {
     if (this.#weight === 0) this.#weight = this.left.weight + this.right.weight;
     return this.#weight;
   }
 }
 
-/** A subtree that is in a page (`page.ts`) and not in memory as nodes: its hash is known, and it opens at its top. */
+/**
+ * A subtree that is stored in a page (`page.ts`) rather than as nodes. Its hash is known, and `open` expands its root.
+ */
 export abstract class Folded {
   h0 = 0;
   h1 = 0;
@@ -89,12 +96,12 @@ export abstract class Folded {
   h6 = 0;
   h7 = 0;
 
-  /** Any key below. */
+  /** One of the subtree's keys. */
   abstract readonly sample: string;
   abstract readonly weight: number;
   abstract open(): Leaf | Branch;
   abstract find(key: string): string | undefined;
-  /** The subtree after a change, where that is done without opening it. */
+  /** Applies a change without expanding the subtree. Returns undefined if that is not possible. */
   abstract changed(change: Change): Folded | undefined;
 }
 
@@ -104,10 +111,10 @@ export interface Change {
   readonly value: string | null;
 }
 
-/** Engines take arguments from a plain list twice as fast as from bytes. */
+/** A reusable plain array, because engines spread arguments from one twice as fast as from a Uint8Array. */
 const keyLetters = Array.from({ length: KEY_BYTES }, () => 0);
 
-/** One character below 256 per byte. */
+/** Converts bytes to a string with one character for each byte. */
 export function bytesToText(bytes: Uint8Array): string {
   if (bytes.length === KEY_BYTES) {
     for (let i = 0; i < KEY_BYTES; i++) keyLetters[i] = bytes[i] as number;
@@ -162,7 +169,7 @@ export function update(tree: Tree | null, changes: readonly Change[]): Tree | nu
   return updateRange(tree, changes, 0, changes.length, 0);
 }
 
-/** @param same how many bits the keys of the tree and of the changes are known to begin with alike */
+/** @param same the number of leading bits that the tree's keys and the changes are known to share */
 function updateRange(
   tree: Tree | null,
   changes: readonly Change[],
@@ -180,7 +187,7 @@ function updateRange(
     const updated = updateRange(opened, changes, from, to, same);
     return updated === opened ? tree : updated;
   }
-  // Most branches follow their parent without a bit between, and their sample need not be fetched from memory.
+  // Most branches split on the bit right after their parent's, so their sample need not be loaded.
   const apart = tree.bit === same ? same : firstApart(tree.sample, changes, from, to);
   if (apart >= tree.bit) {
     const middle = splitAt(changes, from, to, tree.bit);
@@ -195,7 +202,10 @@ function updateRange(
   return join(apart, newTree(changes, from, middle), updateRange(tree, changes, middle, to, apart + 1));
 }
 
-/** The changes are sorted, so whichever differs from a key at the earliest bit is the first or the last. */
+/**
+ * The first bit in which any change differs from `key`. The changes are sorted, so only the first and last are
+ * compared.
+ */
 function firstApart(key: string, changes: readonly Change[], from: number, to: number): number {
   const first = firstDifference((changes[from] as Change).key, key);
   return to - from > 1 ? Math.min(first, firstDifference((changes[to - 1] as Change).key, key)) : first;
@@ -206,7 +216,7 @@ function newTree(changes: readonly Change[], from: number, to: number): Tree | n
   return build(kept, 0, kept.length);
 }
 
-/** The keys of `changes` and the one of a leaf; a change of the leaf's own key wins. */
+/** Builds a tree from a leaf and `changes`. A change to the leaf's own key takes precedence. */
 function updateLeaf(leaf: Leaf, changes: Change[]): Tree | null {
   const puts = changes.filter(isPut);
   const own = changes.find(({ key }) => key === leaf.key);
@@ -228,7 +238,7 @@ function isPut(change: Change): change is Put {
   return change.value !== null;
 }
 
-/** A tree of sorted, distinct keys; a `Leaf` among them is taken as it is. */
+/** Builds a tree from sorted, distinct keys. An item that is already a `Leaf` is reused. */
 function build(puts: readonly Put[], from: number, to: number): Tree | null {
   const first = puts[from];
   if (from >= to || first === undefined) return null;

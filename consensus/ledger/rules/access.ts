@@ -28,8 +28,8 @@ import {
 } from './rule.ts';
 
 /**
- * The delegate's entry in the audit list, without which no proxy converts. The grant must be alive in this very
- * block, so a request that was signed before a revocation and kept back is worth nothing after it.
+ * Records a delegate's access in the audit list; proxies convert nothing without it. The grant must be live in this
+ * block, so a request that was signed before a revocation and submitted after it is refused.
  */
 const requestAccess: Rule<'access.request'> = (run, { body }) => {
   const { state, sender, context, hash } = run;
@@ -55,8 +55,8 @@ const requestAccess: Rule<'access.request'> = (run, { body }) => {
 };
 
 /**
- * The delegate's word that searches under a grant begin. One line stands for all searches of a while, so that the
- * ledger shows neither a keyword nor how often or when exactly one was looked for.
+ * Records that a delegate is starting to search under a grant. One line covers all searches for a period, so the ledger
+ * reveals neither the keywords nor the number or exact times of the searches.
  */
 const announceSearch: Rule<'access.search'> = (run, { body }) => {
   return outcome(run, livingGrantOf(run, body.grant), []);
@@ -68,20 +68,25 @@ function outcome({ state }: Run, grant: Grant, records: Uint8Array[]): Outcome {
   return { patient: grant.patient, persons: [issuer], audit: { grant: id, records } };
 }
 
-/** The grant of this very sender, neither revoked nor expired in this block, of a patient who was not erased. */
+/**
+ * Returns the grant if the sender is its delegate, it is neither revoked nor expired, and its patient is not erased.
+ */
 function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
   const grant = readGrant(state.get, id);
   if (grant === undefined) refuse('grant-unknown', { grant: toHex(id) });
   require(equalBytes(grant.delegate, sender.id), 'not-permitted');
   require(grant.revokedHeight === null, 'grant-revoked', { height: grant.revokedHeight });
   require(context.timeMs < grant.expiresAtMs, 'grant-expired', { expiresAtMs: grant.expiresAtMs });
-  // Of one who was erased nothing is left to be looked for; while one is suspended her care goes on.
+  // An erased patient has nothing left to search. A suspended patient's care continues, so only erasure is refused.
   const isErased = readPerson(state.get, grant.patient)?.status === 'revoked';
   require(!isErased, 'person-not-active', { status: 'revoked' });
   return grant;
 }
 
-/** A patient's or custodian's own word of what was opened, searched, exported or printed: they need no proxy. */
+/**
+ * A patient or custodian reports what she opened, searched, exported or printed. She needs no proxy, so this is
+ * self-reported.
+ */
 const reportAccess: Rule<'access.report'> = (run, { body }) => {
   const { state, rules } = run;
   const { disclosure } = body;
@@ -100,7 +105,7 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   require(allDistinct(body.records), 'duplicate', { field: 'records' });
   for (const record of body.records) {
     const entry = readRecord(state.get, record);
-    // A record that its device has replaced since was opened all the same.
+    // Accept unknown ids, because a provisional record may have been replaced since it was opened.
     const isAccepted = entry ? equalBytes(entry.patient, body.patient) : rules >= RULES.provisionalRecords;
     if (!isAccepted) recordOf(run, body.patient, record);
   }
@@ -108,7 +113,9 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   return { patient: body.patient, audit: { records: body.records, action: body.action } };
 };
 
-/** Besides writers, that is a guardian without keys, and a receptionist who reads a name while she admits by card. */
+/**
+ * Writers may report, and so may a guardian without keys and a receptionist who reads a name while admitting by card.
+ */
 function mayReport(run: Run, patient: Uint8Array): boolean {
   const { acts, grounds } = standingOf(run, patient);
   return (

@@ -25,9 +25,10 @@ const setConsent: Rule<'alert.consent'> = (run, { body: { patient, isOn } }) => 
 };
 
 /**
- * Opens a notice for each record that its own anchor calls urgent. Without consent the mark is ignored rather than refused: a
- * writer who missed the withdrawal must not lose the reading. A full list keeps its oldest notices and the newest one.
- * @param ids of the anchor's records, in order
+ * Opens a notice for each record that the anchor marks as urgent. Without consent the mark is ignored rather than
+ * refused, so that a writer who missed the withdrawal does not lose the reading. A full list keeps its oldest notices
+ * and the newest one.
+ * @param ids the ids of the anchor's records, in order
  */
 export function openNotices(run: Run, { patient, urgent }: AnchorBody, ids: readonly Uint8Array[]): void {
   if (urgent === undefined) return;
@@ -71,7 +72,7 @@ const setLimits: Rule<'alert.limits'> = (run, { body }) => {
   return { patient, audit: isSameRecord || record === null ? null : { records: [record] } };
 };
 
-/** A node speaks only for the doctors of its own institution. */
+/** A node reports emails only for the doctors of its own institution. */
 const reportMail: Rule<'alert.mailed'> = (run, { body: { patient, doctors } }) => {
   const { state, sender, context } = run;
   const { timeMs } = context;
@@ -90,7 +91,7 @@ const reportMail: Rule<'alert.mailed'> = (run, { body: { patient, doctors } }) =
   return { patient, audit: null };
 };
 
-/** The first acknowledgement of a record stands. A later one is not refused, so two doctors at once both succeed. */
+/** The first acknowledgement of a record is kept. Later ones are not refused, so two simultaneous ones both succeed. */
 const acknowledge: Rule<'alert.acknowledge'> = (run, { body: { patient, records } }) => {
   const { state, sender, context } = run;
   require(may(run, patient, 'acknowledge') ||

@@ -35,7 +35,10 @@ function putCustodians(state: Overlay, patient: Uint8Array, ids: Uint8Array[]): 
   STATE.custodians.write(state, patient, { ids });
 }
 
-/** Asked for by the doctor herself, the patient or a guardian: the patient's home decides, and the patient consents. */
+/**
+ * The doctor, the patient or a guardian requests an assignment. The home must then propose it, and the patient accept
+ * it.
+ */
 const requestAssignment: Rule<'assignment.request'> = (run, { body }) => {
   const { sender, hash, context } = run;
   const patient = requirePatient(run, body.patient);
@@ -49,7 +52,7 @@ const requestAssignment: Rule<'assignment.request'> = (run, { body }) => {
   return outcome(body);
 };
 
-/** Proposed by the patient's home institution, asked or not; nothing follows from it until the patient accepts. */
+/** The patient's home proposes an assignment, with or without a request. It has no effect until the patient accepts. */
 const createAssignment: Rule<'assignment.create'> = (run, { body }) => {
   const patient = requirePatient(run, body.patient);
   require(equalBytes(patient.home, run.sender.home), 'other-institution');
@@ -58,7 +61,7 @@ const createAssignment: Rule<'assignment.create'> = (run, { body }) => {
   return outcome(body);
 };
 
-/** A first or a further step of a pair that is in none of the other statuses. */
+/** Moves an assignment to `status`. An existing assignment must have one of the statuses in `from`. */
 function begin(
   run: Run,
   body: AssignmentBody,
@@ -87,7 +90,7 @@ function begin(
 const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
   const { state, context } = run;
   requireRight(run, body.patient, 'manage');
-  // A guardianship outlasts the ward's erasure, and nobody new is put in charge then.
+  // A guardianship outlasts the ward's erasure, so check that the patient has not been erased.
   requirePatient(run, body.patient);
   requireNewCare(run, body.patient);
   const assignment = assignmentIn(run, body, ['proposed']);
@@ -99,7 +102,7 @@ const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
   return outcome(body);
 };
 
-/** Either side, or an administrator of the patient's home; also takes back or turns down a request or a proposal. */
+/** Either party, or an administrator of the patient's home, ends an assignment, a request or a proposal. */
 const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
   const { state, sender, context } = run;
   const assignment = assignmentIn(run, body, ['requested', 'proposed', 'active']);
@@ -119,8 +122,9 @@ const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
 };
 
 /**
- * A doctor with the keys whom no reader sent away keeps the right to object for a while, see `readDismissed`. An account
- * that started anew may be in the hands of administrators, so nothing that it does takes this right away.
+ * A doctor who had the keys, and was not removed by a reader, keeps the right to object for a while (see
+ * `readDismissed`). An account that restarted its keys may be controlled by administrators, so it cannot take this
+ * right away.
  */
 function noteDismissal(run: Run, assignment: Assignment): void {
   const { state, sender, context } = run;
@@ -132,7 +136,7 @@ function noteDismissal(run: Run, assignment: Assignment): void {
   if (isImposed) {
     if (!hadKeys(run, assignment)) return;
     if (doctors.length === CUSTODIANS_MAX) {
-      // Such an account can make readers, and so could fill the list with doctors of its own.
+      // A restarted account can create readers, so it could fill the list with doctors of its own.
       require(readRestartHeight(state.get, patient) === 0, 'too-many-custodians', { max: CUSTODIANS_MAX });
       return;
     }
@@ -141,7 +145,7 @@ function noteDismissal(run: Run, assignment: Assignment): void {
   STATE.dismissed.write(state, patient, { doctors });
 }
 
-/** Whether the doctor is a reader, or was one until the patient's account started anew. */
+/** Whether the doctor is a reader, or was one until the patient's keys were restarted. */
 function hadKeys(run: Run, { patient, doctor, changedHeight }: Assignment): boolean {
   const { get } = run.state;
   const from = Math.max(changedHeight, readRecoveredHeight(get, doctor) + 1);

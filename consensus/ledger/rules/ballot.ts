@@ -5,7 +5,7 @@ import type { Ballot, MemberUpdate, Voice } from '../schema/index.ts';
 import { tallyOf } from '../tally.ts';
 import { require, type Run } from './rule.ts';
 
-/** What the members are asked, with the proposer's voice as the first. @throws Refused `height-wrong` */
+/** Opens a ballot, with the proposer's vote as the first. @throws Refused `height-wrong` */
 export function openBallot({ context, sender, hash: id }: Run, fromHeight: number): Ballot {
   const { height, timeMs } = context;
   const latest = height + PROPOSAL_AHEAD_HEIGHTS_MAX;
@@ -23,12 +23,12 @@ export function openBallot({ context, sender, hash: id }: Run, fromHeight: numbe
   };
 }
 
-/** True when another proposal may take the place of this one. */
+/** Whether a ballot is absent, closed or expired, so that another proposal may replace it. */
 export function isOver(ballot: Ballot | MemberUpdate | undefined, timeMs: number): boolean {
   return ballot === undefined || ballot.status !== 'open' || ballot.openUntilMs <= timeMs;
 }
 
-/** The voices with the sender's. @throws Refused `proposal-over` | `already-decided-by-sender` */
+/** Returns the ballot's votes with the sender's added. @throws Refused `proposal-over` | `already-decided-by-sender` */
 export function voicesWith({ sender, context }: Run, ballot: Ballot | MemberUpdate): Voice[] {
   const isOpen = ballot.status === 'open' && context.timeMs < ballot.openUntilMs;
   require(isOpen, 'proposal-over', { status: ballot.status });
@@ -37,7 +37,7 @@ export function voicesWith({ sender, context }: Run, ballot: Ballot | MemberUpda
   return [...ballot.voices, { institution: sender.home, administrator: sender.id }];
 }
 
-/** True when two administrators each of more than two thirds of the members have agreed. */
+/** Whether more than two thirds of the members have agreed, each through two administrators. */
 export function isAgreed(run: Run, voices: Voice[]): boolean {
   const { members } = epochAt(run.state.get, run.context.height);
   return tallyOf(run.state.get, members, { voices }).missing === 0;

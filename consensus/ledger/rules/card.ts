@@ -111,7 +111,9 @@ const blockCard: Rule<'card.block'> = (run, { body: { patient, card } }) => {
   return { patient, persons, audit: {} };
 };
 
-/** The former card may be in other hands, so what it consented to lapses, and the care that it opened is not extended alone. */
+/**
+ * The former card may be in the wrong hands, so its consent lapses, and extending care then needs an outside approval.
+ */
 function replaceCard(run: Run, patient: Uint8Array, card: Uint8Array | null): void {
   const care = readCare(run.state.get, patient);
   updateCare(run, patient, {

@@ -6,7 +6,7 @@ import { readAuditCount, readCare, RULES, STATE, type PatientCare } from '../sch
 import { endGrounds, pruneGrounds } from './period-grounds.ts';
 import { append, includesId, require, takeOut, type Run } from './rule.ts';
 
-/** Changes a patient's entry, drops periods that have run out, and keeps the teams' lists of patients in step. */
+/** Updates a patient's `care` entry, drops expired periods, and keeps the teams' patient lists in sync. */
 export function updateCare(run: Run, patient: Uint8Array, change: Partial<PatientCare>): void {
   const { state, context, rules } = run;
   const before = readCare(state.get, patient);

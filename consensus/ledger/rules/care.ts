@@ -236,7 +236,7 @@ export const enrolmentPeriod = (
   untilMs,
 });
 
-/** A team can be barred whether or not it has a period. */
+/** Ends a team's care period, or bars the team. A team can be barred whether or not it has a period. */
 const endCare: Rule<'care.end'> = (run, { body }) => {
   const { state, sender } = run;
   const { patient, team, bar } = body;
@@ -280,7 +280,7 @@ const endCare: Rule<'care.end'> = (run, { body }) => {
   };
 };
 
-/** A team that can take on a patient in this scope. @throws Refused */
+/** Returns the team if it can take on a patient in this scope. @throws Refused */
 export function requireWorkingTeam(run: Run, id: Uint8Array, scope: Scope): Team {
   const team = teamOf(run, id);
   require(isMemberAt(run.state.get, run.context.height, team.home), 'institution-not-member');

@@ -20,7 +20,9 @@ import {
 import type { Transaction } from '../transaction.ts';
 import type { Outcome } from './rule.ts';
 
-/** A reading is no change. If it were, each clinician's check of a patient would make her colleagues check again. */
+/**
+ * Reads do not count as changes. Otherwise each clinician's check of a patient would make her colleagues check again.
+ */
 const READINGS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'access.report',
   'access.request',

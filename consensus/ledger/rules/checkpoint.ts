@@ -20,7 +20,7 @@ const setCheckpoint: Rule<'checkpoint.set'> = (run, { body: { patient, kitSerial
   require(scope === 'full' && acts.has('read'), 'not-permitted');
   const current = readKitSerial(state.get, patient);
   require(kitSerial === current, 'kit-serial-wrong', { current, given: kitSerial });
-  // It would still name or count what was erased.
+  // A checkpoint from before an erasure would still list or count the erased records.
   require(erasures === readChartHead(state.get, patient).erasures, 'record-erased');
   STATE.checkpoint.write(state, patient, {
     author: sender.id,

@@ -19,7 +19,7 @@ function putCovers({ state }: Run, patient: Uint8Array, covers: Cover[]): void {
   STATE.covers.write(state, patient, { covers });
 }
 
-/** Covers of the patient that are not over by time. */
+/** The patient's covers that have not expired. */
 function runningCovers({ state, context }: Run, patient: Uint8Array): Cover[] {
   return readCovers(state.get, patient).filter(({ untilMs }) => context.timeMs < untilMs);
 }
@@ -36,8 +36,8 @@ export function listCovers(run: Run, patient: Uint8Array): void {
 }
 
 /**
- * A care team, or cover for a holiday: one act lets several doctors stand in for the sender, until a time. Cover
- * names no further cover, and is over with the right of whoever named it.
+ * Names doctors to cover for the sender until a given time, for example during a holiday. A covering doctor cannot name
+ * further cover, and the cover ends when the person who named it loses that right.
  */
 const createCover: Rule<'cover.create'> = (run, { body }) => {
   const { sender, context } = run;
@@ -74,7 +74,10 @@ function noteTeamCover(run: Run, patient: Uint8Array): void {
   STATE.teamCovers.write(state, patient, { namers: [...others, sender.id] });
 }
 
-/** Ends every cover of a doctor that the sender may end: the patient's side all, others those that they named or have. */
+/**
+ * Ends a doctor's covers. The doctor herself and the patient's side end all of them; others end only those that they
+ * named.
+ */
 const endCover: Rule<'cover.end'> = (run, { body }) => {
   const { sender } = run;
   const { patient, doctor } = body;

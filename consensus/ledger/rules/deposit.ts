@@ -14,12 +14,12 @@ import { append, require, type Run } from './rule.ts';
 
 export type DepositKind = 'emergency' | 'recovery';
 
-/** How many scalars are shared: r, and for an emergency b as well (SCHEME 7). */
+/** The number of shared scalars: r, and for an emergency also b (SCHEME 7). */
 const SCALARS = { emergency: 2, recovery: 1 } as const;
 
 /**
- * Deposits a box for every member of the block's epoch; it takes the place of the one before. That the shares fit the
- * commitments every node checks on its own. @throws Refused
+ * Stores a deposit with a box for every member of the block's epoch, replacing the previous deposit. Each node checks
+ * its own share against the commitments. @throws Refused
  */
 export function makeDeposit(run: Run, kind: DepositKind, body: EmergencyShareBody): void {
   const { backend, state, sender, context } = run;
@@ -36,7 +36,7 @@ export function makeDeposit(run: Run, kind: DepositKind, body: EmergencyShareBod
   require(isSound, 'commitments-wrong', { threshold });
   require(hasShareForEach(members, body.shares), 'shares-wrong', { institutions: most });
   const id = sharingIdOf(sender.id, body.patient, body.nonce);
-  // One id for two deposits would let a part of one stand in for a part of the other.
+  // If two deposits had the same id, a share of one could be passed off as a share of the other.
   require(STATE.depositor.read(state.get, id) === undefined, 'sharing-exists');
   STATE.depositor.write(state, id, body.patient);
   append(state, 'held', CONSORTIUM, id);
@@ -54,13 +54,13 @@ export function makeDeposit(run: Run, kind: DepositKind, body: EmergencyShareBod
   });
 }
 
-/** Where the newest deposit of this id lies: one of a person's two. */
+/** Whether this is its owner's emergency deposit or her recovery deposit. */
 export function depositKind({ state }: Run, { id, patient }: EmergencySharing): DepositKind {
   const emergency = readSharing(state.get, patient);
   return emergency !== undefined && equalBytes(emergency.id, id) ? 'emergency' : 'recovery';
 }
 
-/** Takes a person's deposit back, if she has one. */
+/** Withdraws a person's deposit, if she has one. */
 export function endDeposit(run: Run, kind: DepositKind, person: Uint8Array): void {
   const deposit = (kind === 'emergency' ? STATE.sharing : STATE.recoverySharing).read(run.state.get, person);
   if (deposit?.endedHeight === null) putDeposit(run, kind, { ...deposit, endedHeight: run.context.height });

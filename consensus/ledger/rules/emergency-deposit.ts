@@ -26,8 +26,8 @@ import { may, requireRight } from './rights.ts';
 import { refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
- * A box for every institution (SCHEME 7); a new deposit takes the place of the one before. Only the patient and her
- * guardians turn emergency access on or choose its threshold. What a doctor sends is always a renewal.
+ * Deposits a box for every institution (SCHEME 7), replacing the previous deposit. Only the patient and her guardians
+ * turn emergency access on or choose its threshold. A deposit from a doctor is always a renewal.
  */
 const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
   const { renewsFor, ...deposit } = body;
@@ -57,7 +57,10 @@ const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
   return { patient, audit: {} };
 };
 
-/** A renewal changes nothing that the patient chose and cuts off no emergency. Gives the requests that wait. @throws Refused */
+/**
+ * Checks that a renewal keeps the patient's choices and interrupts no emergency. Returns the waiting requests. @throws
+ * Refused
+ */
 function requireRenewal(run: Run, { patient, threshold, renewsFor }: EmergencyShareBody): Emergency[] {
   const { state, context } = run;
   const sharing = sharingOf(run, patient);
@@ -73,7 +76,7 @@ function requireRenewal(run: Run, { patient, threshold, renewsFor }: EmergencySh
   return running;
 }
 
-/** Opting out: nodes delete their parts, and no emergency opens anything. */
+/** Turns emergency access off. Nodes delete their shares, and no emergency can open anything. */
 const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) => {
   const { patient } = body;
   const { role } = run.sender;
@@ -161,7 +164,7 @@ function newestRequests({ state }: Run, patient: Uint8Array): Uint8Array[] {
   return positions.flatMap((position) => readItem(state.get, 'emergencies-of', patient, position) ?? []);
 }
 
-/** The deposit that the patient has made and not taken back. @throws Refused */
+/** Returns the patient's deposit, unless she has none or has withdrawn it. @throws Refused */
 function sharingOf({ state }: Run, patient: Uint8Array): EmergencySharing {
   const sharing = readSharing(state.get, patient);
   if (sharing === undefined || sharing.endedHeight !== null) refuse('sharing-off');

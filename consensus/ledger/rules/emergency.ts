@@ -26,7 +26,10 @@ import {
   type Run,
 } from './rule.ts';
 
-/** One at a time for a doctor and patient. It opens nothing before the doctor's institution has countersigned. */
+/**
+ * A doctor can have one emergency at a time for a patient. It opens nothing until the doctor's institution
+ * countersigns.
+ */
 const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
   const { state, sender, context, hash: id } = run;
   const patient = requirePatient(run, body.patient);
@@ -60,7 +63,7 @@ const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
   return outcome(run, body.patient, sender.id, id);
 };
 
-/** By an administrator of the doctor's institution: from this block's time on it runs. */
+/** An administrator of the doctor's institution countersigns. The emergency's lifetime starts at this block's time. */
 const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
   const { sender, context } = run;
   const emergency = emergencyOf(run, body.emergency);
@@ -82,7 +85,10 @@ const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
   return outcome(run, emergency.patient, emergency.doctor, emergency.id);
 };
 
-/** By the doctor, the patient's side, or an administrator of either's institution; from this block on it is over. */
+/**
+ * The doctor, the patient's side, or an administrator of the doctor's or patient's institution ends an emergency at
+ * once.
+ */
 const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
   const { sender, context } = run;
   const emergency = emergencyOf(run, body.emergency);
@@ -101,9 +107,10 @@ const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
 };
 
 /**
- * Once it is over: by the patient or a guardian, or by an auditor or administrator of another institution than the
- * doctor's, which has vouched for him; only where there is no other, by one of its own who did not countersign. Every
- * institution, and each on the patient's side, has one voice; none takes the place of another.
+ * Reviews an emergency that is over. The reviewer is the patient, a guardian, or an auditor or administrator of an
+ * institution other than the doctor's, since that one vouched for the doctor. If there is no other institution, one of
+ * its own who did not countersign may review. Each institution, each guardian and the patient can add one review, and
+ * no review replaces another.
  */
 const reviewEmergency: Rule<'emergency.review'> = (run, { body }) => {
   const { sender, context } = run;
@@ -125,7 +132,7 @@ const reviewEmergency: Rule<'emergency.review'> = (run, { body }) => {
   return outcome(run, emergency.patient, emergency.doctor, emergency.id);
 };
 
-/** Nobody judges what his own institution has vouched for, unless there is no other. @throws Refused */
+/** An institution cannot review an emergency that it vouched for, unless it is the only member. @throws Refused */
 function requireOther({ state, sender, context }: Run, { doctor, countersignedBy }: Emergency): void {
   const home = readPerson(state.get, doctor)?.home;
   if (home === undefined || !equalBytes(home, sender.home)) return;

@@ -1,4 +1,4 @@
-/** What every change of the validators shares: a join, a departure or a new node key. */
+/** Helpers for every change of the validator set: a join, a departure or a new node key. */
 import { equalBytes } from '#crypto';
 import { quorum } from '../../block.ts';
 import type { Overlay } from '../overlay.ts';
@@ -22,8 +22,9 @@ export function putEpoch(state: Overlay, epoch: Epoch, before: Epoch): void {
 }
 
 /**
- * Whoever leaves takes its shares along. What the present members hold outlives one of them; what members of an earlier
- * epoch hold may not. A quorum has an honest node in it that found nothing left to move.
+ * Requires that the shares have moved to the current members. A departing member's shares are lost. Shares of the
+ * current epoch survive that loss, but those of an earlier epoch may not. A quorum of `reshare.finish` reports includes
+ * an honest node that found nothing left to move.
  */
 export function requireMoved({ state, rules }: Run, { number, members }: Epoch): void {
   if (rules < RULES.sharesMoveFirst || number === 0) return;
@@ -33,7 +34,7 @@ export function requireMoved({ state, rules }: Run, { number, members }: Epoch):
   require(said >= needed, 'shares-waiting', { said, needed });
 }
 
-/** A replaced key never returns, and no two institutions share a validator key or a peer id. */
+/** A replaced key cannot be used again, and no two institutions share a validator key or a peer id. */
 export function requireUnusedNodeKey(
   { state: { get } }: Run,
   key: Pick<InstitutionEntry, 'validatorKey' | 'peerId'>,

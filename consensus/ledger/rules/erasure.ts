@@ -22,8 +22,8 @@ import { isReaderOf, isReaderSince, may, objectors, requireRight } from './right
 import { allDistinct, includesId, refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
- * A tombstone. The entry stays, so that lanes, versions and proofs of searches stay whole; what it names is deleted
- * by every node and never served again.
+ * Marks records as erased. Each entry stays as a tombstone, so that lanes, version chains and search proofs remain
+ * complete. Every node deletes the record's blocks and never serves them again.
  */
 const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
   const { state, context } = run;
@@ -42,15 +42,15 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
   }
   for (const record of found)
     STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
-  // The emergency summary may quote what was erased, or be among it.
+  // The emergency summary and the checkpoint may quote an erased record, and the summary may be one itself.
   if (readSummaryCoverage(state.get, patient) !== undefined) state.remove(STATE.summaryCoverage.key(patient));
   if (readCheckpoint(state.get, patient) !== undefined) state.remove(STATE.checkpoint.key(patient));
   return { patient, persons: found.map(({ writer }) => writer), audit: { records } };
 };
 
 /**
- * A patient who leaves for good, by herself or a guardian. What is left of her here are pseudonyms, links and hashes;
- * nodes delete all that these name, her records included, whether each was erased by itself before or not.
+ * A patient or her guardian erases her account permanently. Only pseudonyms, links and hashes remain on the ledger.
+ * Nodes delete every block that those link, including all her records, whether or not they were erased individually.
  */
 const erasePerson: Rule<'person.erase'> = (run, { body }) => {
   const { state, sender, hash } = run;
@@ -85,7 +85,7 @@ function revoke(run: Run, patient: Person): void {
   putPerson(state, { ...patient, status: 'revoked', decidedHeight: context.height });
 }
 
-/** The side of a surviving record may erase a duplicate too, but only after the duplicate's own objectors had their time. */
+/** The patient or guardian of a surviving record may erase a duplicate too, after the duplicate's objection window. */
 function requireMayErasePerson(run: Run, patient: Uint8Array): void {
   const survivors = run.rules >= RULES.oneModelOfCare ? survivorsOf(run.state.get, patient) : [];
   require([patient, ...survivors].some((id) => may(run, id, 'request')), 'not-permitted');
@@ -127,7 +127,9 @@ export function cancelRequestsOf(run: Run, patient: Uint8Array, requester: Uint8
   putRequests(run, patient, others);
 }
 
-/** The patient erases whatever she is a reader of. A guardian can only undo what he has just written himself. */
+/**
+ * The patient can erase at once any record of which she is a reader. A guardian can only undo his own recent entries.
+ */
 function mayEraseAtOnce(run: Run, record: RecordEntry): boolean {
   const { sender, context } = run;
   const { patient, writer, timeMs } = record;
@@ -135,7 +137,10 @@ function mayEraseAtOnce(run: Run, record: RecordEntry): boolean {
   return (equalBytes(sender.id, patient) || isUndo) && isReaderOf(run, record);
 }
 
-/** The present holder of the sender's account must have requested it, a whole window ago. @throws Refused */
+/**
+ * The present holder of the sender's account must have requested the erasure, and its window must have passed. @throws
+ * Refused
+ */
 function requireWaited(run: Run, patient: Uint8Array, covers: (request: ErasureRequest) => boolean): void {
   const { state, sender, context } = run;
   const recovered = readRecoveredHeight(state.get, sender.id);

@@ -4,14 +4,14 @@ import { validatorsAt } from '../membership.ts';
 import { readEvidence, STATE, type EvidenceEntry } from '../schema/index.ts';
 import { append, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
-/** Whoever has two votes that exclude each other can show them; what follows from it people decide. */
+/** Records two conflicting votes of a validator. There is no automatic penalty; the members decide what to do. */
 const reportEquivocation: Rule<'evidence.equivocation'> = (run, { body }) => {
   const { backend, state, context } = run;
   const setAt = (height: number): ValidatorSet => validatorsAt(state.get, height);
   return record(run, 'equivocation', equivocationOf(backend, context.chainId, setAt, body.votes));
 };
 
-/** A conversion that the node signed and that is not what the grant's commitments say. */
+/** Records a signed conversion that does not match the grant's commitments. */
 const reportProxy: Rule<'evidence.proxy'> = (run, { body }) => {
   const fault = falseConversionOf(run.backend, run.state.get, run.context.chainId, body);
   return record(run, 'proxy', fault);

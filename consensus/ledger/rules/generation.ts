@@ -53,7 +53,7 @@ const startGeneration: Rule<'keyring.start'> = (run, { body }) => {
   return { patient, persons, audit: {} };
 };
 
-/** The patient did not choose each member of a team, so teams cannot start generations without end. */
+/** Limits how often teams start a generation, because the patient did not choose each of their members. */
 function countTeamStart(run: Run, patient: Uint8Array, serial: number): void {
   const { timeMs } = run.context;
   const { starts } = readCare(run.state.get, patient);
@@ -79,8 +79,8 @@ const addSupplement: Rule<'keyring.supplement'> = (run, { body }) => {
 };
 
 /**
- * A supplement replaces its author's previous one. The one that took over the patient's earlier seeds stays for good. When
- * the list is full, the oldest other one that is not the patient's makes room.
+ * A supplement replaces its author's previous one. The one that holds the patient's earlier seeds is permanent. When
+ * the list is full, the oldest other supplement that is not the patient's is dropped.
  */
 function storeSupplement(
   { state, sender }: Run,

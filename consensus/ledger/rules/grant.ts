@@ -50,7 +50,7 @@ function putRequest({ state }: Run, request: GrantRequest): void {
   STATE.request.write(state, request.id, request);
 }
 
-/** Asks the patient or a custodian; one open request for a patient at a time, so that nobody can be flooded. */
+/** Asks the patient or a custodian for access. A sender has one open request for each patient, to prevent flooding. */
 const requestGrant: Rule<'grant.request'> = (run, { body }) => {
   const { state, sender, hash, context } = run;
   requirePatient(run, body.patient);
@@ -115,7 +115,7 @@ function closeRequest(run: Run, request: GrantRequest): void {
     state.remove(STATE.openRequest.key(request.patient, request.from));
 }
 
-/** A delegation under a hidden condition (SCHEME 5). What it opens only the delegate can read. */
+/** Creates a delegation under a hidden condition (SCHEME 5). The ledger does not learn what it opens. */
 const createGrant: Rule<'grant.create'> = (run, { body }) => {
   const { state } = run;
   requirePatient(run, body.patient);
@@ -186,9 +186,10 @@ function requireSerialBegun({ state }: Run, patient: Uint8Array, serial: number)
 }
 
 /**
- * Carries a running grant into a later generation. Software sends this without asking anybody, so it goes no further than the
- * issuer chose: the same delegate under the same account keys, the same end, no lower threshold, and only while the issuer
- * is in charge. It has as many rekeys as the grant, so that its size says nothing new about the condition.
+ * Extends a running grant to a later generation. Clients send this automatically, so it cannot exceed what the issuer
+ * chose: it has the same delegate under the same account keys, the same expiry and no lower threshold, and the issuer
+ * must still be in charge. It has as many rekeys as the grant, so that its size reveals nothing new about the
+ * condition.
  */
 const extendGrant: Rule<'grant.extend'> = (run, { body }) => {
   const { state, context } = run;
@@ -224,7 +225,7 @@ const extendGrant: Rule<'grant.extend'> = (run, { body }) => {
   putGrant(run, id, extension);
   STATE.extended.write(state, id, root.id);
   putRunning(run, root, { ...running, extensions: [...running.extensions, id] });
-  // One audit line stands for a round.
+  // Each round gets a single audit line.
   return { patient, persons: [delegate], audit: part === 0 ? { subject: delegate, grant: root.id } : null };
 };
 
@@ -245,7 +246,7 @@ const otherRunningGrants = (
 ): ReturnType<typeof readRunningGrants> =>
   readRunningGrants(state.get, patient, context.timeMs).filter(({ grant }) => !equalBytes(grant, id));
 
-/** The id of a grant that is sound and does not exist yet. @throws Refused */
+/** Validates a new grant and returns its id. @throws Refused */
 function newGrantId(run: Run, body: GrantCreateBody): Uint8Array {
   requireSoundGrant(run, body);
   const id = grantIdOf(run.sender.id, body.patient, body.nonce);
@@ -281,7 +282,7 @@ function requireDelegate({ state, sender }: Run, body: GrantCreateBody): void {
   require(delegate.status === 'active', 'person-not-active', { status: delegate.status });
 }
 
-/** What the ledger can see of a grant's form. That the shares fit the commitments each node checks on its own share. */
+/** Checks a grant's threshold, shape and expiry. Each node checks its own share against the commitments. */
 function requireSoundGrant({ state, context }: Run, body: GrantCreateBody): void {
   const { genesis, timeMs, height } = context;
   const { members } = epochAt(state.get, height);
@@ -295,7 +296,7 @@ function requireSoundGrant({ state, context }: Run, body: GrantCreateBody): void
   require(body.expiresAtMs > timeMs && body.expiresAtMs <= latest, 'expiry-wrong', { after: timeMs, latest });
 }
 
-/** One share for each member of the block's epoch, sorted by node id. The share index is the institution's own. */
+/** Whether there is exactly one share for each member, sorted by node id. Each institution uses its own share index. */
 export function hasShareForEach(
   members: readonly { readonly id: Uint8Array }[],
   shares: GrantCreateBody['shares'],
@@ -307,7 +308,9 @@ export function hasShareForEach(
   return fits && shares.length === members.length;
 }
 
-/** By the issuer, even one who is no custodian any more, by the patient, or by an active custodian. Extensions end with it. */
+/**
+ * The issuer (even a former custodian), the patient or an active custodian revokes a grant, with all its extensions.
+ */
 const revokeGrant: Rule<'grant.revoke'> = (run, { body }) => {
   const { state, sender } = run;
   const grant = readGrant(state.get, readRootGrantId(state.get, body.grant));

@@ -56,8 +56,8 @@ export function requireGuardianIsReader(run: Run, kind: TransactionKind, patient
 }
 
 /**
- * Proposed by an administrator of the patient's home, for minors and in incapacity. A guardian is a person who is
- * registered as a patient, of whatever institution, so that no role of its own tells who is one.
+ * An administrator of the patient's home proposes a guardian for a minor or an incapacitated patient. A guardian is
+ * registered as a patient, at any institution, so that no special role reveals who is a guardian.
  */
 const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
   const { state, sender, context } = run;
@@ -96,7 +96,10 @@ const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
   return outcome(run, body);
 };
 
-/** The second administrator. From `RULES.objections` on this opens the window for objections; before, it was the start. */
+/**
+ * A second administrator confirms. From `RULES.objections` on this opens the objection window; before, it started the
+ * guardianship.
+ */
 const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
   const { state, sender, context } = run;
   patientOfOwnInstitution(run, body.patient);
@@ -165,7 +168,7 @@ const acceptGuardianship: Rule<'guardianship.accept'> = (run, { body }) => {
   return outcome(run, body);
 };
 
-/** By one administrator of the home, by the guardian, or by somebody on the patient's side whom `mayObject` allows. */
+/** An administrator of the home, the guardian, or somebody whom `mayObject` allows ends a guardianship. */
 const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
   const { sender, context } = run;
   const hasObjections = run.rules >= RULES.objections;
@@ -238,7 +241,7 @@ function putStart(
   });
 }
 
-/** Any change of a guardianship settles its pending renewal. */
+/** Stores a guardianship. Any change also removes its pending renewal. */
 function put({ state, rules }: Run, body: GuardianBody, guardianship: Guardianship): void {
   if (rules >= RULES.oneModelOfCare) state.remove(STATE.guardianRenewal.key(body.patient, body.guardian));
   const others = readGuardianships(state.get, body.patient).filter(

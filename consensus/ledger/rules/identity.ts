@@ -2,7 +2,7 @@ import { concatBytes, DOMAIN, verifyTagged } from '#crypto';
 import { readIdentityKey, readInstitution, STATE } from '../schema/index.ts';
 import { require, type Rule } from './rule.ts';
 
-/** What a node signs (`DOMAIN.identityKey`) to say that it evaluates identities with the key behind `publicKey`. */
+/** The bytes that a node signs (`DOMAIN.identityKey`) to declare that it evaluates identities under `publicKey`. */
 export function identityKeyBytes(
   chainId: Uint8Array,
   institution: Uint8Array,
@@ -11,7 +11,9 @@ export function identityKeyBytes(
   return concatBytes(chainId, institution, publicKey);
 }
 
-/** By an administrator, once for good: with a second key the same person would have two tags and not be found. */
+/**
+ * An institution publishes only one identity key. With a second, the same person would get other tags and not be found.
+ */
 const publishIdentityKey: Rule<'identity.publish'> = ({ backend, state, sender, context }, { body }) => {
   const { publicKey, signature } = body;
   require(readIdentityKey(state.get, sender.home) === undefined, 'identity-key-exists');

@@ -21,15 +21,15 @@ import { may, objectors, standingOf } from './rights.ts';
 import { isInOffice, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
 /**
- * New keys under the old id: the id names the person from the first registration on, the keys are what the state says.
- * Who still can sign needs no recovery, so an open one is over.
+ * Replaces a person's keys and keeps her id, which is fixed at registration. A person who can still sign needs no
+ * recovery, so an open one is vetoed.
  */
 const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
   const { state, sender } = run;
   requireFreshKeys(run, sender, body.keys);
   const recovery = readRecovery(state.get, sender.id);
   if (run.rules >= RULES.readers) {
-    // The keys before the last recovery are two changes back now, and can vouch no more.
+    // The keys from before the last recovery are now two changes old, so `recovery.prove` can no longer use them.
     const height = readRecoveredHeight(state.get, sender.id);
     STATE.recovered.write(state, sender.id, { height, previous: height });
   }
@@ -38,7 +38,10 @@ const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
   return outcome(run, sender);
 };
 
-/** By an administrator of the home, for who lost the keys. Nothing changes yet: the person can object. */
+/**
+ * An administrator of the home starts a recovery for somebody who lost her keys. Nothing changes yet, so she can
+ * object.
+ */
 const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
   const { state, sender, context } = run;
   const person = personOf(run, body.person);
@@ -65,9 +68,9 @@ const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
 };
 
 /**
- * The person herself, her guardian, a doctor in charge of her, or any administrator of the home; until it is finished.
- * A suspended or dismissed objector may be a thief, or may have been silenced on purpose. That objection does not close
- * the recovery but holds it until somebody independent decides.
+ * The person, her guardian, a doctor in charge of her or any administrator of the home can veto an open recovery. A
+ * suspended or dismissed objector may be a thief, or may have been silenced on purpose, so such an objection only holds
+ * the recovery until somebody independent decides.
  */
 const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
   const { state, sender } = run;
@@ -85,7 +88,10 @@ const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
   return outcome(run, person);
 };
 
-/** By an assigned doctor who is a reader, or by an administrator of another institution. It gives nobody any keys. */
+/**
+ * An assigned doctor who is a reader, or an administrator of another institution, endorses a disputed recovery. This
+ * gives nobody any keys.
+ */
 const endorseRecovery: Rule<'recovery.endorse'> = (run, { body }) => {
   const { state, sender } = run;
   const person = personOf(run, body.person);
@@ -99,7 +105,7 @@ const endorseRecovery: Rule<'recovery.endorse'> = (run, { body }) => {
   return outcome(run, person);
 };
 
-/** By a second administrator, once the window has passed in block time. */
+/** A second administrator finishes the recovery once its window has passed in block time. */
 const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
   const { sender, context } = run;
   const person = personOf(run, body.person);
@@ -126,8 +132,9 @@ const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
 };
 
 /**
- * Whoever got the former keys back, from a deposit or a recovery code, is a reader wherever those keys were one. Only the
- * keys that the latest recovery replaced can vouch: older ones may have been replaced because others had them.
+ * A person who gets her former keys back, from a deposit or a recovery code, is a reader again wherever those keys
+ * were. Only the keys that the latest recovery replaced can vouch, because older ones may have been replaced after a
+ * compromise.
  */
 const proveRecovery: Rule<'recovery.prove'> = (run, { body }) => {
   const { backend, state, sender, context } = run;
@@ -169,7 +176,7 @@ function close(run: Run, recovery: Recovery, status: 'vetoed' | 'finished'): voi
   if (run.rules >= RULES.objections) run.state.remove(STATE.recoveryDispute.key(recovery.person));
 }
 
-/** No way back to keys that may be in other hands, and none to those of somebody else. */
+/** Refuses keys that the person used before, which may be compromised, and keys that somebody else registered. */
 function requireFreshKeys({ state }: Run, person: Person, keys: PublicKeys): void {
   require(readPerson(state.get, personIdOf(keys)) === undefined, 'keys-used');
   const former = readFormerKeys(state.get, person.id);

@@ -20,9 +20,9 @@ import { requireRight, standingOf } from './rights.ts';
 import { allDistinct, includesId, isInOffice, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
- * Sealed keys (SCHEME 7) for the patient, custodians and devices. Whom they go to is checked here; what is in them
- * only the recipients see. An entry replaces the one in its place, and places go by who seals: nobody writes over what a
- * recipient sealed to himself, and no custodian over what the patient sealed.
+ * Stores sealed keys (SCHEME 7) for the patient, custodians and devices. The ledger checks the recipients, but cannot
+ * see the contents. A box replaces the one in its slot, and the slot depends on the sealer. So nobody overwrites what a
+ * recipient sealed to herself, and no custodian overwrites what the patient sealed.
  */
 const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   const { get } = run.state;
@@ -43,7 +43,10 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   return { patient, persons, audit: {} };
 };
 
-/** Checks who seals and to whom, and returns the recipients. A recovered patient who is no reader restarts. */
+/**
+ * Checks the sealer and the recipients, and returns the recipients. If the sender is a recovered patient who is not a
+ * reader, this restarts her keys.
+ */
 export function requireRecipients(run: Run, body: KeyringBody): Uint8Array[] {
   const { state, sender, context } = run;
   requirePatient(run, body.patient);
@@ -71,7 +74,9 @@ export function requireRecipients(run: Run, body: KeyringBody): Uint8Array[] {
   return recipients;
 }
 
-/** Puts a box into its place. Seeds from before the committed generations have no other proof, so their box is kept aside. */
+/**
+ * Stores a box in its slot. Seeds from before committed generations exist only in their box, so that box is preserved.
+ */
 export function storeBox(
   { state, sender, context, hash }: Run,
   patient: Uint8Array,
@@ -91,8 +96,8 @@ export function storeBox(
 }
 
 /**
- * A recovered patient begins with keys of her own when no reader is left to give her any. Earlier boxes and devices count
- * no more, and each doctor's client waits for that doctor to confirm who she is.
+ * A recovered patient restarts with keys of her own when no reader is left to give her any. Earlier boxes and devices
+ * no longer count, and each doctor's client waits for that doctor to confirm who she is.
  */
 function restart(run: Run, { patient, entries }: KeyringBody): void {
   const { state, sender, context } = run;
@@ -163,7 +168,7 @@ function placeOf(sender: Uint8Array, patient: Uint8Array, recipient: Uint8Array)
   return equalBytes(sender, patient) ? 'patient' : 'custodian';
 }
 
-/** The serial stays, or goes up by one: nobody can use the numbers up. */
+/** The serial stays the same or increases by one, so that nobody can exhaust the numbers. */
 export function renewKits({ state, context }: Run, { patient, kitSerial }: KeyringBody): void {
   if (kitSerial === undefined) return;
   const current = readKitSerial(state.get, patient);

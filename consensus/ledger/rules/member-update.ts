@@ -120,7 +120,7 @@ function requireApplicable(run: Run, { institution, change }: MembershipUpdateBo
     require(readFormerNodeKeys(state.get).length < NODE_KEY_CHANGES_MAX, 'too-many-key-changes', {
       max: NODE_KEY_CHANGES_MAX,
     });
-    // The others certify the blocks between the two keys.
+    // The other members must form a quorum, because they certify the blocks between the old key and the new one.
     const { length } = epochAt(state.get, context.height).members;
     require(quorum(length) < length, 'too-few-members', { least: MEMBERS_MIN });
   }

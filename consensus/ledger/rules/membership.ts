@@ -28,10 +28,12 @@ import { firstAdministrator, putPerson } from './person.ts';
 import { voteOnRules } from './rule-versions.ts';
 import { allDistinct, append, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
-/** Nobody's health is concerned: no patient, no audit line; the lists of proposals and institutions say it all. */
+/**
+ * Membership changes concern no patient and leave no audit line. The lists of proposals and institutions record them.
+ */
 const OUTCOME: Outcome = { patient: null, audit: null };
 
-/** An institution joins when enough members agree; that it wants to, and holds its keys, `verifyTransaction` checked. */
+/** Proposes a new member. `verifyTransaction` has already checked that the applicant agrees and holds its keys. */
 const proposeAdmission: Rule<'membership.admit'> = (run, { body }) => {
   const applicant = applicantOf(body);
   const institution = applicantId(applicant);
@@ -43,7 +45,7 @@ const proposeAdmission: Rule<'membership.admit'> = (run, { body }) => {
   return OUTCOME;
 };
 
-/** A member leaves, or is made to: the same act, and its own two administrators may be among those who agree. */
+/** Proposes a member's removal, voluntary or not. Its own administrators may vote too. */
 const proposeRemoval: Rule<'membership.remove'> = (run, { body }) => {
   const { state, context } = run;
   const { members } = epochAt(state.get, context.height);
@@ -53,7 +55,9 @@ const proposeRemoval: Rule<'membership.remove'> = (run, { body }) => {
   return OUTCOME;
 };
 
-/** The second administrator of an institution makes its voice count; the voice that completes the majority decides. */
+/**
+ * An institution's vote counts once two of its administrators have voted. The vote that completes the majority decides.
+ */
 const voteOnProposal: Rule<'membership.vote'> = (run, { body }) => {
   const { state } = run;
   const aboutRules = readRulesProposal(state.get, body.proposal);
@@ -69,8 +73,9 @@ const voteOnProposal: Rule<'membership.vote'> = (run, { body }) => {
 };
 
 /**
- * One open proposal of an institution about another at a time; the proposer's voice is the first. Others may stand
- * beside it: else whoever proposes first, the one to be removed itself, for a far height, kept all others waiting.
+ * Opens a proposal, with the proposer's vote as the first. Each institution can have one open proposal about a given
+ * institution, but those of different proposers can coexist. Otherwise a member could block its own removal by
+ * proposing it first, for a distant height.
  */
 function propose(run: Run, kind: Proposal['kind'], institution: Uint8Array, fromHeight: number): void {
   const { state, context, sender } = run;
@@ -87,8 +92,8 @@ function putProposal(state: Overlay, proposal: Proposal): void {
 }
 
 /**
- * One change at a time: while one is settled and not yet in force, the voice that would decide another is refused and
- * given again later. What was true when it was proposed is asked once more.
+ * Applies a proposal that has a majority, after checking its preconditions again. Only one change can be scheduled at a
+ * time: until it is in force, a vote that would decide another is refused and must be sent again later.
  */
 function decide(run: Run, proposal: Proposal): void {
   const { state, context } = run;
@@ -141,7 +146,10 @@ function removed(run: Run, proposal: Proposal, last: Epoch, untilHeight: number)
   return staying;
 }
 
-/** Who began with four or more never falls below four; a smaller one (a trial) never below what it began with. */
+/**
+ * A network that started with four or more members keeps at least four. A smaller trial network keeps its initial
+ * number.
+ */
 function requireEnough({ context }: Run, members: number): void {
   const least = Math.min(MEMBERS_MIN, context.genesis.institutions.length);
   require(members >= least, 'too-few-members', { least });
@@ -160,13 +168,15 @@ function requireNewInstitution(run: Run, applicant: Given<Applicant>): void {
   if (run.rules >= RULES.memberUpdates) requireUnusedNodeKey(run, applicant);
 }
 
-/** What the applicant signed is neither over nor good for ever. */
+/** Checks that the application has not expired, and that its expiry is not too far ahead. */
 function requireGood({ context }: Run, { expiresAtMs }: Given<Applicant>): void {
   const latest = context.timeMs + ADMISSION_LIFETIME_MS_MAX;
   require(context.timeMs < expiresAtMs && expiresAtMs <= latest, 'expiry-wrong', { expiresAtMs, latest });
 }
 
-/** One human holds one office: an administrator of the applicant is nobody yet, and named once. */
+/**
+ * The applicant's administrators must be distinct and not registered yet, so that one account holds only one office.
+ */
 function requireNewAdministrators(state: Overlay, { administrators }: Given<Applicant>): void {
   const ids = administrators.map((keys) => personIdOf(keys));
   require(allDistinct(ids), 'duplicate');

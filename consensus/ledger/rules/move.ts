@@ -14,8 +14,8 @@ import { requireRight } from './rights.ts';
 import { append, refuse, require, requirePatient, type Outcome, type Rule, type Run } from './rule.ts';
 
 /**
- * The patient's side asks a member to be her home; the newest wish counts, and one for her present home takes it back.
- * Nothing follows before that institution receives her.
+ * The patient or a guardian asks to move to another member. A new request replaces the previous one, and naming her
+ * current home withdraws it. Nothing changes until that institution receives her.
  */
 const moveHome: Rule<'person.move'> = (run, { body }) => {
   const { state, context } = run;
@@ -44,8 +44,9 @@ const moveHome: Rule<'person.move'> = (run, { body }) => {
 };
 
 /**
- * By an administrator of the institution that she asked, whose patient she is from this block on. Her former home has
- * had time to suspend her, whose key may be in other hands, or to recover her; one that belongs no more has no say.
+ * An administrator of the requested institution receives the patient, whose home changes in this block. The waiting
+ * period lets her former home suspend or recover her if her key was stolen. It is skipped if that home has left the
+ * network.
  */
 const receivePerson: Rule<'person.receive'> = (run, { body }) => {
   const { state, sender, context } = run;
@@ -80,12 +81,12 @@ function requireActivePatient(run: Run, id: Uint8Array): Person {
   return patient;
 }
 
-/** Who recovers a lost key is of her home: neither is pulled away from under the other. @throws Refused */
+/** A recovery belongs to the patient's home, so the home cannot change while one is open. @throws Refused */
 function requireNoRecovery({ state }: Run, person: Uint8Array): void {
   require(readRecovery(state.get, person)?.status !== 'open', 'recovery-open');
 }
 
-/** Her doctors in charge are told. */
+/** Notifies the patient and her doctors in charge. */
 function outcome({ state }: Run, patient: Uint8Array): Outcome {
   const persons = [patient, ...readCustodians(state.get, patient)];
   return { patient, persons, audit: { subject: patient } };

@@ -25,7 +25,7 @@ import { includesId, refuse, require, type Outcome, type Rule, type Run } from '
 
 const OUTCOME: Outcome = { patient: null, audit: null };
 
-/** The ledger checks what is dealt. Whether a box matches the commitments, only its recipient can tell. */
+/** The ledger checks a deal's commitments. Only a box's recipient can tell whether the box matches them. */
 const dealKey: Rule<'key.deal'> = (run, { body }) => {
   const { state, sender } = run;
   const { number, commitments, boxes } = body;

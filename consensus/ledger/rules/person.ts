@@ -34,7 +34,7 @@ export function putPerson(state: Overlay, person: Person): void {
   STATE.person.write(state, person.id, person);
 }
 
-/** One whom an institution brings along when it begins or joins: active, and registration counts as done. */
+/** One of the administrators with whom an institution starts. She is active and counts as registered. */
 export function firstAdministrator(home: Uint8Array, keys: PublicKeys, height: number): Person {
   return {
     id: personIdOf(keys),
@@ -74,7 +74,10 @@ const approve: Rule<'person.approve'> = (run, { body }) => {
   return addApproval(run, person, body);
 };
 
-/** One patient for one tag at an institution, until her erasure: also a refused or suspended one is found again. */
+/**
+ * Assigns identity tags. At one institution a tag belongs to one patient until her erasure, even if she is refused or
+ * suspended.
+ */
 export function identify(
   { state }: Pick<Run, 'state'>,
   person: Person,
@@ -129,7 +132,7 @@ const setPhone: Rule<'person.phone'> = ({ state, sender }, { body }) => {
 /** Only founding administrators are active without approvals. Everybody else keeps the name that was approved. */
 const mayNameSelf = ({ approvals }: Person): boolean => approvals.length === 0;
 
-/** The tags of her identity at her home leave the state. */
+/** Removes a patient's identity tags at her home from the state. */
 export function dropIdentifiers(state: Overlay, patient: Person): void {
   for (const identifier of readIdentifiers(state.get, patient.id))
     state.remove(STATE.identifier.key(patient.home, identifier));
@@ -158,7 +161,7 @@ function addApproval(run: Run, person: Person, body: DecisionBody): Outcome {
   return decide(run, person, body, enough ? 'active' : person.status, approvals);
 }
 
-/** Sets a person's status, and keeps the lists of her institution in step. */
+/** Sets a person's status, and keeps her institution's lists in sync. */
 export function decide(
   { state, context, rules }: Run,
   person: Person,
@@ -201,7 +204,7 @@ function closeApplication(state: Overlay, home: Uint8Array, position: number): v
   if (other !== undefined) putPerson(state, { ...other, pendingPosition: position });
 }
 
-/** Decisions about a patient belong to the patient's own list; those about others concern no patient. */
+/** A decision about a patient goes into her audit list. Decisions about other people leave no audit line. */
 function outcome(person: Person, subject: Uint8Array): Outcome {
   const isPatient = person.role === 'patient';
   return {

@@ -12,10 +12,11 @@ import {
 import { allDistinct, require, type Run } from './rule.ts';
 
 /**
- * What a device anchors as provisional stands at the end of its lane. Its next other anchor takes the place of all of it, named
- * one by one, or leaves it there for good. So whoever follows a patient closely leaves nothing behind, and what was anchored to
- * stay stays. The rows of search tags lose their ends alone, and go on from there.
- * @param next the sequence of the first record of `body`
+ * Handles a device's provisional records, which are always at the end of its lane. Its next regular anchor either
+ * replaces all of them, naming each, or makes them permanent. So watching a patient live leaves nothing extra in the
+ * state, and regular records are never removed. Each sequence of search tags loses only its end, and continues from
+ * there.
+ * @param next the sequence number of the first record of `body`
  */
 export function settleProvisional(run: Run, body: AnchorBody, next: number): void {
   const { rules, state, sender } = run;
@@ -32,7 +33,7 @@ export function settleProvisional(run: Run, body: AnchorBody, next: number): voi
     if (before.from === null) STATE.provisional.write(state, patient, sender.id, { ...before, from });
     return;
   }
-  // As many as stand there, each once and each of them: so these are all.
+  // `replaces` must have the right length and distinct ids, each of them provisional. Together that means it names all.
   const standing = next - from;
   const isWhole = replaces.length === 0 || replaces.length === standing;
   require(isWhole, 'provisional-wrong', { expected: standing, given: replaces.length });
@@ -43,7 +44,10 @@ export function settleProvisional(run: Run, body: AnchorBody, next: number): voi
   STATE.provisional.write(state, patient, sender.id, { from: null, replaced });
 }
 
-/** One entry in the index, so that it can be named; and no version of another, which would hang in the air. */
+/**
+ * A provisional record has exactly one index entry, which its replacement names. It must not amend another record,
+ * because removing it would leave a dangling reference.
+ */
 const isReplaceable = ({ previous, tags }: AnchorBody['records'][number]): boolean =>
   previous === null && tags.filter(({ length }) => length === SEARCH_TAG_BYTES).length === 1;
 
@@ -64,6 +68,6 @@ function remove(
     equalBytes(indexed, record);
   require(isProvisional, 'provisional-wrong', { record: toHex(record) });
   state.remove(STATE.index.key(patient, sender.id, tag));
-  // What somebody else has amended or erased says so for good.
+  // Keep the entry of a record that was amended or erased, so that this fact is not lost.
   if (entry.amendedBy === null && entry.erasedHeight === null) state.remove(STATE.record.key(record));
 }

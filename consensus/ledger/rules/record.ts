@@ -23,9 +23,9 @@ import { isReaderOf, standingOf } from './rights.ts';
 import { includesId, refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
- * A batch of sealed records. Each takes the next place in the lane (patient, sender), so that no record of a lane can
- * be hidden; each whole tag becomes an index entry under the sender, so that no lane can be occupied by another (SCHEME 6).
- * That the receipts are true `verifyTransaction` has checked; here they must be of enough present members.
+ * Anchors a batch of sealed records. Each takes the next sequence number in the lane (patient, sender), so that none
+ * can be hidden. Each full tag gets an index entry under the sender, so that no writer can take another's tag (SCHEME
+ * 6). `verifyTransaction` has checked the receipts' signatures; this rule checks that enough current members signed.
  */
 const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   const { sender } = run;
@@ -61,7 +61,7 @@ function requireWriter(run: Run, { patient, records }: AnchorBody): void {
     require(readNextSequence(run.state.get, patient, run.sender.id) + records.length === 1, 'not-permitted');
 }
 
-/** f+1 holders of the block's own consortium: what one that left has signed before holds nothing. */
+/** Requires receipts from f+1 members of the block's epoch. A receipt from a former member guarantees nothing. */
 function requireReceipts({ state, context }: Run, { receipts }: AnchorBody): void {
   const { members } = epochAt(state.get, context.height);
   const needed = faultBound(members.length) + 1;
@@ -71,7 +71,9 @@ function requireReceipts({ state, context }: Run, { receipts }: AnchorBody): voi
   }
 }
 
-/** Kits are good until they are superseded and KIT_GRACE_HEIGHTS blocks more: what was sealed meanwhile is not lost. */
+/**
+ * Accepts superseded kits for KIT_GRACE_HEIGHTS more blocks, so that records that were sealed meanwhile are not lost.
+ */
 function requireKits({ state, context }: Run, { patient, kitSerial }: AnchorBody): void {
   const current = readKitSerial(state.get, patient);
   require(kitSerial <= current, 'kit-serial-wrong', { current, given: kitSerial });
@@ -81,7 +83,7 @@ function requireKits({ state, context }: Run, { patient, kitSerial }: AnchorBody
   require(context.height <= latest, 'kit-superseded', { current, given: kitSerial, latest });
 }
 
-/** A short tag has no entry: who looks for it reads the anchors, and the state says from which block on. */
+/** Short tags have no index entry, so a search must read the anchors. This records the block from which it has to. */
 function noteShortTags({ rules, state, sender, context }: Run, { patient, records }: AnchorBody): void {
   if (!records.some(({ tags }) => tags.some(isShort))) return;
   require(rules >= RULES.wordsInAnchors, 'rules-not-in-force', { since: RULES.wordsInAnchors });
@@ -105,7 +107,7 @@ function addWriter({ state, sender, rules }: Run, patient: Uint8Array): void {
   STATE.writers.write(state, patient, { ids: [...writers, sender.id] });
 }
 
-/** Gives the id. */
+/** Stores one record and its index entries, and returns its id. */
 function anchor(
   run: Run,
   patient: Uint8Array,
@@ -115,7 +117,7 @@ function anchor(
   const { state, sender, context } = run;
   const { recordId, header, sequence, previous, tags } = record;
   require(sequence === expected, 'sequence-wrong', { expected, given: sequence });
-  // The facts of a refusal are made only for one: 64 records are 1,000 tags.
+  // `if` instead of `require` builds a refusal's facts only when needed: a batch of 64 records has about 1,000 tags.
   if (readRecord(state.get, recordId) !== undefined) refuse('record-exists', { record: toHex(recordId) });
   if (previous !== null) amend(run, patient, previous, recordId);
   const entry: RecordEntry = {
@@ -140,7 +142,9 @@ function anchor(
   return recordId;
 }
 
-/** Versions form one line: who amends what has been amended meanwhile is told so, and decides again. */
+/**
+ * Versions form a single chain. Amending a record that was already amended is refused, so the writer can reconsider.
+ */
 function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Array): void {
   const { state, sender } = run;
   const old = readRecord(state.get, previous);
@@ -149,7 +153,7 @@ function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Arr
   require(old.amendedBy === null, 'previous-amended', { record: toHex(previous) });
   requireNotErased(old);
   if (run.rules >= RULES.objections) {
-    // A new version hides the old one, so it must come from somebody who can have read it.
+    // A new version hides the old one, so it must come from somebody who could read the old one.
     const found = standingOf(run, patient);
     if (isInCharge(found) || found.scope === 'full') require(isReaderOf(run, old), 'not-a-reader');
     else require(equalBytes(old.writer, sender.id), 'not-permitted');

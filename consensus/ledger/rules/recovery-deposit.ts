@@ -3,16 +3,18 @@ import { readCount, readRecoverySharing } from '../schema/index.ts';
 import { makeDeposit, putDeposit } from './deposit.ts';
 import { refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
-/** A sealed part of one's own recovery secret for every institution; nobody can make this deposit for another. */
+/**
+ * Deposits a sealed share of the sender's recovery secret with every institution. Nobody can deposit for somebody else.
+ */
 const shareForRecovery: Rule<'recovery.share'> = (run, { body }) => {
   require(equalBytes(body.patient, run.sender.id), 'not-permitted');
-  // Her root opens her boxes of a team's keys for good, so t institutions would hold both locks.
+  // A team member's root key opens her team key boxes for good, so a deposit would give t institutions both locks.
   require(readCount(run.state.get, 'teams-of', run.sender.id) === 0, 'has-recovery-deposit');
   makeDeposit(run, 'recovery', body);
   return outcome(run);
 };
 
-/** Taken back: nodes delete their parts, and a recovery gives new keys and no old ones. */
+/** Withdraws the deposit. Nodes delete their shares, so a recovery then installs new keys but restores no old ones. */
 const unshareForRecovery: Rule<'recovery.unshare'> = (run) => {
   const { state, sender, context } = run;
   const sharing = readRecoverySharing(state.get, sender.id);

@@ -34,12 +34,12 @@ import {
   type Run,
 } from './rule.ts';
 
-/** Nothing of the patient is opened or changed: who may read what stays as it was. */
+/** Re-sharing opens nothing and changes nobody's access, so it leaves no audit line. */
 const OUTCOME: Outcome = { patient: null, audit: null };
 
 /**
- * A holder that still belongs shares its shares again among the members of the present epoch (SCHEME 7). That it shares
- * what it holds, and not something else, everybody sees by the constants; whether the boxes fit, their receivers say.
+ * A holder that is still a member re-shares its shares among the current members (SCHEME 7). The commitments' constant
+ * terms prove that it deals the shares that it really holds. Only the recipients can check their boxes.
  */
 const dealShares: Rule<'reshare.deal'> = (run, { body }) => {
   const { backend, state, sender, context, hash: id } = run;
@@ -71,8 +71,8 @@ const dealShares: Rule<'reshare.deal'> = (run, { body }) => {
 };
 
 /**
- * A member says which deals it can use, as many as the threshold so far; a later word takes the place of its earlier
- * one. When enough members say the same, the holders change, all at once.
+ * A member confirms the deals that it can use, as many as the old threshold. A later confirmation replaces its earlier
+ * one. When enough members confirm the same deals, all holders change at once.
  */
 const confirmDeals: Rule<'reshare.confirm'> = (run, { body }) => {
   const { state, sender, context } = run;
@@ -85,7 +85,7 @@ const confirmDeals: Rule<'reshare.confirm'> = (run, { body }) => {
   require(body.deals.length === held.threshold, 'threshold-wrong', { threshold: held.threshold });
   const before = known.confirmations.find(({ node }) => equalBytes(node, sender.id));
   const isRepeated = before !== undefined && isSameDeals(before.deals, body.deals);
-  // Said again it only counts the time that has passed.
+  // Repeating a confirmation is allowed only after the objection window, when it lets a quorum settle.
   require(!isRepeated || isWindowOver(state.get, body.deals, context.timeMs), 'already-decided-by-sender');
   const others = known.confirmations.filter(({ node }) => !equalBytes(node, sender.id));
   const deals = body.deals.map((id) => id);
@@ -98,8 +98,8 @@ const confirmDeals: Rule<'reshare.confirm'> = (run, { body }) => {
 };
 
 /**
- * A node says that all shares have moved to the members of the present epoch, as far as they can. So the ledger needs not
- * look at every grant that there ever was when the next member is to leave.
+ * A node reports that all shares that can move have moved to the current members. This saves the ledger from scanning
+ * every grant before the next removal.
  */
 const finishResharing: Rule<'reshare.finish'> = ({ state, sender, context }, { body }) => {
   const { number: epoch } = epochAt(state.get, context.height);
@@ -110,7 +110,10 @@ const finishResharing: Rule<'reshare.finish'> = ({ state, sender, context }, { b
   return OUTCOME;
 };
 
-/** The grant or deposit, if its holders are to change to the members of this very epoch. @throws Refused */
+/**
+ * Returns the grant or deposit if it is due for re-sharing to the current epoch, which the body must name. @throws
+ * Refused
+ */
 function due(
   { state, context }: Run,
   body: { readonly owner: Uint8Array; readonly epoch: number },
@@ -126,7 +129,7 @@ function due(
   return { held, epoch };
 }
 
-/** What is under way for this epoch, or a new beginning: deals for members of an earlier epoch are of no use. */
+/** Returns the pending re-sharing for this epoch, or starts a new one. Deals for an earlier epoch are discarded. */
 function underWay(run: Run, held: Held, epoch: Epoch): Resharing {
   const known = readResharing(run.state.get, held.id);
   if (known !== undefined && known.epoch === epoch.number) return known;
@@ -163,7 +166,7 @@ function settle(run: Run, held: Held, epoch: Epoch, said: Resharing, chosen: rea
   for (const id of said.deals) trim(run, id, chosen);
 }
 
-/** A deal whose time is over stays as a name, so that nodes know whose boxes to delete. */
+/** Shrinks a finished deal. Its entry stays, so that nodes know which boxes to delete. */
 function trim(run: Run, id: Uint8Array, chosen: readonly Uint8Array[] = []): void {
   const deal = dealOf(run, id);
   const isChosen = chosen.some((other) => equalBytes(other, id));

@@ -7,7 +7,7 @@ import { readPerson, readRecoveredHeight, readRestartHeight, type RecordEntry } 
 import { lacksKeysFor, objectorsOf, standing, type Moment, type Standing } from '../standing.ts';
 import { require, type Run } from './rule.ts';
 
-/** The moment whose answers hold for the block that is being executed. */
+/** The `Moment` for which `standing` gives the rights that apply in the block being executed. */
 export const momentOf = ({ context }: Run): Moment => ({
   timeMs: context.timeMs,
   height: context.height - 1,
@@ -26,8 +26,8 @@ export function requireRight(run: Run, patient: Uint8Array, act: Act): void {
 }
 
 /**
- * Whether the sender is a reader of what was written in the block `height`. A recovered account that started anew is a
- * reader on its own word, so neither it nor those to whom it gave keys have a say over what came before.
+ * Whether the sender is a reader of what was written in block `height`. A recovered account that restarted its keys
+ * made itself a reader, so neither it nor those to whom it gave keys have any authority over earlier records.
  */
 export function isReaderSince(run: Run, patient: Uint8Array, height: number): boolean {
   const { get } = run.state;
@@ -41,7 +41,7 @@ export function isReaderOf(run: Run, { patient, writer, height }: RecordEntry): 
   return isReaderSince(run, patient, author?.role === 'device' ? author.registeredHeight : height);
 }
 
-/** The people to tell of something to which they can object. */
+/** The people who are notified of an action on this account, and can object to it. */
 export const objectors = ({ state, context }: Run, person: Uint8Array): Uint8Array[] =>
   objectorsOf(state.get, person, context.timeMs);
 

@@ -4,12 +4,12 @@ import { CONSORTIUM, readRuleChange, readRulesProposal, STATE, type RulesProposa
 import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
 import { append, require, type Outcome, type Rule, type Run } from './rule.ts';
 
-/** Nobody's health is concerned: no patient, no audit line. */
+/** A change of rules concerns no patient and leaves no audit line. */
 const OUTCOME: Outcome = { patient: null, audit: null };
 
 /**
- * The members are asked for a newer version of the rules, one open proposal an institution. That their programs know it
- * no ledger can see: nodes ask each other, and take the proposal into a block when they do.
+ * Proposes a newer version of the rules. Each institution can have one open proposal. The ledger cannot tell whether
+ * the members' programs know that version, so nodes ask each other before they put the proposal into a block.
  */
 const proposeRules: Rule<'rules.propose'> = (run, { body }) => {
   const { state, context, sender } = run;
@@ -24,7 +24,7 @@ const proposeRules: Rule<'rules.propose'> = (run, { body }) => {
   return OUTCOME;
 };
 
-/** One change at a time, as with members; the voice that completes the majority decides. */
+/** The vote that completes the majority decides. As with members, only one change can be scheduled at a time. */
 export function voteOnRules(run: Run, proposal: RulesProposal): Outcome {
   const { state, context } = run;
   const { height } = context;
@@ -43,7 +43,7 @@ export function voteOnRules(run: Run, proposal: RulesProposal): Outcome {
   return OUTCOME;
 }
 
-/** Rules never go back: what a newer version wrote an older one may not be able to read. */
+/** The version only increases, because older rules may not be able to read what newer ones wrote. */
 function requireNewer({ state }: Run, version: number): void {
   const { version: settled } = readRuleChange(state.get);
   require(version > settled, 'rules-settled', { version: settled });

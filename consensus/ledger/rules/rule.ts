@@ -18,13 +18,13 @@ import {
 } from '../schema/index.ts';
 import type { DecodedTransaction, TransactionOf } from '../transaction.ts';
 
-/** Transactions whose stateless checks were done and passed on this node, with the key that their sender had. */
+/** A cache of the transactions that passed `verifyTransaction` on this node, with the keys that were used. */
 export interface VerifiedTransactions {
   has(decoded: DecodedTransaction, senderKey: Uint8Array): boolean;
   add(decoded: DecodedTransaction, senderKey: Uint8Array): void;
 }
 
-/** The block in which transactions run. `verified` spares signatures that this node has checked before. */
+/** The block in which transactions run. `verified` lets the node skip signatures that it has already checked. */
 export interface BlockContext {
   readonly chainId: Uint8Array;
   readonly genesis: Genesis;
@@ -32,17 +32,17 @@ export interface BlockContext {
   /** The block's time, Unix milliseconds. */
   readonly timeMs: number;
   readonly verified?: VerifiedTransactions;
-  /** In place of `decodeTransaction`, for a node that has decoded most of a block before. */
+  /** Replaces `decodeTransaction`, so that a node can reuse the transactions that it has already decoded. */
   readonly decode?: (wire: Uint8Array) => DecodedTransaction;
-  /** The newest version of the rules that the program knows, in place of `RULES_KNOWN`: so tests play other releases. */
+  /** Overrides `RULES_KNOWN`, so that tests can simulate other releases. */
   readonly rulesKnown?: number;
 }
 
-/** What a rule works with: the state as the transactions before left it, and a sender who may act in this kind. */
+/** A rule's input: the state after the preceding transactions, and a sender whose role may send this kind. */
 export interface Run {
   readonly backend: Backend;
   readonly context: BlockContext;
-  /** The version of the rules by which this block is judged, see `RULES_KNOWN`. */
+  /** The version of the rules that applies to this block. See `RULES_KNOWN`. */
   readonly rules: number;
   /** Hash of the transaction. */
   readonly hash: Uint8Array;
@@ -54,9 +54,9 @@ type LineDetails = Partial<Pick<AuditLine, 'kind' | 'subject' | 'grant' | 'reque
 
 /** What a rule did, for the audit list and for listeners. */
 export interface Outcome {
-  /** The patient concerned. */
+  /** The patient whom the transaction concerns, if any. */
   patient: Uint8Array | null;
-  /** Who else is concerned, to be told. */
+  /** Other people to notify. */
   persons?: Uint8Array[];
   /** Details of the audit line of `patient`; null when the kind leaves none. */
   audit: LineDetails | null;
@@ -66,10 +66,10 @@ export interface Outcome {
   act?: keyof typeof AUDIT_ACTS;
 }
 
-/** Checks everything first, then writes; a precondition that fails throws `Refused`. */
+/** Executes one kind of transaction. It throws `Refused` if a precondition fails, and its writes are then discarded. */
 export type Rule<K extends TransactionKind> = (run: Run, transaction: TransactionOf<K>) => Outcome;
 
-/** Private to the room: becomes a `Refusal`. */
+/** Internal to the ledger. `judge` converts it to a `Refusal`. */
 export class Refused extends Error {
   override readonly name = 'Refused';
   readonly code: RefusalCode;
@@ -128,12 +128,12 @@ export function recordOf({ state }: Run, patient: Uint8Array, id: Uint8Array): R
   return record;
 }
 
-/** True while the person is active: what he decided as one of two counts no longer than his office. */
+/** Whether the person is active. The first of two approvals counts only while its author is. */
 export function isInOffice({ state }: Pick<Run, 'state'>, id: Uint8Array): boolean {
   return readPerson(state.get, id)?.status === 'active';
 }
 
-/** Puts `item` at the end of a counted list and gives its place. */
+/** Appends `item` to a counted list and returns its position. */
 export function append(state: Overlay, list: ListName, owner: Uint8Array, item: Uint8Array): number {
   const position = readCount(state.get, list, owner);
   LIST[list].item.write(state, owner, position, item);
@@ -142,8 +142,8 @@ export function append(state: Overlay, list: ListName, owner: Uint8Array, item: 
 }
 
 /**
- * Takes the item at `position` out of a counted list: the last item moves there, so that the list stays without gaps.
- * Gives the item that moved, if one did.
+ * Removes the item at `position` from a counted list, and moves the last item there to close the gap. Returns the moved
+ * item, if there is one.
  */
 export function takeOut(
   state: Overlay,

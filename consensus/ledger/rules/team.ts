@@ -71,7 +71,7 @@ const setTeam: Rule<'team.set'> = (run, transaction) => {
   });
 };
 
-/** Gives the team's key to the people named, who become members if they are none. */
+/** Gives the team's key to the people named, and makes them members if they are not yet. */
 const changeTeam: Rule<'team.change'> = (run, { body }) => {
   const { state, sender, context } = run;
   const { key, keyNumber } = body;
@@ -135,7 +135,9 @@ function passKeyOn(run: Run, team: Team, body: Bodies['team.change']): Outcome {
   return putTeam(run, team);
 }
 
-/** Two members always stay, or one administrator could make a practice's records unreadable for good. */
+/**
+ * At least two key holders must remain, or one administrator could make a practice's records permanently unreadable.
+ */
 const removeMember: Rule<'team.remove'> = (run, { body }) => {
   const { state, sender } = run;
   const team = teamOf(run, body.team);
@@ -172,7 +174,7 @@ function noteFormerDoctor({ state, context, rules }: Run, team: Uint8Array, memb
   STATE.formerDoctors.write(state, team, { doctors: doctors.slice(-TEAM_MEMBERS_MAX) });
 }
 
-/** Repairs the way to an earlier key. The ledger cannot check a box, so a member replaces only her own. */
+/** Repairs the link to an earlier key. The ledger cannot check a box, so a member replaces only her own. */
 const linkKey: Rule<'team.link'> = (run, { body: { number, keyNumber, box, ...body } }) => {
   const { state, sender } = run;
   const team = teamOf(run, body.team);
@@ -199,7 +201,7 @@ export function hasEnoughKeyHolders({ state }: Run, team: Team): boolean {
   );
 }
 
-/** A member's root must not lie with the institutions, which would then hold both locks. */
+/** Validates a new member. The institutions must not hold her root key in a deposit, or they would have both locks. */
 function newMember({ state, context }: Run, home: Uint8Array, id: Uint8Array, isLead: boolean): TeamMember {
   const person = readPerson(state.get, id) ?? refuse('person-unknown', { person: toHex(id) });
   const role =

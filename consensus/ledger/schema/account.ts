@@ -1,4 +1,4 @@
-/** What becomes of an account: new keys, a new home, a recovery, its end. */
+/** An account's life cycle: key rotation, moving to another institution, recovery and erasure. */
 import { IDENTIFIERS_MAX, KEY_CHANGES_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape, oneOf, publicKeysShape } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -11,21 +11,21 @@ export const RECOVERY_STATUSES = ['open', 'vetoed', 'finished'] as const;
 
 const newKeys = {
   keys: publicKeysShape,
-  /** The new key's over `keyChangeBytes`. */
+  /** The new key's signature over `keyChangeBytes`. */
   signature: signatureShape,
 };
 
 export const ACCOUNT_KINDS = {
-  /** Signed with the key that goes. */
+  /** Signed with the key that is being replaced. */
   'person.rotate-keys': kind({ by: PERSON_ROLES, body: newKeys }),
   'person.erase': kind({ by: ['patient'], body: { patient: idShape } }),
-  /** A patient asks another institution to be her home; her present one takes that back. */
+  /** A patient asks to move to another institution. Naming her current one withdraws the request. */
   'person.move': kind({
     by: ['patient'],
     body: {
       patient: idShape,
       home: idShape,
-      /** Sealed to the administrators of the institution that she asks, as at a registration. */
+      /** Sealed to the new institution's administrators, as in a registration. */
       profile: linkOrNull,
     },
     about: itsPatient,
@@ -34,14 +34,14 @@ export const ACCOUNT_KINDS = {
     by: ['administrator'],
     body: {
       person: idShape,
-      /** Tags of the identity at the new home. */
+      /** The patient's identity tags at the new institution. */
       identifiers: listShape(idShape, 0, IDENTIFIERS_MAX),
     },
   }),
-  /** For a person who can not sign any more. */
+  /** Starts replacing the keys of a person who can no longer sign. */
   'recovery.start': kind({ by: ['administrator'], body: { person: idShape, ...newKeys } }),
   'recovery.veto': kind({ by: PERSON_ROLES, priority: true, objection: true, body: { person: idShape } }),
-  /** Somebody independent of the home's administrators lets a disputed recovery go on. */
+  /** Somebody independent of the home's administrators lets a disputed recovery proceed. */
   'recovery.endorse': kind({
     by: ['doctor', 'administrator'],
     since: RULES.objections,
@@ -55,7 +55,9 @@ export const ACCOUNT_KINDS = {
 export type RotateKeysBody = BodyOf<(typeof ACCOUNT_KINDS)['person.rotate-keys']>;
 
 export const ACCOUNT_STATE = {
-  /** Keys that a person had until (and in) the block `untilHeight`: what they signed stays verifiable. */
+  /**
+   * A person's former keys, each valid up to and including block `untilHeight`, so that old signatures stay verifiable.
+   */
   keyHistory: at<[person: Id]>('key-history', 1).holds(KEY_CHANGES_MAX * 128, {
     former: listShape(
       objectShape({ sign: idShape, delegate: idShape, untilHeight: heightShape }),
@@ -69,23 +71,28 @@ export const ACCOUNT_STATE = {
     keys: publicKeysShape,
     startedBy: idShape,
     startedHeight: heightShape,
-    /** From this block time on it can be finished. */
+    /** The block time from which it can be finished. */
     finishFromMs: timeShape,
     status: oneOf(RECOVERY_STATUSES),
     /** Who vetoed or finished it. */
     decidedBy: idOrNull,
   }),
-  /** An objection to the open recovery from somebody who cannot veto it outright. It goes when the recovery closes. */
+  /**
+   * An objection to the open recovery from somebody who cannot veto it outright. It is removed when the recovery
+   * closes.
+   */
   recoveryDispute: at<[person: Id]>('recovery-dispute', 1).holds(96, { by: idShape, endorsedBy: idOrNull }),
   /** See `readRecoveredHeight`. `previous` is the value that `recovery.prove` restores. */
   recovered: at<[person: Id]>('recovered', 1).holds(32, { height: heightShape, previous: heightShape }),
-  /** A patient's wish to belong to another institution; there is one at a time, and none once that has received her. */
+  /**
+   * A patient's pending request to move. She has at most one, and it is removed when the new institution receives her.
+   */
   move: at<[person: Id]>('move', 1).holds(256, {
     person: idShape,
     home: idShape,
     profile: linkOrNull,
     height: heightShape,
-    /** From this block time on she may be received, or at once when her home belongs no more. */
+    /** The block time from which she may be received. There is no wait if her home has left the network. */
     receiveFromMs: timeShape,
   }),
 };
@@ -101,11 +108,12 @@ export const readFormerKeys = (get: Get, person: Id): FormerKeys[] =>
   ACCOUNT_STATE.keyHistory.read(get, person)?.former ?? [];
 
 /**
- * The block in which administrators last replaced a person's keys without the former keys vouching for the new ones; 0 if
- * they never did. Whatever the person was entrusted with up to that block says nothing about who holds the account now.
+ * The block in which administrators last replaced a person's keys without the former keys vouching for the new ones, or
+ * 0 if they never did. Trust that the person was given up to that block does not carry over to the account's present
+ * holder.
  *
- * Rules before version 4 did not record it. For a person who had a recovery then, the last change of keys stands in.
- * Needs `recoveredKeys`.
+ * Rules before version 4 did not record this height. For a person who had a recovery then, the last key change is used
+ * instead. Needs `recoveredKeys`.
  */
 export function readRecoveredHeight(get: Get, person: Id): number {
   const recorded = ACCOUNT_STATE.recovered.read(get, person);
@@ -119,8 +127,8 @@ export const recoveredKeys = (person: Id): Uint8Array[] =>
   [ACCOUNT_STATE.recovered, ACCOUNT_STATE.recovery, ACCOUNT_STATE.keyHistory].map(({ key }) => key(person));
 
 /**
- * The keys (32 bytes each) with which something of the block `height` may be signed: one, or two in a block that
- * changed them. Needs `person` and `keyHistory`. Empty for who is unknown.
+ * The person's signing keys (32 bytes each) that were valid in block `height`: one, or two if that block changed them.
+ * Needs `person` and `keyHistory`. Empty for an unknown person.
  */
 export function readSignKeysAt(get: Get, person: Id, height: number): Uint8Array[] {
   const current = readPerson(get, person);

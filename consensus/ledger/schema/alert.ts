@@ -1,4 +1,7 @@
-/** Alerts about urgent values: the patient's consent, open notices, her limits, and acknowledgements. No value is here. */
+/**
+ * Alerts about urgent values: the patient's consent, open notices, her limits and acknowledgements. The ledger holds no
+ * clinical value.
+ */
 import {
   ACKNOWLEDGE_RECORDS_MAX,
   LIMIT_BOXES_MAX,
@@ -16,7 +19,9 @@ const consentShape = oneOf([true, false]);
 const limitsFields = {
   /** The record of the patient's own limits; null while the defaults apply. */
   record: idOrNull,
-  /** After this long without a record a device counts as silent. 0: never. Null: the clients' default. */
+  /**
+   * Hours without a record after which a device counts as silent. 0 means never, and null means the clients' default.
+   */
   silenceHours: orNull(integerShape(0, SILENCE_HOURS_MAX)),
   /** The same limits for each device, which cannot open the record. */
   boxes: listShape(objectShape({ device: idShape, box: linkShape }), 0, LIMIT_BOXES_MAX),
@@ -35,7 +40,7 @@ export const ALERT_KINDS = {
     body: { patient: idShape, ...limitsFields },
     about: itsPatient,
   }),
-  /** A node's word that its mail server took an e-mail for these doctors about the patient's open notices. */
+  /** A node reports that its mail server accepted an email to these doctors about the patient's open notices. */
   'alert.mailed': kind({
     by: ['node'],
     since: RULES.alerts,

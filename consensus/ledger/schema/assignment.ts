@@ -21,12 +21,12 @@ export const ASSIGNMENT_STATE = {
   assignment: at<[patient: Id, doctor: Id]>('assignment', 2).holds(SMALL, {
     ...pair,
     status: oneOf(ASSIGNMENT_STATUSES),
-    /** Who asked for it while it is requested, then the administrator who proposed it. */
+    /** The requester while the status is `requested`, and afterwards the administrator who proposed it. */
     createdBy: idShape,
     createdHeight: heightShape,
     changedHeight: heightShape,
   }),
-  /** Somebody's wish that a doctor take charge of a patient; the assignment itself says whether it is still open. */
+  /** A request that a doctor take charge of a patient. The assignment's status says whether it is still open. */
   assignmentRequest: at<[transaction: Id]>('assignment-request', 1).holds(SMALL, {
     id: idShape,
     ...pair,

@@ -1,4 +1,7 @@
-/** What happened to a patient's data: complete, because the count of its lines is in the state as well. */
+/**
+ * The audit list of what happened to a patient's data. Its length is in the state too, so a client can prove it
+ * complete.
+ */
 import { DUPLICATES_MAX, TEAM_SHARES_MAX } from '../bounds.ts';
 import { idShape, listShape, oneOfOrUnknown, orNull, textShape, type Given } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -15,7 +18,7 @@ export const AUDIT_STATE = {
     timeMs: timeShape,
     transaction: idShape,
     actor: idShape,
-    /** Person, doctor, device or delegate whom it is about, when that is not the actor. */
+    /** The person, device or team that the line is about, if that is not the actor. */
     subject: idOrNull,
     grant: idOrNull,
     request: idOrNull,

@@ -68,7 +68,7 @@ export const CARE_KINDS = {
   'care.open': kind({
     by: ['patient', ...TEAM_ROLES],
     since,
-    /** Without an end, the team becomes the home team. */
+    /** A null `untilMs` makes the team the home team. */
     body: {
       ...sealingFields,
       team: idShape,
@@ -133,7 +133,7 @@ const periodShape = objectShape({
   openedBy: idShape,
   /** The card that was shown, whose boxes the team may unlock. */
   card: idOrNull,
-  /** The teams through whose referrals it came about. */
+  /** The chain of teams whose referrals led to this period. */
   referrers: listShape(idShape, 0, CARE_PERIODS_MAX),
   consentedAtMs: timeShape,
   sinceMs: timeShape,
@@ -155,11 +155,11 @@ export const CARE_STATE = {
       /** The transaction that switched emergency access on. Emergencies name it in place of a deposit. */
       emergency: idOrNull,
       emergencyHeight: heightShape,
-      /** Present while she is unclaimed. */
+      /** Set while the patient is unclaimed. */
       enrolment: orNull(objectShape({ by: idShape, timeMs: timeShape })),
       /** The last `card.consent`. */
       consent: orNull(objectShape({ subject: idShape, isByCard: booleanShape })),
-      /** Consents that her cards have given. */
+      /** The number of consents that her cards have given. */
       consentCount: countShape,
       /** Positions in her audit list of the latest of those consents, so that other lines cannot bury them. */
       cardUses: listShape(countShape, 0, CARD_USES_MAX),
@@ -194,9 +194,9 @@ export const CARE_STATE = {
   duplicates: at<[survivor: Id]>('duplicates', 1).holds(SMALL, {
     ids: listShape(idShape, 0, DUPLICATES_MAX),
   }),
-  /** A patient's place in the list `team-patients` of a team. */
+  /** A patient's position in a team's `team-patients` list. */
   teamPatient: at<[team: Id, patient: Id]>('team-patient', 2).holds(16, { position: countShape }),
-  /** The boxes with two locks of one generation, and who got its secret through a team. Both are only added to. */
+  /** The boxes with two locks of one generation, and who got its secret through a team. Both lists are append-only. */
   lockedBoxes: at<[patient: Id, serial: number]>('locked-boxes', 2).holds(16 * SMALL, {
     boxes: listShape(
       objectShape({ ...lockedReaderFields, label: idShape, box: linkShape, E: idShape }),

@@ -10,7 +10,7 @@ export const CHECKPOINT_KINDS = {
     by: ['patient', 'doctor', 'staff'],
     since: RULES.checkpoints,
     shownAs: 'emergency.confirm',
-    /** `erasures`: the number in the chart's head when the author read the chart. */
+    /** `erasures` is the count in the chart head at the time when the author read the chart. */
     body: { patient: idShape, kitSerial: countShape, erasures: countShape, block: linkShape },
     about: itsPatient,
   }),
@@ -27,7 +27,7 @@ export const CHECKPOINT_STATE = {
     height: heightShape,
     timeMs: timeShape,
   }),
-  /** The sums of a patient's lanes. Absent until her first anchor under version 5. */
+  /** How many records people and devices have written for a patient. Absent until her first anchor under version 5. */
   recordCounts: at<[patient: Id]>('record-counts', 1).holds(32, {
     byPeople: countShape,
     byDevices: countShape,

@@ -1,4 +1,4 @@
-/** Parts of a key, one sealed to each institution (SCHEME 7): for emergencies, or for a recovery. */
+/** Deposits: a secret that is split among the institutions (SCHEME 7), for emergencies or for account recovery. */
 import { STATE_VALUE_BYTES_MAX } from '../bounds.ts';
 import { bytesShape, idShape, linkShape, listShape } from '../shape.ts';
 import { at, type EntryOf } from './entry.ts';
@@ -16,15 +16,17 @@ import {
 import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { PERSON_ROLES } from './person.ts';
 
-/** Bytes of the nonce that makes the id of a sharing. */
+/** Size of the nonce from which a deposit's id is derived. */
 const SHARING_NONCE_BYTES = 16;
 
 const depositFields = {
-  /** Of a deposit for a recovery: the sender, whatever her role. */
+  /** For a recovery deposit this is the sender, whatever her role. */
   patient: idShape,
   nonce: bytesShape(SHARING_NONCE_BYTES),
   threshold: thresholdShape,
-  /** What every share is checked against: one list for a recovery, two for an emergency. They name no compartment. */
+  /**
+   * The commitments that verify each share: one list for a recovery, two for an emergency. They reveal no compartment.
+   */
   commitments: listShape(commitmentsShape, 1, 2),
   /** H(sharing id, z). */
   lock: idShape,
@@ -47,21 +49,21 @@ export const DEPOSIT_KINDS = {
 export type EmergencyShareBody = BodyOf<(typeof DEPOSIT_KINDS)['emergency.share']>;
 
 const sharingFields = {
-  /** H(issuer, patient, nonce): what the boxes are bound to. */
+  /** H(issuer, patient, nonce). The boxes are bound to this id. */
   id: idShape,
   issuer: idShape,
   ...depositFields,
   ...holderFields,
   height: heightShape,
   timeMs: timeShape,
-  /** The block that took it back. */
+  /** The block in which it was withdrawn. */
   endedHeight: heightOrNull,
 };
 
 export const DEPOSIT_STATE = {
-  /** The newest deposit for emergencies of a patient, taken back or not. */
+  /** A patient's newest emergency deposit, even if it was withdrawn. */
   sharing: at<[patient: Id]>('sharing', 1).holds(STATE_VALUE_BYTES_MAX, sharingFields),
-  /** The newest deposit for a recovery of a person, taken back or not. */
+  /** A person's newest recovery deposit, even if it was withdrawn. */
   recoverySharing: at<[person: Id]>('recovery-sharing', 1).holds(STATE_VALUE_BYTES_MAX, sharingFields),
   /** The person whose deposit has this id. */
   depositor: at<[sharing: Id]>('depositor', 1).holdsId(),

@@ -1,4 +1,4 @@
-/** Access in an emergency, which is named by the hash of its request. */
+/** Emergency access. An emergency's id is the hash of the transaction that requested it. */
 import { EMERGENCY_LIFETIME_MS_MAX, REVIEWS_MAX, RUNNING_EMERGENCIES_MAX } from '../bounds.ts';
 import { idShape, integerShape, listShape, objectShape, oneOf, orNull, type ValueOf } from '../shape.ts';
 import { at, type EntryOf } from './entry.ts';
@@ -15,7 +15,7 @@ import {
 import { itsPatient, kind } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
-/** HL7 v3 PurposeOfUse: emergency treatment, break the glass, disaster. What befell whom is in the sealed text. */
+/** HL7 v3 PurposeOfUse codes: emergency treatment, break the glass and disaster. The details are in the sealed text. */
 export const EMERGENCY_REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 export type EmergencyReason = (typeof EMERGENCY_REASONS)[number];
 export const EMERGENCY_VERDICTS = ['justified', 'not-justified'] as const;
@@ -25,9 +25,9 @@ export const EMERGENCY_STATUSES = ['requested', 'open', 'ended'] as const;
 const requestFields = {
   reason: oneOf(EMERGENCY_REASONS),
   text: linkOrNull,
-  /** A salted commitment to what the text says. */
+  /** A salted commitment to the text. */
   textCommitment: idShape,
-  /** From the countersignature on, in block time. */
+  /** Counted from the countersignature, in block time. */
   lifetimeMs: integerShape(1, EMERGENCY_LIFETIME_MS_MAX),
 };
 const reviewFields = { verdict: oneOf(EMERGENCY_VERDICTS), text: linkOrNull };
@@ -60,22 +60,22 @@ export const EMERGENCY_KINDS = {
   }),
 };
 
-/** What one reviewer said once it was over. */
+/** One review of an emergency that has ended. */
 const reviewShape = objectShape({
   by: idShape,
-  /** Institution for which the reviewer spoke; null on the patient's side. */
+  /** The institution that the reviewer represents; null for the patient or a guardian. */
   home: idOrNull,
   ...reviewFields,
   height: heightShape,
 });
 
 export const EMERGENCY_STATE = {
-  /** Whether it is over by time `emergencyPhase` says. */
+  /** `status` does not reflect expiry. Use `emergencyPhase` for the current phase. */
   emergency: at<[id: Id]>('emergency', 1).holds(2 * SMALL, {
     id: idShape,
     patient: idShape,
     doctor: idShape,
-    /** The deposit that it opens, and no other. */
+    /** The only deposit that this emergency can open. */
     sharing: idShape,
     ...requestFields,
     height: heightShape,
@@ -83,18 +83,18 @@ export const EMERGENCY_STATE = {
     status: oneOf(EMERGENCY_STATUSES),
     countersignedBy: idOrNull,
     countersignedHeight: heightOrNull,
-    /** Block time from which it is over; null before the countersignature. */
+    /** The block time at which it expires; null before the countersignature. */
     expiresAtMs: orNull(timeShape),
     endedBy: idOrNull,
     endedHeight: heightOrNull,
-    /** In order; one of each institution, of the patient and of each guardian at most. */
+    /** Oldest first. Each institution, each guardian and the patient can add at most one. */
     reviews: listShape(reviewShape, 0, REVIEWS_MAX),
   }),
   /** The newest emergency of a doctor for a patient. */
   emergencyFor: at<[patient: Id, doctor: Id]>('emergency-for', 2).holdsId(),
   /** What can delay the renewal of a patient's deposit, see `holdsDeposit`. */
   runningEmergencies: at<[patient: Id]>('running-emergencies', 1).holds(RUNNING_EMERGENCIES_MAX * 40, {
-    /** Those that were waiting or open when this was written. */
+    /** The emergencies that were waiting or open when this entry was written. */
     ids: listShape(idShape, 0, RUNNING_EMERGENCIES_MAX),
     /** Block time of the first request under the present deposit. */
     firstRequestMs: orNull(timeShape),

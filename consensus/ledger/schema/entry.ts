@@ -4,12 +4,14 @@ import { decodeShape, listShape, type Fields, type Given, type ValuesOf } from '
 import type { Id } from './field.ts';
 
 /**
- * Reads a state value. A node passes `readsOf(state)`, a client `provenReader(values)`. What readers give must
- * not be changed.
+ * Reads a state value. A node passes `readsOf(state)`, and a client `provenReader(values)`. Do not modify the result.
  */
 export type Get = (key: Uint8Array) => Uint8Array | undefined;
 
-/** Bytes go into a key as they are, a number as 8 bytes, big-endian; a word at the end lengthens the label: `label/word`. */
+/**
+ * Part of a state key. Bytes are used as they are, and a number as 8 big-endian bytes. A final string extends the label
+ * to `label/string`.
+ */
 type KeyPart = Uint8Array | number | string;
 
 interface Codec<T> {
@@ -18,11 +20,11 @@ interface Codec<T> {
   decode(bytes: Uint8Array): T;
 }
 
-/** One kind of value of the state: where it lies and how it is written, the same for nodes and clients. */
+/** The key and encoding of one kind of state value, shared by nodes and clients. */
 export interface Entry<Parts extends KeyPart[], T> extends Codec<T> {
   /** hash(DOMAIN.stateKey, label, parts...), 32 bytes. */
   readonly key: (...parts: Parts) => Uint8Array;
-  /** Undefined when there is none. @throws LedgerError `state-malformed` */
+  /** Returns undefined if the entry is absent. @throws LedgerError `state-malformed` */
   readonly read: (get: Get, ...parts: Parts) => T | undefined;
   write(state: { put(key: Uint8Array, value: Uint8Array): void }, ...rest: [...Parts, Given<T>]): void;
 }
@@ -31,13 +33,13 @@ export type EntryOf<E extends { decode(bytes: Uint8Array): unknown }> = ReturnTy
 
 export interface Place<Parts extends KeyPart[]> {
   readonly key: (...parts: Parts) => Uint8Array;
-  /** A list of these fields, in this order. The newest `remembered` values are decoded once. */
+  /** Stores these fields as a list, in this order. The last `remembered` decoded values are cached. */
   holds<F extends Fields>(bytesMax: number, fields: F, remembered?: number): Entry<Parts, ValuesOf<F>>;
-  /** The 32 bytes themselves. */
+  /** Stores a bare 32-byte id. */
   holdsId(): Entry<Parts, Id>;
 }
 
-/** Declares an entry: `at<[patient: Id]>('kits', 1).holds(16, { serial: countShape })`. No two have one label. */
+/** Declares an entry: `at<[patient: Id]>('kits', 1).holds(16, { serial: countShape })`. Labels must be unique. */
 export function at<Parts extends KeyPart[]>(label: string, count: Parts['length']): Place<Parts> {
   const key = keysOf(label, count);
   const entryOf = <T>(codec: Codec<T>): Entry<Parts, T> => ({
@@ -60,8 +62,8 @@ export function at<Parts extends KeyPart[]>(label: string, count: Parts['length'
 }
 
 /**
- * What comes after `count` parts is none: `ids.map(key)` hands over more. The checks of a transaction ask for the same few
- * keys again and again, so the last one of no part, or of one id, is kept.
+ * Returns an entry's key function. It ignores arguments beyond `count`, so that `ids.map(key)` works. A transaction's
+ * checks ask for the same few keys repeatedly, so the last key is cached if it has no parts or a single id.
  */
 function keysOf(label: string, count: number): (...parts: KeyPart[]) => Uint8Array {
   const labelBytes = utf8(label);
@@ -105,13 +107,14 @@ function listCodec<F extends Fields>(label: string, bytesMax: number, fields: F)
 }
 
 /**
- * A codec that remembers the newest `max` values it decoded, by their bytes, for entries that nearly every transaction
- * reads and few change. Decoding is a function of the bytes alone, so nothing depends on what is remembered. The same
- * bytes give the same object: it is frozen, with its lists.
+ * Wraps a codec with a cache of the last `max` decoded values, for entries that most transactions read and few change.
+ * Decoding depends only on the bytes, so the cache never affects a result. Equal bytes return the same object, which is
+ * frozen together with its lists.
  */
 export function remembering<T extends object>(codec: Codec<T>, max: number): Codec<T> {
   const known = new Map<string, T>();
-  // `readsOf` gives the same array for each read of an entry, and nobody changes what he has read.
+  // Lookup by identity is safe: `readsOf` returns the same array for each read of an entry, and callers never modify
+  // it.
   const same = new WeakMap<Uint8Array, T>();
   const decode = (bytes: Uint8Array): T => {
     const text = bytesToText(bytes);

@@ -6,7 +6,7 @@ import { heightShape, timeShape, type Id } from './field.ts';
 import { kind } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
-/** Null stands for the patient's account with everything in it. */
+/** Null means the patient's whole account. */
 const recordsShape = orNull(listShape(idShape, 1, ERASE_RECORDS_MAX));
 
 export const ERASURE_KINDS = {

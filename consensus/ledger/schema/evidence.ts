@@ -1,4 +1,4 @@
-/** What proves that a node did wrong. */
+/** Evidence that a node misbehaved. */
 import {
   ACCESS_ITEMS_MAX,
   EVIDENCE_BYTES_MAX,
@@ -17,7 +17,7 @@ const by = ['doctor', 'researcher', 'administrator', 'auditor'] as const;
 export const EVIDENCE_KINDS = {
   /** `votes`: canonical `[vote, vote]` as validators exchange them. */
   'evidence.equivocation': kind({ by, body: { votes: bytesShape(1, EVIDENCE_BYTES_MAX) } }),
-  /** A proxy's signed answer as it came, and which of its items is false. */
+  /** A proxy's signed answer as it was received, and the index of the false item. */
   'evidence.proxy': kind({
     by,
     body: {
@@ -42,8 +42,8 @@ export type ProxyEvidenceBody = BodyOf<(typeof EVIDENCE_KINDS)['evidence.proxy']
 
 export const EVIDENCE_STATE = {
   /**
-   * A fault of a node; `slot` names what it was about. The proof lies in `transaction`, or is the item of a block's evidence
-   * with this hash; then the reporter is the node that proposed the block.
+   * A node's fault; `slot` identifies the incident. `transaction` is the hash of the transaction that holds the proof,
+   * or of an evidence item in a block. In the second case the reporter is the node that proposed the block.
    */
   evidence: at<[node: Id, slot: Id]>('evidence', 2).holds(512, {
     node: idShape,

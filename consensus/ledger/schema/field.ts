@@ -20,10 +20,10 @@ import {
   textShape,
 } from '../shape.ts';
 
-/** 32 bytes: of a person, device, node, record or grant, or the hash of a transaction. */
+/** The 32-byte id of a person, device, node, record or grant, or the hash of a transaction. */
 export type Id = Uint8Array;
 
-/** Bytes of an entry that holds no long list. */
+/** Size limit, in bytes, of an entry that holds no long list. */
 export const SMALL = 4096;
 
 export const heightShape = integerShape(0, HEIGHT_MAX);
@@ -34,14 +34,16 @@ export const countShape = integerShape(0, NONCE_MAX);
 export const booleanShape = oneOf([true, false]);
 export const scopeShape = oneOf(['full', 'summary']);
 export const idOrNull = orNull(idShape);
-/** A link to a sealed block, where a person may have nothing to say. */
+/** An optional link to a sealed block. */
 export const linkOrNull = orNull(linkShape);
 export const signatureShape = bytesShape(SIGNATURE_BYTES);
 
-/** An institution's share index: 1..n in the genesis, then one more for each that joins; never given again. */
+/**
+ * An institution's share index: 1..n in the genesis, and the next number for each that joins. Indices are never reused.
+ */
 export const seatShape = integerShape(1, SEATS_MAX);
 export const thresholdShape = integerShape(1, INSTITUTIONS_MAX);
-/** As many as the threshold, 32 bytes each. */
+/** Polynomial commitments of 32 bytes each. Their number equals the threshold. */
 export const commitmentsShape = listShape(idShape, 1, INSTITUTIONS_MAX);
 export const rekeysShape = listShape(
   objectShape<Rekey>({ X: idShape, commitments: commitmentsShape }),
@@ -51,23 +53,29 @@ export const rekeysShape = listShape(
 /** One sealed box for each member, sorted by node. */
 export const boxesShape = listShape(objectShape({ node: idShape, box: linkShape }), 1, INSTITUTIONS_MAX);
 
-/** Who holds the shares of a grant or deposit now. A re-sharing changes these with threshold and commitments. */
+/**
+ * The current holders of a grant's or deposit's shares. A re-sharing changes these fields, the threshold and the
+ * commitments.
+ */
 export const holderFields = {
-  /** A holder's boxes: one of the issuer, or after a re-sharing one of each dealer. */
+  /** Each holder's boxes: one from the issuer or, after a re-sharing, one from each dealer. */
   shares: listShape(
     objectShape({ node: idShape, boxes: listShape(linkShape, 1, INSTITUTIONS_MAX) }),
     1,
     INSTITUTIONS_MAX,
   ),
-  /** Who shared this again, as many as the threshold before, in order; none while the issuer's own shares count. */
+  /**
+   * The dealers of the last re-sharing, in order and as many as the previous threshold. Empty before the first
+   * re-sharing.
+   */
   dealers: listShape(objectShape({ node: idShape, index: seatShape }), 0, INSTITUTIONS_MAX),
-  /** The epoch whose members the holders are. */
+  /** The epoch whose members hold the shares. */
   epoch: countShape,
-  /** The block since which these shares count: an access that is older is converted no more. */
+  /** The block from which these shares are valid. Access requests from earlier blocks are no longer converted. */
   sharesHeight: heightShape,
 };
 
-/** How an institution and its node are known. */
+/** The name, keys and addresses of an institution's node. */
 export const nodeFields = {
   name: textShape(1, 128),
   /** Ed25519, 32 bytes. */
@@ -78,16 +86,16 @@ export const nodeFields = {
   addresses: listShape(textShape(1, 256), 0, 8),
 };
 
-/** The first height that a proposal is to change; a later one when the decision comes too late for that. */
+/** The height at which a proposal should take effect. It takes effect later if the decision comes too late. */
 export const fromHeightShape = integerShape(1, HEIGHT_MAX);
 export const BALLOT_BYTES_MAX = INSTITUTIONS_MAX * ADMINISTRATORS_MAX * 128;
 
-/** How something stands that the members were asked. */
+/** The state of a vote among the members. */
 export const ballotFields = {
   fromHeight: heightShape,
   proposedBy: idShape,
   height: heightShape,
-  /** Block time at which it is void unless decided. */
+  /** The block time at which it expires if it is still undecided. */
   openUntilMs: timeShape,
   voices: listShape(
     objectShape({ institution: idShape, administrator: idShape }),
@@ -96,6 +104,6 @@ export const ballotFields = {
   ),
   status: oneOf(['open', 'decided']),
   decidedHeight: heightOrNull,
-  /** The first height that it changed. */
+  /** The height at which it takes effect, once decided. */
   effectiveHeight: heightOrNull,
 };

@@ -18,7 +18,10 @@ const generationFields = {
 /** `after` is the number of supplements that the sender knew of, so that nobody replaces one unseen. */
 const supplementShape = objectShape({ block: linkShape, after: countShape });
 
-/** Whose box with two locks it is, and the numbers of its two keys. A card and the emergency service have the number 0. */
+/**
+ * The reader of a box with two locks, and the numbers of its two keys. Cards and the emergency service have key number
+ * 0.
+ */
 export const lockedReaderFields = {
   reader: idShape,
   scope: scopeShape,
@@ -62,13 +65,13 @@ export const GENERATION_STATE = {
       0,
       SUPPLEMENTS_MAX,
     ),
-    /** Supplements ever sent. */
+    /** The number of supplements that were ever sent. */
     supplementCount: countShape,
     /** Who sealed boxes last, and the hash of that transaction. */
     sealedBy: idShape,
     sealedIn: idShape,
   }),
-  /** Written once and never changed, so nobody can take back a box or a link. */
+  /** Written once and never changed, so nobody can withdraw a box or a link. */
   generation: at<[patient: Id, serial: number]>('generation', 2).holds(SMALL + 128 * GENERATION_BOXES_MAX, {
     starter: idShape,
     height: heightShape,

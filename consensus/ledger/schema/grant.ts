@@ -1,4 +1,4 @@
-/** Delegations: the request for one, the grant, and each access under it. */
+/** Delegation: requests for access, grants, and each access under a grant. */
 import { GRANT_NONCE_BYTES, GRANT_REKEYS_MAX, RECIPIENT_BOX_BYTES, RECORD_SLOTS_MAX } from '#crypto';
 import {
   ACCESS_ITEMS_MAX,
@@ -42,7 +42,7 @@ export const REQUEST_STATUSES = ['open', 'refused', 'granted'] as const;
 export const REPORT_ACTIONS = ['open', 'search', 'export', 'print'] as const;
 export type ReportAction = (typeof REPORT_ACTIONS)[number];
 
-/** SCHEME 5: exactly `threshold` commitments a rekey. */
+/** Each rekey has exactly `threshold` commitments (SCHEME 5). */
 const grantFields = {
   patient: idShape,
   delegate: idShape,
@@ -95,7 +95,7 @@ export const GRANT_KINDS = {
     orWith: { running: objectShape(runningFields) },
     about: itsPatient,
   }),
-  /** One more grant under a running one, by any reader. `position` is its place in `RunningGrant.extensions`. */
+  /** Adds a grant to a running grant. Any reader may send it. `position` is its index in `RunningGrant.extensions`. */
   'grant.extend': kind({
     by: ['patient', 'doctor', 'staff'],
     since: RULES.runningGrants,
@@ -115,7 +115,10 @@ export const GRANT_KINDS = {
     orWith: {
       /** Makes it a late report: when the access happened, by the sender's clock. */
       accessedAtMs: integerShape(1, TIME_MS_MAX),
-      /** Whom a server answered, encrypted under the patient's keys. With a time it is a late report too. */
+      /**
+       * The recipient of a server's response, encrypted under the patient's keys. With a time, it is also a late
+       * report.
+       */
       disclosure: objectShape({
         recipient: bytesShape(RECIPIENT_BOX_BYTES),
         accessedAtMs: orNull(integerShape(1, TIME_MS_MAX)),
@@ -147,7 +150,9 @@ export const GRANT_STATE = {
   }),
   /** The open request of one person for one patient. */
   openRequest: at<[patient: Id, from: Id]>('open-request', 2).holdsId(),
-  /** What a proxy, a delegate and a patient need of a grant. A re-sharing never changes the constants of its rekeys. */
+  /**
+   * A grant, as proxies, the delegate and the patient need it. A re-sharing never changes its rekeys' constant terms.
+   */
   grant: at<[id: Id]>('grant', 1).holds(STATE_VALUE_BYTES_MAX, {
     id: idShape,
     issuer: idShape,
@@ -227,7 +232,7 @@ export function hasRoomForExtension(
   return all.reduce((sum, { grant }) => sum + countOf(grant), 0) < PATIENT_EXTENSIONS_MAX;
 }
 
-/** The grant that people know a grant or an extension by. */
+/** The id of the running grant that an extension belongs to. Any other grant's id is returned unchanged. */
 export const readRootGrantId = (get: Get, id: Id): Id => GRANT_STATE.extended.read(get, id) ?? id;
 
 /** A grant and its extensions, given the id of any of them. */

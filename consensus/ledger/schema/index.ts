@@ -1,6 +1,7 @@
 /**
- * Each kind of transaction and each entry of the state is declared once, in the file of its subject. Type, codec, key, reader,
- * roles, attachments and erasure follow from that. What a kind does is in `../rules/`, which clients do not load.
+ * Each kind of transaction and each state entry is declared once, in the file for its subject. Its type, codec, key,
+ * reader, roles, attachments and erasure follow from that declaration. The rules that execute each kind are in
+ * `../rules/`, which clients do not load.
  */
 export type { Get } from './entry.ts';
 export * from './account.ts';

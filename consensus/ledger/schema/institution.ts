@@ -1,4 +1,4 @@
-/** What an institution shows and says of itself. */
+/** What an institution publishes about itself. */
 import { INSTITUTIONS_MAX } from '../bounds.ts';
 import { idShape } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -11,7 +11,7 @@ export const INSTITUTION_KINDS = {
     body: {
       /** The institution's key for identities (SCHEME 9). */
       publicKey: idShape,
-      /** Its node's over `identityKeyBytes`. */
+      /** The signature of the institution's node over `identityKeyBytes`. */
       signature: signatureShape,
     },
   }),
@@ -25,29 +25,29 @@ export const INSTITUTION_KINDS = {
 };
 
 export const INSTITUTION_STATE = {
-  /** An institution that belongs, is to belong, or did: its keys stay readable, so that what it signed can be checked. */
+  /** A current, future or former member. Its keys stay in the state, so that its signatures remain verifiable. */
   institution: at<[id: Id]>('institution', 1).holds(
     SMALL,
     {
       id: idShape,
       ...nodeFields,
       index: seatShape,
-      /** First height that it decides. */
+      /** The first height at which it is a member. */
       fromHeight: heightShape,
-      /** First height without it; null while none is settled. */
+      /** The first height at which it is no longer a member; null until a removal is decided. */
       untilHeight: heightOrNull,
     },
     INSTITUTIONS_MAX,
   ),
-  /** One for good. */
+  /** Published once. It is removed only if the member loses its node key. */
   identityKey: at<[institution: Id]>('identity-key', 1).holds(128, {
     publicKey: idShape,
     height: heightShape,
   }),
-  /** The newest word counts. */
+  /** The dashboard release that the institution declared most recently. */
   dashboard: at<[institution: Id]>('dashboard', 1).holds(160, {
     release: idShape,
-    /** The administrator. */
+    /** The administrator who declared it. */
     by: idShape,
     height: heightShape,
   }),
@@ -57,6 +57,6 @@ export type DeclaredDashboard = EntryOf<typeof INSTITUTION_STATE.dashboard>;
 export const readInstitution = INSTITUTION_STATE.institution.read;
 export const readDashboard = INSTITUTION_STATE.dashboard.read;
 
-/** The key (32 bytes) under which an institution's identifiers are made; undefined while none was published. */
+/** The 32-byte public key for an institution's identity tags; undefined if it has published none. */
 export const readIdentityKey = (get: Get, institution: Id): Uint8Array | undefined =>
   INSTITUTION_STATE.identityKey.read(get, institution)?.publicKey;

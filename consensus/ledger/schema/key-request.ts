@@ -22,7 +22,7 @@ export const KEY_REQUEST_STATE = {
         serial: countShape,
         reader: idShape,
         scope: oneOf(['full', 'summary']),
-        /** L of the box. */
+        /** The box's label, L in SCHEME 12. */
         label: idShape,
         box: linkShape,
         E: idShape,

@@ -6,7 +6,7 @@ import { countShape, heightShape, SMALL, type Id } from './field.ts';
 import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
-/** Whose box it is: the recipient's own, the patient's to somebody else, or of another who is in charge of her. */
+/** A box's slot depends on who sealed it: the recipient, the patient, or somebody else who is in charge of her. */
 export const KEYRING_PLACES = ['own', 'patient', 'custodian'] as const;
 export type KeyringPlace = (typeof KEYRING_PLACES)[number];
 
@@ -30,7 +30,7 @@ export const KEYRING_KINDS = {
     body: {
       patient: idShape,
       recipient: idShape,
-      /** The recipient's signing key, so that a gift that was held back cannot reach keys that came later. */
+      /** The recipient's signing key, so that a delayed gift cannot apply after the recipient's keys have changed. */
       recipientKey: idShape,
       box: linkShape,
       kitSerial: countShape,
@@ -43,9 +43,11 @@ export type KeyringBody = BodyOf<(typeof KEYRING_KINDS)['keyring.update']>;
 const boxFields = { box: linkShape, by: idShape, kitSerial: orNull(countShape), height: heightShape };
 
 export const KEYRING_STATE = {
-  /** Sealed keys for one recipient. Who seals has a place of his own, so that nobody replaces what others sealed. */
+  /**
+   * Sealed keys for one recipient. Each class of sealer has its own slot, so that one cannot overwrite another's box.
+   */
   keyring: at<[patient: Id, recipient: Id, place: KeyringPlace]>('keyring', 3).holds(SMALL, boxFields),
-  /** The box of seeds that lay in this place before the patient's first committed generation replaced it. */
+  /** The box of seeds that was in this slot before the patient's first committed generation replaced it. */
   earlierKeyring: at<[patient: Id, recipient: Id, place: KeyringPlace]>('earlier-keyring', 3).holds(
     SMALL,
     boxFields,
@@ -62,7 +64,7 @@ export const readKeyring = KEYRING_STATE.keyring.read;
 export const readKeyringEntries = (get: Get, patient: Id, recipient: Id): KeyringEntry[] =>
   KEYRING_PLACES.flatMap((place) => readKeyring(get, patient, recipient, place) ?? []);
 
-/** The block in which a recovered patient last began with keys that nobody gave her; 0 if she never did. */
+/** The block in which a recovered patient last restarted with keys of her own; 0 if she never did. */
 export const readRestartHeight = (get: Get, patient: Id): number =>
   KEYRING_STATE.keyringRestart.read(get, patient)?.height ?? 0;
 
@@ -70,6 +72,6 @@ export const readRestartHeight = (get: Get, patient: Id): number =>
 export const readKitSerial = (get: Get, patient: Id): number =>
   KEYRING_STATE.kits.read(get, patient)?.serial ?? 0;
 
-/** The height from which a serial counted; undefined for one that was never given, and for 0. */
+/** The height at which a serial came into use; undefined for serial 0 and for one that was never issued. */
 export const readKitSince = (get: Get, patient: Id, serial: number): number | undefined =>
   KEYRING_STATE.kitSince.read(get, patient, serial)?.height;

@@ -9,17 +9,20 @@ export interface Sent<Body = unknown> {
   readonly body: Body;
 }
 
-/** Whose erasure takes along the sealed blocks that a transaction links. `get` is of its block or any later one. */
+/**
+ * Returns the person whose erasure also deletes the sealed blocks that a transaction links. `get` reads the state at
+ * the transaction's block or later.
+ */
 type About<Body> = (transaction: Sent<Body>, get: Get) => Id;
 
 interface Terms {
-  /** Who may send it at all; its rule says on which conditions. */
+  /** The roles that may send it. Its rule checks any further conditions. */
   readonly by: readonly Role[];
-  /** For what takes rights away, and for emergencies: the mempool's own lane, placed first in a block. */
+  /** Uses the mempool's priority lane, which goes first in a block. This is for revocations and emergencies. */
   readonly priority?: true;
-  /** Taken from a suspended sender too, from `RULES.objections` on; its rule says from whom. */
+  /** From `RULES.objections` on, a suspended sender may send it too. Its rule checks which ones. */
   readonly objection?: true;
-  /** The version of the rules from which on it is taken, when that is not the first. */
+  /** The version of the rules that introduced it. The default is 1. */
   readonly since?: number;
   /** Roles that a later version added to `by`. */
   readonly alsoBy?: { readonly roles: readonly Role[]; readonly since: number };
@@ -30,11 +33,11 @@ interface Terms {
   readonly shownAs?: string;
 }
 
-/** All that is known of a kind of transaction without running it. */
+/** The static description of a transaction kind. */
 export interface Kind<Body> extends Terms {
-  /** Exactly these fields, within these bounds. */
+  /** Checks that a body has exactly the declared fields, within their bounds. */
   readonly body: Shape<Body>;
-  /** With it, every node holds what the body links. */
+  /** If set, every node stores the blocks that the body links. */
   readonly about?: About<Body> | null;
 }
 
@@ -50,12 +53,15 @@ type LinksIn<T> = T extends CID
         ? LinksIn<T[keyof T]>
         : never;
 
-/** A kind with a link does not compile before it says whom that is about: its block would be neither copied nor erased. */
+/**
+ * Makes `about` required for a kind whose body has a link. Without it, the linked block would be neither copied nor
+ * erased.
+ */
 type Linking<Body> = [LinksIn<Body>] extends [never]
   ? { readonly about?: unknown }
   : { readonly about: About<Body> | null };
 
-/** Declares a kind. A body has all fields of `body`, and at most one of `orWith` besides. */
+/** Declares a kind. A body has all fields of `body`, and optionally one field of `orWith`. */
 export function kind<F extends Fields, More extends Fields = Record<never, never>>(
   declared: Terms & { readonly body: F; readonly orWith?: More } & NoInfer<
       Linking<Given<ValuesOf<F> & Partial<ValuesOf<More>>>>

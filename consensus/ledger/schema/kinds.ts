@@ -52,12 +52,12 @@ const DECLARED = {
 };
 
 export type TransactionKind = keyof typeof DECLARED;
-/** Body of every transaction kind. */
+/** The body type of each transaction kind. */
 export type Bodies = { [K in TransactionKind]: BodyOf<(typeof DECLARED)[K]> };
 
 export const KINDS: { readonly [K in TransactionKind]: Kind<Bodies[K]> } = DECLARED;
 
-/** In the order of LEDGER.md. */
+/** All transaction kinds, in the order of their declaration. */
 export const TRANSACTION_KINDS = Object.keys(KINDS) as TransactionKind[];
 
 /** The kind that audit lines and events carry, see `shownAs`. */

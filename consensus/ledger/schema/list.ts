@@ -1,7 +1,9 @@
 import { at, type Get } from './entry.ts';
 import { countShape, type Id } from './field.ts';
 
-/** Counted lists of the state: items run from 0 to the count, less one, with no gap. All but `audit` hold ids. */
+/**
+ * The state's counted lists. Their positions run from 0 to count - 1 without gaps. All lists except `audit` hold ids.
+ */
 export const LISTS = [
   'pending-at',
   'devices-of',
@@ -25,23 +27,24 @@ export const LISTS = [
   'teams-of',
   // A team's patients. One whose period ran out stays until her entry next changes.
   'team-patients',
-  // Acts that waited for a second sender at an institution; of CONSORTIUM, those that need an outside administrator.
+  // Joint acts that waited for a second sender at an institution. CONSORTIUM's list has those that need an outside
+  // administrator.
   'joint-acts-at',
   'emergencies-of',
-  // Requests of the doctors of an institution, for whoever countersigns there.
+  // Emergencies that an institution's doctors requested, for its administrators to countersign.
   'emergencies-at',
-  // Of the patients of an institution with doctors of another, for whoever reviews there; of CONSORTIUM, those that no such
-  // institution is concerned with: any other may.
+  // Emergencies of an institution's patients that were requested by outside doctors, for it to review. CONSORTIUM's
+  // list has those with no such institution, which any other member may review.
   'emergencies-about',
   'evidence-of',
-  // Every institution that ever belonged, in order of share index; of CONSORTIUM, as `proposals` and `held` are.
+  // Every institution that was ever a member, by share index. CONSORTIUM owns this list, `proposals` and `held`.
   'institutions',
   'proposals',
   'audit',
 ] as const;
 export type ListName = (typeof LISTS)[number];
 
-/** Owner of the lists that belong to nobody in particular: 32 zero bytes. */
+/** The owner of network-wide lists: 32 zero bytes. */
 export const CONSORTIUM: Id = new Uint8Array(32);
 
 const entriesOf = (list: ListName) => ({
@@ -49,7 +52,7 @@ const entriesOf = (list: ListName) => ({
   item: at<[owner: Id, position: number]>(`${list}/item`, 2).holdsId(),
 });
 
-/** The two entries of each list. */
+/** The `count` and `item` entries of each list. */
 export const LIST = Object.fromEntries(LISTS.map((list) => [list, entriesOf(list)])) as Readonly<
   Record<ListName, ReturnType<typeof entriesOf>>
 >;

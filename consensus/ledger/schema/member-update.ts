@@ -52,7 +52,7 @@ const CHANGE_SHAPES = {
     sealKey,
     peerId,
     isLost,
-    /** By the new validator key, see `signNodeKeyChange`. */
+    /** Signed with the new validator key. See `signNodeKeyChange`. */
     signature: signatureShape,
   }),
   addresses: objectShape({ kind: oneOf(['addresses']), addresses: listShape(asciiShape(256), 1, 8) }),

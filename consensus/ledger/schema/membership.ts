@@ -1,4 +1,4 @@
-/** Who belongs to the consortium; a proposal is named by the hash of its transaction. */
+/** Membership of the consortium. A proposal's id is the hash of its transaction. */
 import { ADMINISTRATORS_MAX, INSTITUTIONS_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape, oneOf, publicKeysShape } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -18,12 +18,14 @@ import { kind, type BodyOf } from './kind.ts';
 
 const EPOCH_BYTES_MAX = INSTITUTIONS_MAX * 128;
 
-/** What an institution shows of itself before it joins: what the genesis names of the first ones. */
+/** The details with which an institution applies to join. They match what the genesis lists for a founding member. */
 const applicantFields = {
   ...nodeFields,
-  /** Its first administrators, two or more: one alone approves no doctor and has no voice in the next change. */
+  /**
+   * Its first administrators. It needs at least two, because one alone can neither approve a doctor nor cast its vote.
+   */
   administrators: listShape(publicKeysShape, 2, ADMINISTRATORS_MAX),
-  /** Block time from which on nobody may propose or decide with this: what was signed once is not good for ever. */
+  /** The block time at which the application expires. After that, nobody can propose or approve it. */
   expiresAtMs: timeShape,
 };
 const by = ['administrator'] as const;
@@ -33,7 +35,9 @@ export const MEMBERSHIP_KINDS = {
     by,
     body: {
       ...applicantFields,
-      /** The new validator key's over `admissionBytes`: nobody joins without wanting to, or another chain. */
+      /**
+       * The new validator key's signature over `admissionBytes`. It proves that the applicant wants to join this chain.
+       */
       signature: signatureShape,
       fromHeight: fromHeightShape,
     },
@@ -46,10 +50,10 @@ export type MembershipRemoveBody = BodyOf<(typeof MEMBERSHIP_KINDS)['membership.
 
 /** A set of institutions and the first height that it decides. Epoch 0 is the genesis, from height 1. */
 const epochFields = {
-  /** Counts the changes. */
+  /** The number of changes since the genesis. */
   number: countShape,
   fromHeight: heightShape,
-  /** Sorted by id: the place is the validator's index in votes and certificates. */
+  /** Sorted by id. A member's position is its validator index in votes and certificates. */
   members: listShape(
     objectShape({ id: idShape, validatorKey: idShape, index: seatShape }),
     1,
@@ -59,9 +63,9 @@ const epochFields = {
 const epochShape = objectShape(epochFields);
 
 export const MEMBERSHIP_STATE = {
-  /** An epoch that was superseded, or the newest. */
+  /** Every epoch, by number. */
   epoch: at<[number: number]>('epoch', 1).holds(EPOCH_BYTES_MAX, epochFields),
-  /** The newest epoch, in force or to come, and the one before it (itself, when it is the first). */
+  /** The newest epoch, which may not be in force yet, and its predecessor. The first epoch is its own predecessor. */
   schedule: at<[]>('schedule', 0).holds(2 * EPOCH_BYTES_MAX, { last: epochShape, before: epochShape }),
   proposal: at<[id: Id]>('proposal', 1).holds(BALLOT_BYTES_MAX, {
     id: idShape,
@@ -69,16 +73,16 @@ export const MEMBERSHIP_STATE = {
     institution: idShape,
     ...ballotFields,
   }),
-  /** What the institution of a proposal to admit has shown of itself. */
+  /** The application that belongs to an admission proposal. */
   applicant: at<[proposal: Id]>('applicant', 1).holds(64 * 1024, applicantFields),
-  /** The newest proposal of an institution about another or itself; about CONSORTIUM, of new rules. */
+  /** A proposer's newest proposal about an institution. Proposals of new rules are filed under CONSORTIUM. */
   proposalAbout: at<[institution: Id, proposer: Id]>('proposal-about', 2).holdsId(),
 };
 export type Epoch = EntryOf<typeof MEMBERSHIP_STATE.epoch>;
 export type EpochMember = Epoch['members'][number];
 export type Schedule = EntryOf<typeof MEMBERSHIP_STATE.schedule>;
 export type Proposal = EntryOf<typeof MEMBERSHIP_STATE.proposal>;
-/** What proposals about members and about rules have in common. */
+/** The fields that proposals about members and proposals about rules have in common. */
 export type Ballot = Omit<Proposal, 'kind' | 'institution'>;
 export type Voice = Ballot['voices'][number];
 export type Applicant = EntryOf<typeof MEMBERSHIP_STATE.applicant>;
@@ -86,7 +90,7 @@ export const readEpoch = MEMBERSHIP_STATE.epoch.read;
 export const readProposal = MEMBERSHIP_STATE.proposal.read;
 export const readApplicant = MEMBERSHIP_STATE.applicant.read;
 
-/** The newest proposal that an institution (`proposer`) has made about another or itself, whatever became of it. */
+/** The newest proposal that `proposer` made about `institution`, whatever its status. */
 export function readProposalAbout(get: Get, institution: Id, proposer: Id): Proposal | undefined {
   const id = MEMBERSHIP_STATE.proposalAbout.read(get, institution, proposer);
   return id === undefined ? undefined : readProposal(get, id);

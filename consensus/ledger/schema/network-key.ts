@@ -26,7 +26,7 @@ const boxesShape = listShape(boxShape, 1, INSTITUTIONS_MAX);
 const dealerShape = objectShape({ id: idShape, index: seatShape, signPublicKey: idShape });
 const publicFields = {
   number: countShape,
-  /** K. */
+  /** The public key, K in SCHEME 12. */
   publicKey: idShape,
   /** The emergency service's X-Wing key. */
   seal: sealShape,
@@ -63,7 +63,7 @@ export const NETWORK_KEY_KINDS = {
 };
 
 export const NETWORK_KEY_STATE = {
-  /** What a writer needs of the newest settled key. */
+  /** The public parts of the newest settled key, which are all that a writer needs. */
   newestNetworkKey: at<[]>('newest-network-key', 0).holds(SMALL, publicFields, 2),
   networkKey: at<[number: number]>('network-key', 1).holds(
     4 * SMALL,

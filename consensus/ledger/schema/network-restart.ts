@@ -1,4 +1,4 @@
-/** A restart by agreement: how a network goes on after it has lost more votes than it can tolerate. */
+/** A restart by agreement, which lets a network continue after it has lost more votes than it can tolerate. */
 import { TERM_MAX } from '../../block.ts';
 import { INSTITUTIONS_MAX } from '../bounds.ts';
 import { idShape, integerShape, listShape, objectShape } from '../shape.ts';
@@ -7,7 +7,7 @@ import { heightShape, SMALL, timeShape } from './field.ts';
 import { kind, type BodyOf } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
-/** The state lists this many of the newest restarts; the blocks keep all. */
+/** Number of recent restarts that the state lists. The blocks keep all of them. */
 export const RESTARTS_KEPT_MAX = 64;
 
 const termShape = integerShape(1, TERM_MAX);
@@ -19,7 +19,7 @@ export const RESTART_KINDS = {
     since: RULES.networkRestart,
     body: {
       term: termShape,
-      /** Height and hash of the last block that stays. */
+      /** Height and hash of the last block that is kept. */
       height: heightShape,
       hash: idShape,
       /** Id of the vote journal of the sender's node, so that an old approval cannot release a node that lost it since. */

@@ -1,4 +1,4 @@
-/** Who people and their devices are. */
+/** People and their devices. */
 import { ADMINISTRATORS_MAX, IDENTIFIERS_MAX } from '../bounds.ts';
 import { idShape, linkShape, listShape, oneOf, orNull, publicKeysShape } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -19,14 +19,14 @@ import { RULES } from './rule-versions.ts';
 export const PERSON_ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor', 'staff'] as const;
 /** The role that a person registers with. */
 export type PersonRole = (typeof PERSON_ROLES)[number];
-/** Roles in the state: a device is a sender whose patient is `owner`. */
+/** Roles in the state. A device's `owner` is its patient. */
 export const ROLES = [...PERSON_ROLES, 'device'] as const;
-/** Roles of senders: a member's node speaks for itself, and has no entry among the persons. */
+/** Roles of senders. A member's node can send transactions, but has no `person` entry. */
 export type Role = PersonRole | 'device' | 'node';
 export const PERSON_STATUSES = ['pending', 'active', 'refused', 'suspended', 'revoked'] as const;
 export type PersonStatus = (typeof PERSON_STATUSES)[number];
 
-/** Senders, and patients they are about, of the blocks in flight: some 5 MB. */
+/** Size of the cache of decoded people: enough for the senders and patients of the blocks in flight, in about 5 MB. */
 const PERSONS_REMEMBERED_MAX = 1024;
 
 const identifiersShape = listShape(idShape, 1, IDENTIFIERS_MAX);
@@ -38,7 +38,7 @@ const decision = {
 
 export const PERSON_KINDS = {
   'person.register': kind({
-    // There is no sender yet.
+    // The sender has no role until she is registered.
     by: [],
     body: {
       role: oneOf(PERSON_ROLES),
@@ -53,8 +53,9 @@ export const PERSON_KINDS = {
     ...decision,
     orWith: {
       /**
-       * The home institution's tags of what the identity document says (SCHEME 9), under a key that never leaves its node:
-       * present when a patient's document was seen, so that a second registration of the same human is found.
+       * The home institution's tags for the patient's identity document (SCHEME 9), made with a key that never leaves
+       * its node. They are present if the document was checked, and let a second registration of the same person be
+       * detected.
        */
       identifiers: identifiersShape,
     },
@@ -84,7 +85,7 @@ export const PERSON_KINDS = {
     by: ['patient'],
     body: {
       keys: publicKeysShape,
-      /** The device's over `deviceConsentBytes`: nobody enrols keys that are not in his hands. */
+      /** The device's signature over `deviceConsentBytes`, so that nobody can enrol keys that they do not hold. */
       signature: signatureShape,
     },
   }),
@@ -115,20 +116,20 @@ export const PERSON_STATE = {
       profile: linkOrNull,
       owner: idOrNull,
       status: oneOf(PERSON_STATUSES),
-      /** Administrators who have approved (or reinstated) in the case that is open or was decided last. */
+      /** The administrators who approved the current or most recent application or reinstatement. */
       approvals: listShape(idShape, 0, ADMINISTRATORS_MAX),
       registeredHeight: heightShape,
       /** Height of the newest decision; null while none was made. */
       decidedHeight: heightOrNull,
       reason: linkOrNull,
-      /** Place in the list `pending-at` of the home; null when not pending. */
+      /** Position in the home's `pending-at` list; null unless pending. */
       pendingPosition: orNull(countShape),
     },
     PERSONS_REMEMBERED_MAX,
   ),
   phone: at<[person: Id]>('phone', 1).holds(64, { phone: linkOrNull }),
   nonce: at<[sender: Id]>('nonce', 1).holds(16, { count: countShape }),
-  /** The patient whom an institution approved under this tag of an identity. */
+  /** The patient whom an institution approved under this identity tag. */
   identifier: at<[home: Id, identifier: Uint8Array]>('identifier', 2).holdsId(),
   /** The tags of a person's identity, so that an erasure finds them. */
   identifiersOf: at<[person: Id]>('identifiers-of', 1).holds(256, { ids: identifiersShape }),
@@ -139,7 +140,7 @@ export type Person = EntryOf<typeof PERSON_STATE.person>;
 export const readPerson = PERSON_STATE.person.read;
 export const readIdentified = PERSON_STATE.identifier.read;
 
-/** The nonce that the sender's next transaction must carry: 0 for who is not registered yet. */
+/** The nonce that the sender's next transaction must carry; 0 before registration. */
 export const readNonce = (get: Get, sender: Id): number => PERSON_STATE.nonce.read(get, sender)?.count ?? 0;
 
 /** The tags under which a person was approved; none after her erasure. */

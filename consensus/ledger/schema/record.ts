@@ -45,7 +45,7 @@ const recordShape = objectShape({
   sequence: countShape,
   /** The record that this one amends. */
   previous: idOrNull,
-  /** Whole ones, of 16 bytes, get an entry in the index; short ones, of 8, do not. */
+  /** Full tags (16 bytes) get an index entry. Short tags (8 bytes) do not. */
   tags: listShape(tagShape, 0, RECORD_TAGS_MAX),
 });
 
@@ -56,21 +56,22 @@ export const RECORD_KINDS = {
       patient: idShape,
       records: listShape(recordShape, 1, ANCHOR_RECORDS_MAX),
       receipts: listShape(objectShape({ node: idShape, signature: signatureShape }), 1, INSTITUTIONS_MAX),
-      /** Serial of the keyring entry from which the kits of these records come; 0 before the first renewal. */
+      /** The serial of the writer kits that sealed these records; 0 before the first renewal. */
       kitSerial: countShape,
     },
     orWith: {
-      /** A device's records that its next other anchor may replace. */
+      /** Marks a device's records as provisional: its next regular anchor may replace them. */
       provisional: oneOf([true]),
       /**
-       * All provisional records of this lane, whose readings are here, each with the whole tag by which the index has it;
-       * without it they stay for good.
+       * All provisional records of this lane, each with the full tag under which it is indexed. This anchor's records
+       * hold their readings. If the field is absent, the provisional records become permanent.
        */
       replaces: listShape(objectShape({ record: idShape, tag: wholeTagShape }), 1, PROVISIONAL_RECORDS_MAX),
       /** Positions in `records` of those with an urgent value. Clients send it only with the patient's consent. */
       urgent: listShape(integerShape(0, ANCHOR_RECORDS_MAX - 1), 1, ANCHOR_RECORDS_MAX),
     },
-    // Headers are held where the receipts say, and each goes with its own record.
+    // Headers are not attachments: the nodes that signed the receipts store them, and each is erased with its own
+    // record.
     about: null,
   }),
   'record.erase': kind({
@@ -86,7 +87,7 @@ export type ReplacedRecord = NonNullable<AnchorBody['replaces']>[number];
 type OfLane = [patient: Id, writer: Id];
 
 export const RECORD_STATE = {
-  /** The id has patient and writer in it, see `recordIdOf`: nobody else can be there first. */
+  /** The id is derived from the patient and the writer (see `recordIdOf`), so nobody else can claim it first. */
   record: at<[id: Id]>('record', 1).holds(SMALL, {
     id: idShape,
     patient: idShape,
@@ -97,19 +98,19 @@ export const RECORD_STATE = {
     previous: idOrNull,
     /** The record that amends this one. */
     amendedBy: idOrNull,
-    /** The block that erased it; whoever finds this neither opens, converts nor serves the record. */
+    /** The block that erased it. An erased record must not be opened, converted or served. */
     erasedHeight: heightOrNull,
     height: heightShape,
     timeMs: timeShape,
   }),
   lane: at<OfLane>('lane', 2).holds(SMALL, {
-    /** The sequence that the lane's next record must have, so also the number of its records. */
+    /** The sequence number of the lane's next record, which is also the number of records anchored so far. */
     next: countShape,
     lastRecord: idShape,
   }),
-  /** What of a device's lane stands until it is replaced, and how much was: those places stay empty. */
+  /** Where a device's provisional records start, and how many were replaced. Their sequence numbers are not reused. */
   provisional: at<OfLane>('provisional', 2).holds(32, {
-    /** The first record that stands; null when none does. */
+    /** The sequence number of the first provisional record; null if there is none. */
     from: orNull(countShape),
     replaced: countShape,
   }),
@@ -117,9 +118,9 @@ export const RECORD_STATE = {
     ids: listShape(idShape, 0, WRITERS_MAX),
   }),
   wordsSince: at<OfLane>('words-since', 2).holds(16, { height: heightShape }),
-  /** The record behind a whole search tag; the signer is part of the key, so no lane can be occupied by another. */
+  /** The record with this full search tag. The signer is part of the key, so no writer can take another's tag. */
   index: at<[patient: Id, signer: Id, tag: Uint8Array]>('index', 3).holdsId(),
-  /** Nothing is ever written here: a client that reads it says that it wants the newest readings of this patient. */
+  /** Never written. A client reads this key to signal that it wants the patient's newest device readings. */
   look: at<[patient: Id]>('look', 1),
 };
 export type RecordEntry = EntryOf<typeof RECORD_STATE.record>;
@@ -137,7 +138,7 @@ export const readNextSequence = (get: Get, patient: Id, writer: Id): number =>
 export const readProvisional = (get: Get, patient: Id, writer: Id): Provisional =>
   RECORD_STATE.provisional.read(get, patient, writer) ?? { from: null, replaced: 0 };
 
-/** How many records of a lane there are: those that were replaced are none. */
+/** The number of records in a lane, not counting provisional ones that were replaced. */
 export const readStanding = (get: Get, patient: Id, writer: Id): number =>
   readNextSequence(get, patient, writer) - readProvisional(get, patient, writer).replaced;
 
@@ -145,6 +146,6 @@ export const readStanding = (get: Get, patient: Id, writer: Id): number =>
 export const readWriters = (get: Get, patient: Id): Id[] =>
   RECORD_STATE.writers.read(get, patient)?.ids ?? [];
 
-/** The block since which words of this writer's records are in their anchors alone; undefined while the index has every word. */
+/** The block from which this writer's keyword tags are only in anchors; undefined while the index has all of them. */
 export const readWordsSince = (get: Get, patient: Id, writer: Id): number | undefined =>
   RECORD_STATE.wordsSince.read(get, patient, writer)?.height;

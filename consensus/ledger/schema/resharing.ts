@@ -1,4 +1,4 @@
-/** How shares move to new members (SCHEME 7). Nodes send these for themselves, signed with their validator keys. */
+/** Re-sharing moves shares to new members (SCHEME 7). Nodes send these kinds, signed with their validator keys. */
 import { equalBytes, GRANT_REKEYS_MAX } from '#crypto';
 import { INSTITUTIONS_MAX, NONCE_MAX, STATE_VALUE_BYTES_MAX } from '../bounds.ts';
 import { idShape, integerShape, linkShape, listShape, objectShape } from '../shape.ts';
@@ -17,16 +17,16 @@ import { DEPOSIT_STATE, readRecoverySharing, readSharing, type EmergencySharing 
 import { readGrant, type Grant } from './grant.ts';
 import { RULES } from './rule-versions.ts';
 
-/** What institutions hold shares of, and share again when their set changes. The two never have one id. */
+/** A grant or deposit, whose shares the members hold and re-share when membership changes. Their ids never collide. */
 export type Held = Grant | EmergencySharing;
 
 /** Number of the epoch to whose members the shares go. */
 const epoch = integerShape(1, NONCE_MAX);
-/** Hashes of the transactions of deals, in the order in which the ledger took them. */
+/** The hashes of deal transactions, in ledger order. */
 const deals = listShape(idShape, 1, INSTITUTIONS_MAX);
 
 export const RESHARING_KINDS = {
-  /** An old holder's shares of the grant or deposit `owner`, shared again among the members. */
+  /** An old holder re-shares its shares of the grant or deposit `owner` among the members. */
   'reshare.deal': kind({
     by: ['node'],
     body: {
@@ -39,21 +39,21 @@ export const RESHARING_KINDS = {
     about: ({ sender, body }: Sent<{ owner: Id }>, get: Get): Id =>
       readHeld(get, body.owner)?.patient ?? sender,
   }),
-  /** A new holder's word that its boxes of these deals are good: as many as the old threshold. */
+  /** A new holder confirms that its boxes from these deals are valid. The number of deals equals the old threshold. */
   'reshare.confirm': kind({ by: ['node'], body: { owner: idShape, epoch, deals } }),
-  /** A node's word that it has gone through all grants and deposits, and none waits for the members of this epoch. */
+  /** A node reports that it has checked all grants and deposits, and has none left to re-share for this epoch. */
   'reshare.finish': kind({ by: ['node'], since: RULES.sharesMoveFirst, body: { epoch } }),
 };
 
 export const RESHARING_STATE = {
-  /** The re-sharing of a grant or deposit that is under way, for the present epoch or one before; gone when it is settled. */
+  /** A pending re-sharing of a grant or deposit, for the current or an earlier epoch. It is removed when it settles. */
   resharing: at<[owner: Id]>('resharing', 1).holds(STATE_VALUE_BYTES_MAX, {
     owner: idShape,
     epoch: countShape,
-    /** Of the new holders. */
+    /** The threshold among the new holders. */
     threshold: thresholdShape,
     deals,
-    /** Each new holder's newest word about the deals. */
+    /** Each new holder's latest confirmation. */
     confirmations: listShape(objectShape({ node: idShape, deals }), 0, INSTITUTIONS_MAX),
   }),
   /** One old holder's deal. */
@@ -64,9 +64,12 @@ export const RESHARING_STATE = {
     node: idShape,
     index: seatShape,
     timeMs: timeShape,
-    /** One list a rekey or scalar while the re-sharing is under way; none afterwards. */
+    /** One list for each rekey or scalar. Emptied when the re-sharing ends. */
     commitments: listShape(commitmentsShape, 0, GRANT_REKEYS_MAX),
-    /** In the order of the epoch's members, while the re-sharing is under way; none afterwards. */
+    /**
+     * In the order of the epoch's members. Emptied when the re-sharing ends, unless this deal was among those that
+     * settled.
+     */
     boxes: listShape(linkShape, 0, INSTITUTIONS_MAX),
   }),
   reshared: at<[]>('reshared', 0).holds(INSTITUTIONS_MAX * 40, {
@@ -76,18 +79,18 @@ export const RESHARING_STATE = {
 };
 export type Resharing = EntryOf<typeof RESHARING_STATE.resharing>;
 export type Deal = EntryOf<typeof RESHARING_STATE.deal>;
-/** Who shared again what the holders of a grant or deposit have now, with its old share index. */
+/** A dealer of a grant's or deposit's current shares, with its old share index. */
 export type Dealer = Held['dealers'][number];
 export const readResharing = RESHARING_STATE.resharing.read;
 export const readDeal = RESHARING_STATE.deal.read;
 
-/** The members' nodes that have found nothing left to share again for the members of an epoch. */
+/** The nodes that have sent `reshare.finish` for an epoch. */
 export function readReshared(get: Get, number: number): readonly Id[] {
   const known = RESHARING_STATE.reshared.read(get);
   return known?.epoch === number ? known.nodes : [];
 }
 
-/** The grant of this id, or the deposit if it is the newest of its person, taken back or not. */
+/** The grant with this id, or the deposit with this id if it is its owner's newest (even if withdrawn). */
 export function readHeld(get: Get, id: Id): Held | undefined {
   const depositor = DEPOSIT_STATE.depositor.read(get, id);
   if (depositor === undefined) return readGrant(get, id);

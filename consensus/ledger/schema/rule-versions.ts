@@ -1,4 +1,4 @@
-/** The versions of the ledger's rules, and how the members vote one in. */
+/** The versions of the ledger's rules, and the vote that activates one. */
 import type { Header } from '../../block.ts';
 import { RULES_VERSION_MAX } from '../bounds.ts';
 import { idShape, integerShape } from '../shape.ts';
@@ -7,21 +7,21 @@ import { BALLOT_BYTES_MAX, ballotFields, fromHeightShape, type Id } from './fiel
 import { kind, type BodyOf } from './kind.ts';
 
 /**
- * The newest version of the ledger's rules and formats that this program knows. Version 1 is what the first release does.
+ * The newest version of the ledger's rules and formats that this program knows. Version 1 is that of the first release.
  *
- * A change of what a block may hold, or of what it writes, gets the next number here, and the rule asks
- * `run.rules >= n` for it: a block is judged by the version of its own height, for good. LEDGER.md lists what each
- * version changed.
+ * Any change to what a block may contain, or to what it writes, needs a new version, and the rule must check `run.rules
+ * >= n`. A block is always validated under the version of its own height. spec/VERSIONS.md lists what each version
+ * changed.
  */
 export const RULES_KNOWN = 5;
 
-/** What a version brought, for the rules that ask for it. */
+/** The version that introduced each feature. */
 export const RULES = {
-  /** Nobody is removed before the shares of the last change have moved. */
+  /** No member is removed until the shares have moved after the previous change. */
   sharesMoveFirst: 2,
-  /** A record has an entry in the index for what lists it; its words are in its anchor alone. */
+  /** Only a record's listing tags get index entries. Its keyword tags are only in its anchor. */
   wordsInAnchors: 3,
-  /** A device's records may stand until it replaces them. */
+  /** A device can anchor provisional records and replace them later. */
   provisionalRecords: 3,
   /** Only readers seal a patient's keys, and a guardian or a recovered account becomes one only by `keyring.give`. */
   readers: 4,
@@ -29,11 +29,11 @@ export const RULES = {
   committedGenerations: 4,
   /** Teams, care periods, cards, enrolment at a desk, and the role `staff`. */
   careTeams: 4,
-  /** A guardianship and a guardian's erasure wait for objections, and a suspension silences nobody's objection. */
+  /** A guardianship and a guardian's erasure wait for objections, and suspended people can still object. */
   objections: 4,
   /** A running grant is extended to later key generations by `grant.extend`. */
   runningGrants: 4,
-  /** `access.report` is taken for a suspended patient, and as a late report from whoever once held her keys. */
+  /** `access.report` is accepted for a suspended patient, and as a late report from anybody who once held her keys. */
   lateReports: 4,
   /** A server's `access.report` can name its recipient, encrypted. */
   disclosures: 4,
@@ -84,7 +84,7 @@ export const RULES_KINDS = {
 export type RulesProposeBody = BodyOf<(typeof RULES_KINDS)['rules.propose']>;
 
 export const RULES_STATE = {
-  /** The newest change that was decided: `version` from `fromHeight` on, `before` up to there. */
+  /** The newest decided change: `version` applies from `fromHeight` on, and `before` applies to earlier heights. */
   rules: at<[]>('rules', 0).holds(
     64,
     { version: versionShape, fromHeight: fromHeightShape, before: versionShape },
@@ -100,20 +100,25 @@ export type RuleChange = EntryOf<typeof RULES_STATE.rules>;
 export type RulesProposal = EntryOf<typeof RULES_STATE.rulesProposal>;
 export const readRulesProposal = RULES_STATE.rulesProposal.read;
 
-/** The newest change that was decided, in force or to come; version 1 from the first block until there is one. */
+/**
+ * The newest decided change, which may not be in force yet. If there is none, version 1 applies from the first block.
+ */
 export const readRuleChange = (get: Get): RuleChange =>
   RULES_STATE.rules.read(get) ?? { version: 1, fromHeight: 1, before: 1 };
 
 /**
- * The version by which the block of `height` is judged. A state after block b knows it for b + 1 and, unless another
- * change is decided, for every later height.
+ * The version of the rules for the block at `height`. The state after block b gives the answer for b + 1, and for every
+ * later height unless another change is decided.
  */
 export function rulesAt(get: Get, height: number): number {
   const { version, fromHeight, before } = readRuleChange(get);
   return height >= fromHeight ? version : before;
 }
 
-/** Of the header at a height: a program that would not find what newer rules wrote shall not be able to read it. */
+/**
+ * The header version at a height. It rises so that a program that would miss what newer rules wrote cannot read the
+ * header.
+ */
 export function headerVersionAt(get: Get, height: number): Header['version'] {
   const rules = rulesAt(get, height);
   if (rules >= RULES.readers) return 3;

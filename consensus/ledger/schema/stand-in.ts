@@ -1,4 +1,4 @@
-/** Who acts in whose place: a doctor's cover, and a patient's guardians. */
+/** People who act for others: covering doctors and guardians. */
 import { equalBytes } from '#crypto';
 import { COVER_DOCTORS_MAX, COVERS_MAX, GUARDIANS_MAX, TIME_MS_MAX } from '../bounds.ts';
 import { idShape, integerShape, listShape, objectShape, oneOf, type ValueOf } from '../shape.ts';
@@ -13,7 +13,7 @@ const untilShape = integerShape(1, TIME_MS_MAX);
 const ward = { patient: idShape, guardian: idShape };
 
 export const STAND_IN_KINDS = {
-  /** One act for several doctors. */
+  /** Names several covering doctors at once. */
   'cover.create': kind({
     by: ['patient', 'doctor'],
     body: { patient: idShape, doctors: listShape(idShape, 1, COVER_DOCTORS_MAX), untilMs: untilShape },
@@ -28,7 +28,7 @@ export const STAND_IN_KINDS = {
     body: {
       ...ward,
       untilMs: untilShape,
-      /** Sealed to the administrators: the ground (age, incapacity) is not for the ledger. */
+      /** Sealed to the administrators, because the reason (age or incapacity) must not appear on the ledger. */
       reason: linkOrNull,
     },
     about: itsPatient,
@@ -40,7 +40,10 @@ export const STAND_IN_KINDS = {
     since: RULES.objections,
     body: {
       ...ward,
-      /** The guardian's signing key and the confirming block, so that a consent that was held back fits nothing later. */
+      /**
+       * The guardian's signing key and the confirming block, so that a delayed consent cannot apply to a later
+       * guardianship.
+       */
       guardianKey: idShape,
       confirmedHeight: heightShape,
     },
@@ -54,7 +57,7 @@ export const STAND_IN_KINDS = {
 };
 export type GuardianBody = BodyOf<(typeof STAND_IN_KINDS)['guardianship.confirm']>;
 
-/** A doctor who stands in for whoever named her, until block time reaches `untilMs`. */
+/** A doctor who covers for the person `by` until the block time `untilMs`. */
 const coverShape = objectShape({ doctor: idShape, by: idShape, untilMs: timeShape, height: heightShape });
 const guardianshipShape = objectShape({
   guardian: idShape,
@@ -100,11 +103,11 @@ export const STAND_IN_STATE = {
 export type Cover = ValueOf<typeof coverShape>;
 export type Guardianship = ValueOf<typeof guardianshipShape>;
 
-/** Doctors who were named as cover; `standingCovers` says which of them still stand in. */
+/** All recorded covers of a patient. `standingCovers` returns those that are still valid. */
 export const readCovers = (get: Get, patient: Id): Cover[] =>
   STAND_IN_STATE.covers.read(get, patient)?.covers ?? [];
 
-/** Guardianships of a patient as they are stored, proposed and ended ones too. One that is `active` may still be waiting. */
+/** A patient's guardianships as stored, including proposed and ended ones. An `active` one may not have started yet. */
 export const readGuardianships = (get: Get, patient: Id): Guardianship[] =>
   STAND_IN_STATE.guardians.read(get, patient)?.guardianships ?? [];
 

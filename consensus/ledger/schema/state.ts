@@ -26,7 +26,7 @@ import { RULES_STATE } from './rule-versions.ts';
 import { STAND_IN_STATE } from './stand-in.ts';
 import { TEAM_STATE } from './team.ts';
 
-/** Every entry but those of the counted lists. */
+/** Every state entry except those of the counted lists. */
 export const STATE = {
   ...PERSON_STATE,
   ...ASSIGNMENT_STATE,

@@ -148,13 +148,16 @@ export const TEAM_STATE = {
     },
     TEAMS_REMEMBERED_MAX,
   ),
-  /** Boxes are only added, so no lead can take a key back from a member. */
+  /** Boxes are append-only, so a lead cannot take a key away from a member. */
   teamKey: at<[team: Id, number: number]>('team-key', 2).holds(SMALL + 96 * TEAM_BOXES_MAX, {
     ...keyFields,
     height: heightShape,
     boxes: listShape(objectShape({ person: idShape, box: linkShape }), 1, TEAM_BOXES_MAX),
   }),
-  /** Ways to an earlier key whose back link is false: its secret, sealed to the later key `keyNumber`. One for each sender. */
+  /**
+   * Repair links for an earlier key whose back link is false: its secret, sealed to the later key `keyNumber`. Each
+   * sender has one.
+   */
   teamLinks: at<[team: Id, number: number]>('team-links', 2).holds(128 * TEAM_LINKS_MAX, {
     links: listShape(objectShape({ by: idShape, keyNumber: countShape, box: linkShape }), 1, TEAM_LINKS_MAX),
   }),
