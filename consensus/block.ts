@@ -3,11 +3,11 @@ import { hashedOnce } from './hashed-once.ts';
 import { txRootOf } from './transaction-tree.ts';
 import { asArray, asBytes, asHash, asInteger, ConsensusError } from './wire-shape.ts';
 
-/** What a block may hold; a proposer that exceeds any of these is refused before anything is executed. */
+/** Limits of a block. A proposal that exceeds any of them is refused before anything is executed. */
 export const BLOCK_BYTES_MAX = 2 * 1024 * 1024;
 export const BLOCK_TRANSACTIONS_MAX = 4096;
 export const BLOCK_EVIDENCE_MAX = 16;
-/** A proxy's signed answer to the largest access request, or two votes. */
+/** Maximum size of an evidence item: a proxy's signed answer to the largest access request, or two votes. */
 export const EVIDENCE_BYTES_MAX = 17 * 1024;
 export const HEADER_BYTES_MAX = 512;
 export const VALIDATORS_MAX = 64;
@@ -22,13 +22,16 @@ export const HEIGHT_MAX = 2 ** 48;
 export const TIME_MS_MAX = 2 ** 48;
 export const SIGNATURE_BYTES = 64;
 
-/** Rises with a version of the ledger's rules that changes what readers decode, so that an older one sees why it can not. */
+/**
+ * Increases when new ledger rules change what readers decode, so that an older program can report that it needs an
+ * update.
+ */
 export const HEADER_VERSION = 3;
 
 /** The only certificate form so far: Ed25519 signatures in the order of the bitmap. */
 export const CERTIFICATE_SCHEME_ED25519 = 1;
 
-/** A block header. All hashes 32 bytes; it does not name the round, so a re-proposal keeps its hash. */
+/** A block header. All hashes have 32 bytes. It does not include the round, so a re-proposed block keeps its hash. */
 export interface Header {
   /** Follows the version of the ledger's rules, see `headerVersionAt`. */
   readonly version: 1 | 2 | 3;
@@ -37,7 +40,7 @@ export interface Header {
   readonly parentHash: Uint8Array;
   /** Unix milliseconds, strictly above the parent's. */
   readonly time: number;
-  /** Index in the validator set of the one who first proposed it. */
+  /** The index of the validator that first proposed it. */
   readonly proposer: number;
   readonly txRoot: Uint8Array;
   /** State after this block. */
@@ -54,7 +57,7 @@ export interface Validator {
   readonly publicKey: Uint8Array;
 }
 
-/** Validators sorted by id (bytewise), each id and key once. A validator's index is its place here. */
+/** Validators sorted bytewise by id, with unique ids and keys. A validator's index is its position in this list. */
 export type ValidatorSet = readonly Validator[];
 
 /** Proof that a quorum committed `blockHash`: signatures of COMMIT votes of one single round. */
@@ -95,7 +98,7 @@ export function termOf(round: number): number {
   return Math.floor(round / ROUNDS_PER_TERM);
 }
 
-/** A round counted from the start of its term, which is what timers, justifications and people go by. */
+/** A round's number within its term. Timers, justifications and status displays use this number. */
 export function roundInTerm(round: number): number {
   return round % ROUNDS_PER_TERM;
 }
@@ -286,7 +289,7 @@ export interface CommitSignature {
   readonly publicKey: Uint8Array;
 }
 
-/** What a certificate rests on; undefined unless there is one signature for each signer, and a quorum of them. */
+/** A certificate's signatures, unverified. Undefined unless there is one for each signer and they form a quorum. */
 export function commitSignatures(
   certificate: CommitCertificate,
   chainId: Uint8Array,

@@ -1,4 +1,7 @@
-/** A hash of what nobody changes, or several, computed once for the very object: a block is judged, voted for and committed. */
+/**
+ * Memoizes a hash function by object identity, for immutable values. A block's hashes are needed again each time that
+ * it is validated, voted on and committed.
+ */
 export function hashedOnce<T extends object, Hashes = Uint8Array>(
   hashOf: (value: T) => Hashes,
 ): (value: T) => Hashes {

@@ -1,4 +1,4 @@
-/** What every room may know of consensus: blocks, certificates and their canonical bytes. */
+/** The part of consensus that other folders may import: blocks, certificates and their canonical encodings. */
 export * from './block.ts';
 export * from './transaction-tree.ts';
 export {

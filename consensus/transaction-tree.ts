@@ -52,9 +52,10 @@ export function transactionPaths(transactions: readonly Uint8Array[]): Uint8Arra
 }
 
 /**
- * The root that `path` (leaf upwards) gives `transaction` at `index` of `count`; undefined when the path has the
- * wrong length or the index is outside. The caller compares with a certified header's `txRoot`; `count` is
- * chosen by whoever shows the proof, so only inclusion follows from it, never the number of transactions.
+ * Computes the root from the transaction at `index` of `count` and its `path` (from the leaf upwards). Returns
+ * undefined if the path has the wrong length or the index is out of range. The caller compares the result with a
+ * certified header's `txRoot`. The prover chooses `count`, so the proof shows only inclusion, never the number of
+ * transactions.
  */
 export function rootFromTransactionPath(
   transaction: Uint8Array,

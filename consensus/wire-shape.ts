@@ -1,9 +1,9 @@
 /**
- * Shape checks of decoded values: what `decode` returned is `unknown` until it went through here.
- * Everything a peer sends has a bound; outside it the message does not exist (`ConsensusError('malformed')`).
+ * Shape checks for decoded values, which are `unknown` until they pass one. Everything that a peer sends has a limit,
+ * and a value outside it throws `ConsensusError('malformed')`.
  */
 
-/** Stable codes of everything consensus refuses or stops on; texts in PROTOCOL.md, "Codes". */
+/** The stable codes of `ConsensusError`. */
 export const CONSENSUS_ERROR_CODES = [
   'malformed',
   'too-large',
@@ -16,7 +16,7 @@ export const CONSENSUS_ERROR_CODES = [
 
 export type ConsensusErrorCode = (typeof CONSENSUS_ERROR_CODES)[number];
 
-/** The one error class of `consensus/`: a stable code and the name of the field or step, never its content. */
+/** The error of `consensus/`. It has a stable code and the name of the field or step, but never the field's content. */
 export class ConsensusError extends Error {
   readonly code: ConsensusErrorCode;
 

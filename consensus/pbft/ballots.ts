@@ -1,16 +1,16 @@
 import type { VoteKind } from '../block.ts';
 import { sameVote, type Message, type SignedVote } from './message.ts';
 
-/** What became of a message put into the box. */
+/** The result of `Ballots.put`. */
 export type Put =
   | { readonly kind: 'new' }
   | { readonly kind: 'known' }
   | { readonly kind: 'conflict'; readonly first: SignedVote };
 
 /**
- * The messages of one height, one slot for each (kind, validator, round), with at most `keptOf(kind)` rounds of a
- * kind for each validator: what one validator sends can only push out its own lower rounds. The first vote in a
- * slot stays; a second, different one is returned as a conflict (equivocation).
+ * The messages of one height, with one slot for each (kind, validator, round). At most `keptOf(kind)` rounds are kept
+ * for each kind and validator, so a validator can evict only its own lower rounds. The first vote in a slot is kept,
+ * and a different second one is returned as a conflict (equivocation).
  */
 export class Ballots<B> {
   readonly #keptOf: (kind: VoteKind) => number;
@@ -47,7 +47,7 @@ export class Ballots<B> {
     return found;
   }
 
-  /** Everything kept of one validator. */
+  /** All stored messages from one validator. */
   of(validator: number): Message<B>[] {
     return [...this.#slots.values()].flatMap((validators) => [
       ...(validators.get(validator)?.values() ?? []),
@@ -70,7 +70,7 @@ export class Ballots<B> {
     return highest.toSorted((a, b) => b - a);
   }
 
-  /** How many validators have shown themselves in `round` or above, by a message of any kind. */
+  /** The number of validators that have sent any message in `round` or a later one. */
   presentAt(round: number): number {
     const present = new Set<number>();
     for (const validators of this.#slots.values()) {

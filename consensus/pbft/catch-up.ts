@@ -2,9 +2,9 @@ import { faultBound } from '../block.ts';
 
 /** An unanswered request goes to another peer after this long. */
 export const SYNC_REQUEST_TIMEOUT_MS = 3_000;
-/** Who gave nothing in time, or a lie, is asked again after this long; sooner when nobody else has what is wanted. */
+/** How long a peer is avoided after a timeout or a bad answer. It is asked sooner if no other peer has the blocks. */
 export const SYNC_SHUN_MS = 60_000;
-/** Being one block behind for this long is no longer the ordinary course of votes. */
+/** How long a node may be one block behind before it asks for the block. A shorter lag is normal while votes arrive. */
 export const SYNC_PATIENCE_MS = 1_000;
 
 export interface SyncRequest {
@@ -14,31 +14,33 @@ export interface SyncRequest {
 }
 
 /**
- * Decides whom to ask for blocks, and whether this node is too far behind to vote. What peers say of their heights
- * are claims: one claim makes this node ask for proof, only f+1 of the voters of its height (one honest among them)
- * make it abstain. Peers have numbers that stay theirs when the set of voters changes.
+ * Decides which peer to ask for blocks, and whether this node is too far behind to vote. Peers' heights are unverified
+ * claims. One claim makes this node ask for proof, but it abstains only if f+1 voters of its height make the claim, so
+ * that one of them is honest. Peers keep their numbers when the set of voters changes.
  */
 export class CatchUp {
-  /** By number; 0 where nothing was heard. */
+  /** Claimed heights by peer number; 0 if a peer has made no claim. */
   readonly #claims: number[] = [];
   #voters: readonly number[];
   readonly #self: number;
   #head = 0;
   #headSinceMs = 0;
-  /** The request under way. */
+  /** The request in flight. */
   #asked: { readonly validator: number; readonly atMs: number } | undefined;
-  /** Whom to try first: the one after who was asked last, so that a slow one holds this node up once in a round. */
+  /**
+   * The peer to try first. It follows the last one asked, so a slow peer delays this node only once in each rotation.
+   */
   #cursor = 0;
   /** When a peer last failed. */
   readonly #shunnedAtMs = new Map<number, number>();
 
-  /** `voters` are the numbers of those who decide the height after the head, this node's own among them or not. */
+  /** `voters` are the numbers of the peers that decide the next height. They may or may not include this node. */
   constructor(self: number, voters: readonly number[]) {
     this.#self = self;
     this.#voters = voters;
   }
 
-  /** Another set decides from here on. What its members have said before counts. */
+  /** Switches to another set of voters. Their earlier claims still count. */
   setVoters(voters: readonly number[]): void {
     this.#voters = voters;
   }
@@ -58,25 +60,25 @@ export class CatchUp {
     this.#asked = undefined;
   }
 
-  /** The highest height that f+1 other voters claim: at least one honest node is there. */
+  /** The highest height that f+1 other voters claim, so that at least one honest node has reached it. */
   sureHeight(): number {
     const claims = this.#voters.map((voter) => this.#claims[voter] ?? 0);
     return claims.toSorted((a, b) => b - a)[faultBound(this.#voters.length)] ?? 0;
   }
 
-  /** True while the network is surely beyond the height this node works on: it must not vote. */
+  /** Whether the network has certainly passed the height that this node is working on. If so, it must not vote. */
   isBehind(): boolean {
     return this.sureHeight() > this.#head + 1;
   }
 
-  /** The peer that was asked gave nothing useful: the next one is asked at once. */
+  /** Records that the peer that was asked returned nothing useful, so that the next one is asked at once. */
   failed(validator: number, nowMs: number): void {
     if (validator !== this.#asked?.validator) return;
     this.#asked = undefined;
     this.#shunnedAtMs.set(validator, nowMs);
   }
 
-  /** Whom to ask now, if anyone; the caller sends exactly what this returns. */
+  /** The request to send now, if any. The caller must send exactly this request. */
   next(nowMs: number): SyncRequest | undefined {
     if (this.#asked !== undefined) {
       if (isWithin(SYNC_REQUEST_TIMEOUT_MS, this.#asked.atMs, nowMs)) return undefined;
@@ -105,7 +107,10 @@ export class CatchUp {
   }
 }
 
-/** Less than `ms` have passed since. False too when the clock was set back: nothing waits for a time that comes twice. */
+/**
+ * Whether less than `ms` has passed since `sinceMs`. It is false if the clock was set back, so that no wait is
+ * prolonged.
+ */
 export function isWithin(ms: number, sinceMs: number, nowMs: number): boolean {
   return nowMs >= sinceMs && nowMs - sinceMs < ms;
 }

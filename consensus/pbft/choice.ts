@@ -16,10 +16,10 @@ export type Choice<B> =
     };
 
 /**
- * What the proposer of the current round is free, or bound, to propose. Above round 0 it needs a quorum of round
- * changes for exactly (h, r); if one of them prepared a block, that of the highest round is proposed again, and
- * when its body is missing it is fetched: something else is never put in its place. Round changes whose block
- * nobody sent are left out when a quorum remains without them.
+ * Decides what the current round's proposer may or must propose. Above round 0 it needs a quorum of round changes for
+ * exactly (h, r). If any of them prepared a block, the one from the highest round is proposed again. A missing body is
+ * fetched, never replaced by another block. Round changes whose block nobody sent are left out if a quorum remains
+ * without them.
  */
 export function choiceOf<B>(rules: Rules, n: number, at: Height<B>): Choice<B> {
   if (roundInTerm(at.round) === 0) return at.work ? { kind: 'fresh', roundChanges: [] } : { kind: 'wait' };

@@ -28,7 +28,7 @@ import type {
   Vote,
 } from './message.ts';
 
-/** The body the node's core carries: a block and its canonical bytes, so that it is encoded once. */
+/** A block with its canonical bytes, so that the core's blocks are encoded only once. */
 export interface BlockBody {
   readonly block: Block;
   readonly bytes: Uint8Array;
@@ -42,7 +42,7 @@ export function blockHashOf(hash: Uint8Array): BlockHash {
   return toHex(hash) as BlockHash;
 }
 
-/** A block as the core takes it; its hash is computed here, never believed. Throws `too-large`. */
+/** Wraps a block for the core. The hash is always computed here, never taken from a peer. Throws `too-large`. */
 export function proposalOf(block: Block, bytes = encodeBlock(block)): Proposal<BlockBody> {
   const { height, parentHash } = block.header;
   return {
@@ -151,7 +151,9 @@ export function encodeRecord(record: JournalRecord<BlockBody>): Uint8Array {
   return encode([1, height, round, block.body.bytes, prepares.map(voteFields)]);
 }
 
-/** Inverse of `encodeRecord`. What this node wrote it believes: the journal's checksums guard it. */
+/**
+ * Inverse of `encodeRecord`. Signatures are not verified: this node wrote the record, and the journal has checksums.
+ */
 export function decodeRecord(bytes: Uint8Array): JournalRecord<BlockBody> {
   const fields = asArray(decode(bytes, MESSAGE_BYTES_MAX + 64), 2, 5, 'record');
   if (asInteger(fields[0], 0, 1, 'record kind') === 0) {
@@ -167,18 +169,18 @@ export function decodeRecord(bytes: Uint8Array): JournalRecord<BlockBody> {
   return { kind: 'lock', lock };
 }
 
-/** Two votes of one validator that exclude each other, as evidence for a block (at most EVIDENCE_BYTES_MAX). */
+/** Encodes two conflicting votes of one validator as evidence for a block (at most EVIDENCE_BYTES_MAX). */
 export function encodeEvidence(first: SignedVote, second: SignedVote): Uint8Array {
   return encode([voteFields(first), voteFields(second)]);
 }
 
-/** Inverse of `encodeEvidence`; `isEquivocation` and both signatures are the caller's to check. */
+/** Inverse of `encodeEvidence`. The caller must check `isEquivocation` and both signatures. */
 export function decodeEvidence(bytes: Uint8Array): readonly [SignedVote, SignedVote] {
   const fields = asArray(decode(bytes, 1024), 2, 2, 'evidence');
   return [voteFrom(fields[0]), voteFrom(fields[1])];
 }
 
-/** True when one validator says two different things in one (kind, height, round). */
+/** Whether one validator cast two different votes for the same kind, height and round. */
 export function isEquivocation(first: SignedVote, second: SignedVote): boolean {
   const oneSlot =
     first.validator === second.validator &&

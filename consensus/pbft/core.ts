@@ -16,9 +16,9 @@ import type {
 } from './message.ts';
 
 /**
- * QBFT, one validator, as a pure state machine: `step(event)` returns effects and does nothing else; no clock, no
- * I/O, no keys, no chance. The same events in the same order give the same effects. PROTOCOL.md has the rules and
- * their sources; the driver (or the simulator) supplies verified messages and carries the effects out in order.
+ * One QBFT validator as a pure state machine. `step(event)` only returns effects, and uses no clock, I/O, keys or
+ * randomness. The same events in the same order give the same effects. PROTOCOL.md has the rules and their sources. The
+ * driver (or the simulator) supplies verified messages and carries out the effects in order.
  */
 export class PbftCore<B> {
   readonly #rules: Rules;
@@ -116,7 +116,7 @@ export class PbftCore<B> {
     this.#resumeRound();
   }
 
-  /** Looks again at what is already there for the current round. */
+  /** Re-evaluates the stored messages of the current round. */
   #resumeRound(): void {
     const at = this.#at;
     for (const message of at.ballots.at('pre-prepare', at.round)) {
@@ -127,7 +127,9 @@ export class PbftCore<B> {
     this.#tryPropose();
   }
 
-  /** Votes name validators by their place in the set of their own height, so all of a height's is thrown away with it. */
+  /**
+   * Moves to the next height. Votes name validators by their index in that height's set, so the old ones are discarded.
+   */
   #onCommitted({ height, hash, next }: Event<B> & { kind: 'committed' }): void {
     const waiting = height === this.#at.height ? [...this.#next.all()] : [];
     this.#parent = hash;
@@ -154,7 +156,9 @@ export class PbftCore<B> {
     this.#take(message);
   }
 
-  /** True when the message is the first of its slot; a second, different one is evidence. */
+  /**
+   * Stores a message, and returns whether it is the first in its slot. A different second one is reported as evidence.
+   */
   #keep(ballots: Ballots<B>, message: Message<B>): boolean {
     const put = ballots.put(message);
     if (put.kind === 'conflict' && !this.#at.accused.has(message.vote.validator)) {
@@ -189,7 +193,10 @@ export class PbftCore<B> {
     this.#take(message);
   }
 
-  /** QBFT spec, UponProposal: the right proposer, justified, for this round or a later one, and the first. */
+  /**
+   * UponProposal in the QBFT spec: accepts the first justified proposal from the right proposer, for this round or a
+   * later one.
+   */
   #consider(message: PrePrepare<B>): void {
     const at = this.#at;
     const { vote, block } = message;
@@ -270,7 +277,7 @@ export class PbftCore<B> {
     this.#cast({ kind: 'prepare', vote: this.#vote('prepare', accepted.block.hash) });
   }
 
-  /** A quorum of prepares of this round for the accepted, validated block: lock on it, then commit. */
+  /** Locks on the accepted, validated block and votes to commit it, once it has a quorum of prepares in this round. */
   #tryCommit(): void {
     const at = this.#at;
     const { height, round, accepted } = at;
@@ -318,7 +325,7 @@ export class PbftCore<B> {
       this.#enterRound(round + 1, 'change');
   }
 
-  /** f+1 validators in higher rounds: one of them is honest, so follow as far as that one is sure to be. */
+  /** Jumps to the highest round that f+1 validators have reached, since at least one of them is honest. */
   #tryJump(): void {
     const at = this.#at;
     const round = at.ballots.highestRounds('round-change')[this.#rules.jumpQuorum(this.#n) - 1];
@@ -363,8 +370,8 @@ export class PbftCore<B> {
   }
 
   /**
-   * The timer of a round above 0 starts when a quorum is there (Castro & Liskov, OSDI '99, 4.5.2): while too few
-   * are up, rounds do not run away, and the first to return completes the quorum at once.
+   * Starts the round timer. Above round 0 it waits for a quorum in that round (Castro & Liskov, OSDI '99, 4.5.2). While
+   * too few validators are up, rounds therefore stop advancing, and the first to return completes the quorum at once.
    */
   #arm(): void {
     const { height, round, armed, active, ballots } = this.#at;
@@ -382,7 +389,10 @@ export class PbftCore<B> {
     this.#resendLater(count + 1);
   }
 
-  /** One that returns hears again what it said itself as well: its disk may be an older one than it signed from. */
+  /**
+   * Resends this node's messages. A returning validator also gets its own votes, as it may have restarted from an older
+   * disk.
+   */
   #repeatTo(to: number | 'all'): void {
     const theirs = to === 'all' ? [] : this.#at.ballots.of(to);
     for (const message of [...this.#at.repeated(), ...theirs]) this.#emit({ kind: 'send', to, message });
@@ -397,7 +407,7 @@ export class PbftCore<B> {
     return { kind, height, round, hash, preparedRound: null, validator: this.#self };
   }
 
-  /** One vote for each kind and round, ever: what was cast is repeated as it was, never made again. */
+  /** Signs at most one vote for each kind and round. A vote that was cast is only ever resent, never signed again. */
   #cast(draft: Draft<B>): void {
     const at = this.#at;
     if (at.deciding || !this.#mayVote() || at.hasCast(draft.vote)) return;

@@ -8,7 +8,7 @@ import type {
   SignedVote,
 } from './message.ts';
 
-/** What may happen to the core. Everything in it was verified before. */
+/** The core's inputs. Their content has already been verified. */
 export type Event<B> =
   | { readonly kind: 'start' }
   | { readonly kind: 'message'; readonly message: Message<B> }
@@ -18,7 +18,7 @@ export type Event<B> =
   | { readonly kind: 'work' }
   | { readonly kind: 'timeout'; readonly height: number; readonly round: number }
   | { readonly kind: 'resend'; readonly height: number; readonly round: number; readonly count: number }
-  /** A validator that was silent is back: it alone is sent what this node last said. */
+  /** A silent validator is back. This node's last messages are resent to it alone. */
   | { readonly kind: 'returned'; readonly validator: number }
   | {
       readonly kind: 'built';
@@ -31,7 +31,7 @@ export type Event<B> =
   | { readonly kind: 'block'; readonly block: Proposal<B> }
   /** A block with its checked certificate, from a peer. */
   | { readonly kind: 'certified'; readonly block: Proposal<B>; readonly certificate: Certificate }
-  /** Block, certificate and state are durable; `next` is who decides the height after it. */
+  /** The block, its certificate and the state are durable. `next` is this node's seat at the next height. */
   | {
       readonly kind: 'committed';
       readonly height: number;
@@ -40,12 +40,12 @@ export type Event<B> =
     }
   /** The members agreed to decide the current height afresh in a later term. The journal already says so. */
   | { readonly kind: 'restart'; readonly term: number }
-  /** While on, nothing is signed: the node is catching up, or may have signed what it no longer remembers. */
+  /** While on, the node signs nothing, because it is catching up or may have lost its record of earlier votes. */
   | { readonly kind: 'abstain'; readonly on: boolean };
 
 /**
- * What the core wants done, in this order. The driver must bring every `persist` to disk before it carries out any
- * effect after it that can be seen from outside (`send`, `decided`, `answer`).
+ * The core's outputs, to be carried out in order. The driver must write every `persist` to disk before it carries out
+ * any later effect that others can observe (`send`, `decided`, `answer`).
  */
 export type Effect<B> =
   | { readonly kind: 'persist'; readonly record: JournalRecord<B> }
@@ -67,7 +67,7 @@ export type Effect<B> =
       readonly afterMs: number;
     }
   | { readonly kind: 'build'; readonly height: number; readonly round: number; readonly parent: BlockHash }
-  /** `fresh` blocks are also held to the time bounds; a re-proposed one was accepted by a quorum before. */
+  /** A `fresh` block must also meet the time bounds. A re-proposed block was already accepted by a quorum. */
   | {
       readonly kind: 'validate';
       readonly block: Proposal<B>;
@@ -77,12 +77,17 @@ export type Effect<B> =
   | { readonly kind: 'needBlock'; readonly height: number; readonly hash: BlockHash }
   | { readonly kind: 'decided'; readonly block: Proposal<B>; readonly certificate: Certificate }
   | { readonly kind: 'evidence'; readonly first: SignedVote; readonly second: SignedVote }
-  /** `validator` (of that height's set) speaks of a height this node has not reached. A claim, not a fact. */
+  /**
+   * `validator` (in that height's set) sent a message for a height that this node has not reached. This is only a
+   * claim.
+   */
   | { readonly kind: 'syncFrom'; readonly validator: number; readonly height: number }
-  /** `validator` (of that height's set) still works on a height this node has committed: send it the block. */
+  /**
+   * `validator` (in that height's set) is still working on a height that this node has committed, so send it the block.
+   */
   | { readonly kind: 'answer'; readonly validator: number; readonly height: number };
 
-/** Where a node stands, for operators and invariants. */
+/** The core's current position, for operators and for invariant checks. */
 export interface CoreStatus {
   readonly height: number;
   readonly round: number;
@@ -101,11 +106,11 @@ export interface Seat {
   readonly term?: number;
 }
 
-/** What a core is made from. Seat and `records` are those of the height after `head`; other records are ignored. */
+/** The core's initial state. The seat and `records` belong to the height after `head`; other records are ignored. */
 export interface CoreInit<B> extends Seat {
   readonly head: { readonly height: number; readonly hash: BlockHash };
   readonly records: Iterable<JournalRecord<B>>;
 }
 
-/** Effects that others can see or that take time: carried out only after every `persist` before them is on disk. */
+/** Effects that are observable or slow. They are carried out only after every earlier `persist` is on disk. */
 export type Outward<B> = Exclude<Effect<B>, { readonly kind: 'persist' | 'sign' }>;

@@ -5,10 +5,10 @@ import type { BlockHash, JournalRecord, Lock, Message, PrePrepare, Proposal, Vot
 import type { CoreStatus } from './effect.ts';
 import type { Rules } from './rules.ts';
 
-/** Bodies this node validated and keeps although their proposal may have been pushed out. */
+/** Number of validated blocks that are kept even after their proposal was evicted. */
 const VALIDATED_KEPT_MAX = 8;
 
-/** Everything a node knows of the height it is deciding; thrown away as a whole when the height is committed. */
+/** A node's state for the height that it is deciding. It is discarded when the height is committed. */
 export class Height<B> {
   readonly height: number;
   readonly ballots: Ballots<B>;
@@ -25,7 +25,7 @@ export class Height<B> {
   lock: Lock<B> | undefined;
   /** The block built for `round`, kept until it is proposed. */
   built: { readonly round: number; readonly block: Proposal<B> } | undefined;
-  /** Round a build was asked for; one at a time. */
+  /** The round for which a build was requested. Only one runs at a time. */
   building = -1;
   /** Round whose timer was armed. */
   armed = -1;
@@ -44,7 +44,10 @@ export class Height<B> {
     this.ballots = new Ballots((kind) => rules.kept.current[kind]);
   }
 
-  /** Takes back own votes and the lock. The round is the highest this node ever spoke in: never lower again. */
+  /**
+   * Restores this node's votes and lock from the journal. It resumes in the highest round in which it voted, never a
+   * lower one.
+   */
   restore(records: Iterable<JournalRecord<B>>): void {
     for (const record of records) {
       const { round } = record.kind === 'lock' ? record.lock : record.message.vote;
@@ -68,7 +71,7 @@ export class Height<B> {
     return { height, round, phase, lockedRound: lock?.round ?? null };
   }
 
-  /** Does a timer of this height and round still mean anything? */
+  /** Whether a timer for this height and round is still current. */
   isNow(at: { readonly height: number; readonly round: number }): boolean {
     return at.height === this.height && at.round === this.round;
   }
@@ -86,7 +89,7 @@ export class Height<B> {
     this.#casts.set(castKey(vote), message);
   }
 
-  /** Own messages worth repeating: all of the current round, and the last commit before it. */
+  /** This node's messages to resend: all from the current round, and its last commit from an earlier round. */
   repeated(): Message<B>[] {
     const found: Message<B>[] = [];
     let lastCommit: Message<B> | undefined;

@@ -30,7 +30,7 @@ export interface Proposal<B> {
   readonly body: B;
 }
 
-/** PRE-PREPARE: a block with, above round 0, the round changes that allow it and the prepares they rest on. */
+/** PRE-PREPARE: a block and, above round 0, the round changes that justify it with their prepares. */
 export interface UnverifiedPrePrepare<B> {
   readonly kind: 'pre-prepare';
   readonly vote: SignedVote;
@@ -39,7 +39,7 @@ export interface UnverifiedPrePrepare<B> {
   readonly prepares: readonly SignedVote[];
 }
 
-/** PREPARE or COMMIT: the vote is all there is. */
+/** PREPARE or COMMIT, which carries only a vote. */
 export interface UnverifiedBallot {
   readonly kind: 'prepare' | 'commit';
   readonly vote: SignedVote;
@@ -73,7 +73,7 @@ export type Draft<B> =
   | (Omit<UnverifiedBallot, 'vote'> & { readonly vote: Vote })
   | (Omit<UnverifiedRoundChange<B>, 'vote'> & { readonly vote: Vote });
 
-/** COMMIT votes of one single round for one block, from distinct validators: what decides. */
+/** The COMMIT votes that decide a block: all from one round, and from distinct validators. */
 export interface Certificate {
   readonly height: number;
   readonly round: number;
@@ -81,7 +81,7 @@ export interface Certificate {
   readonly votes: readonly SignedVote[];
 }
 
-/** What a node was prepared on: a block and a quorum of prepares of one round. */
+/** The block that a node is locked on, with a quorum of prepares from one round. */
 export interface Lock<B> {
   readonly height: number;
   readonly round: number;
@@ -89,12 +89,12 @@ export interface Lock<B> {
   readonly prepares: readonly SignedVote[];
 }
 
-/** What must be on disk before a vote may leave, and is read again at start. */
+/** A record that must be on disk before a vote is sent. It is read back at startup. */
 export type JournalRecord<B> =
   | { readonly kind: 'cast'; readonly message: Message<B> }
   | { readonly kind: 'lock'; readonly lock: Lock<B> };
 
-/** True when both votes say the same (signatures aside). */
+/** Whether two votes are equal, ignoring their signatures. */
 export function sameVote(a: Vote, b: Vote): boolean {
   return (
     a.kind === b.kind &&

@@ -1,7 +1,7 @@
 import { faultBound, quorum, roundInTerm, termOf } from '../block.ts';
 import type { PrePrepare, RoundChange, SignedVote } from './message.ts';
 
-/** How many rounds of one kind the core keeps of one validator at one height. */
+/** The number of rounds that the core keeps for each kind of vote, validator and height. */
 export interface KeptRounds {
   readonly current: Readonly<Record<'pre-prepare' | 'prepare' | 'commit' | 'round-change', number>>;
   /** For the height after the current one. */
@@ -9,25 +9,25 @@ export interface KeptRounds {
 }
 
 /**
- * Every number and predicate the protocol's safety and liveness hang on, as one frozen value. The simulator
- * replaces one entry at a time and must find the damage; a node runs `qbftRules` and nothing else.
+ * All parameters and predicates on which safety and liveness depend, as one frozen value. The simulator replaces one at
+ * a time and must detect the resulting fault. A real node always runs `qbftRules`.
  */
 export interface Rules {
   /** Distinct validators that make a certificate, a prepared certificate, or a justified round. */
   quorum(n: number): number;
-  /** Distinct validators in higher rounds that make a node follow: one of them is honest. */
+  /** The number of validators in higher rounds that makes a node follow them. At least one of them is honest. */
   jumpQuorum(n: number): number;
   roundTimeoutMs(round: number): number;
-  /** Pause before the stored bytes are sent again for the `count`-th time in a round. */
+  /** The delay before the `count`-th resend of a round's stored messages. */
   resendMs(count: number): number;
   proposerOf(height: number, round: number, n: number): number;
-  /** May a round change for `round` rest on something prepared in `preparedRound`? */
+  /** Whether a round change for `round` may cite a block that was prepared in `preparedRound`. */
   mayRestOn(preparedRound: number, round: number): boolean;
   /** The round change whose block the new proposer must take; undefined when none prepared anything. */
   binding(roundChanges: readonly SignedVote[]): SignedVote | undefined;
-  /** Of the votes of a kind, those that agree with `sample` and may be added to it, one for each validator. */
+  /** The votes of one kind that agree with `sample` and count towards its quorum, one for each validator. */
   agreeing(votes: readonly SignedVote[], sample: SignedVote): SignedVote[];
-  /** Is a fresh block without transactions proposed in a round above 0 when there is nothing else? */
+  /** Whether to propose an empty block in a round above 0 when there is nothing else to propose. */
   readonly proposesEmpty: boolean;
   readonly kept: KeptRounds;
 }
@@ -77,7 +77,10 @@ function sameRoundAndHash(votes: readonly SignedVote[], sample: SignedVote): Sig
   return [...byValidator.values()];
 }
 
-/** A quorum of distinct prepares for exactly (preparedRound, hash) of a round change (QBFT spec, prepared certificate). */
+/**
+ * Whether a quorum of distinct prepares matches a round change's (preparedRound, hash): the QBFT spec's prepared
+ * certificate.
+ */
 export function isPrepared(
   rules: Rules,
   roundChange: SignedVote,
@@ -102,9 +105,9 @@ export function isJustifiedRoundChange<B>(rules: Rules, message: RoundChange<B>,
 }
 
 /**
- * May this block be proposed in this round? Round 0: always. Above: a quorum of distinct round changes for exactly
- * (h, r); if any of them prepared something, the block is that of the highest prepared round, and its prepares are
- * there (Castro & Liskov, OSDI '99, 4.4; QBFT spec, isProposalJustification).
+ * Whether this block may be proposed in this round. In round 0 it always may. A later round needs a quorum of distinct
+ * round changes for exactly (h, r). If any of them prepared a block, the proposal must be the block of the highest
+ * prepared round, with its prepares (Castro & Liskov, OSDI '99, 4.4; QBFT spec, isProposalJustification).
  */
 export function isJustifiedProposal<B>(rules: Rules, message: PrePrepare<B>, n: number): boolean {
   const { vote, roundChanges, prepares } = message;

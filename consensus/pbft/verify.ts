@@ -1,18 +1,18 @@
 import type { VoteKind } from '../block.ts';
 import type { JournalRecord, Message, Proposal, SignedVote, UnverifiedMessage } from './message.ts';
 
-/** The checks that need keys or hashing, given from outside so that the protocol stays free of both. */
+/** The checks that need keys or hashing. They are injected, so that the protocol depends on neither. */
 export interface Verifier<B> {
   readonly validatorCount: number;
-  /** True when `vote.signature` is vote.validator's over exactly this vote on this chain. */
+  /** Whether `vote.validator` signed exactly this vote on this chain. */
   verifyVote(vote: SignedVote): boolean;
   /** True when hash, height and parent are those of the body and the body matches its header. */
   verifyBlock(block: Proposal<B>): boolean;
 }
 
 /**
- * Checks every signature and hash a message carries, its own and those of its justification, and that the parts
- * speak of the same height and block. Quorums and rounds are judged later, by the core's rules. Undefined = refuse.
+ * Checks every signature and hash in a message and its justification, and that all parts refer to the same height and
+ * block. The core's rules check quorums and rounds later. Returns undefined if the message must be refused.
  */
 export function verifyMessage<B>(
   message: UnverifiedMessage<B>,
@@ -21,7 +21,7 @@ export function verifyMessage<B>(
   return partsFit(message, verifier) ? (message as Message<B>) : undefined;
 }
 
-/** What this node signed itself needs no check: the driver has just made the signature. */
+/** Marks this node's own message as verified, because the driver has just signed it. */
 export function ownMessage<B>(message: UnverifiedMessage<B>): Message<B> {
   return message as Message<B>;
 }
@@ -60,7 +60,7 @@ function isVote<B>(vote: SignedVote, kind: VoteKind, height: number, verifier: V
   return verifier.verifyVote(vote);
 }
 
-/** All of the kind and height, well signed, and no validator twice. */
+/** Whether all votes have this kind and height, are validly signed, and come from distinct validators. */
 function distinctVotes<B>(
   votes: readonly SignedVote[],
   kind: VoteKind,
