@@ -22,10 +22,13 @@ export interface HeaderSource {
   prefetchBlocks?(cids: readonly CID[], signal: AbortSignal): Promise<void>;
 }
 
-/** Headers that are remembered as verified: some 1 MB of names, and every record that anybody reads these hours. */
+/** Maximum number of cached verifications: about 1 MB of keys, enough for the reads of recent hours. */
 export const VERIFIED_HEADERS_MAX = 4096;
 
-/** What was verified once stays verified: header, key and record do not change under their hashes. The oldest is forgotten. */
+/**
+ * An LRU cache of successful header verifications. Headers and keys are identified by their content, so a
+ * result never becomes stale.
+ */
 export class VerifiedHeaderCache {
   readonly #names = new Set<string>();
   readonly #max: number;
@@ -34,7 +37,7 @@ export class VerifiedHeaderCache {
     this.#max = max;
   }
 
-  /** Whether `verify` says yes, now or before; a no is not kept. Who is asked for is the newest. */
+  /** Returns true if `verify` succeeds now or succeeded before. Failures are not cached. */
   check(name: string, verify: () => boolean): boolean {
     const isKnown = this.#names.delete(name);
     if (!isKnown && !verify()) return false;
@@ -62,8 +65,9 @@ export async function prefetchHeaders(
 }
 
 /**
- * The anchored header, with its writer's signature and the proof that the writer knows every r: without it an
- * accomplice anchors junk built on another record's capsule and has that converted (SCHEME 4).
+ * Loads an anchored header, and verifies its writer's signature and the proof that the writer knows every r.
+ * Without that proof, an accomplice could anchor a dummy record built on another record's capsule and have it
+ * converted (SCHEME 4).
  * @throws ProxyRefusal
  */
 export async function loadAnchoredHeader(
@@ -75,10 +79,10 @@ export async function loadAnchoredHeader(
   const { state } = head();
   const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
   const record = readRecord(get, recordId);
-  // Erased is gone, also for a request that was committed before.
+  // An erased record is refused even if the request was committed before the erasure.
   if (record === undefined || record.erasedHeight !== null) throw new ProxyRefusal('record-unknown');
   if (!equalBytes(record.patient, patient)) throw new ProxyRefusal('other-patient');
-  // Everything of a patient who was erased is erased.
+  // Erasing a patient erases all of her records.
   if (readPerson(get, patient)?.status === 'revoked') throw new ProxyRefusal('record-unknown');
   const signKeys = readSignKeysAt(get, record.writer, record.height);
   const bytes = await fetchBlock(record.header, signal);

@@ -20,10 +20,10 @@ export type DepositReleaserInit = CommittedView &
   HeaderSource & { keys: NodeKeys; verified: VerifiedHeaderCache };
 
 /**
- * Gives out what this node has of a deposit (SCHEME 7), to nobody but whom the ledger names and only while the newest
- * certified block says so: its share of what opens the sealed block, that block, and partial decryptions of the records
- * asked for, sealed to the requester. Whoever carries the answer, the asking node included, has a box that only she
- * opens.
+ * Releases this node's part of a deposit (SCHEME 7), only to the person whom the ledger names and only while
+ * the newest certified block allows it. The answer contains the node's share of the key to the sealed block,
+ * that block, and partial decryptions of the requested records. It is sealed to the requester, so the nodes
+ * that relay it cannot read it.
  */
 export class DepositReleaser {
   readonly #init: DepositReleaserInit;
@@ -47,11 +47,11 @@ export class DepositReleaser {
       signal.throwIfAborted();
       capsules.push(await this.#capsule(item, before.patient, signal));
     }
-    // The chain went on while blocks were fetched: an end or an opt-out committed meanwhile counts.
+    // Check again: the emergency may have ended, or the patient opted out, while the blocks were fetched.
     await waitForFreshView(this.#init, signal);
     const { requester, accessId, height, sharing } = this.#ground(request);
     if (toHex(sharing.id) !== toHex(before.sharing.id)) throw new ProxyRefusal('sharing-off');
-    // Shared again meanwhile: this node's share is another one now, and is given when it is asked again.
+    // The deposit was re-shared meanwhile, so this share is outdated. A retry gets the new one.
     if (sharing.sharesHeight !== before.sharing.sharesHeight) throw new ProxyRefusal('stale-view');
     const index = this.#shareStore.index();
     const view = this.#init.head();
@@ -75,12 +75,12 @@ export class DepositReleaser {
     );
   }
 
-  /** Wipes the opened shares of a deposit that is over. */
+  /** Wipes the opened shares of a deposit that has ended. */
   forget(sharing: Uint8Array): void {
     this.#shareStore.forget(toHex(sharing));
   }
 
-  /** Whom a refusal is about, once the request is on the ledger. */
+  /** The deposit and the people that a refusal concerns; null if the request is not on the ledger. */
   concerned({
     ground,
     id,

@@ -6,19 +6,20 @@ import { sleep, type Clock } from '../runtime/clock.ts';
 const FRESH_WAIT_MS = 3_000;
 const FRESH_POLL_MS = 25;
 
-/** The newest committed state as this node has it, and whether others confirm that it is the newest. */
+/** This node's newest committed state, and whether other nodes confirm that it is current. */
 export interface CommittedView {
   /** `timeMs` and `hash` are those of the newest certified block. */
   head(): { state: LedgerState; height: number; timeMs: number; hash: Uint8Array };
-  /** True while a quorum of signed head statements of the last seconds confirms this node's view. */
+  /** True while recent signed head statements from a quorum confirm this node's view. */
   fresh(): boolean;
-  /** Two certified blocks of one height were seen: what the ledger says grants nothing any more. */
+  /** True after two certified blocks were seen at one height. The ledger then authorizes nothing. */
   isForked?(): boolean;
   clock: Clock;
 }
 
 /**
- * While a block is under way some validators are one height ahead: that passes, or this node is behind.
+ * Waits briefly for a quorum to confirm this node's view. While a block is being committed, some validators
+ * are one height ahead; if that lasts, this node is behind.
  * @throws ProxyRefusal `ledger-forked`, `stale-view`
  */
 export async function waitForFreshView(

@@ -58,7 +58,7 @@ interface Round {
 export class NetworkKeyDealer {
   readonly #init: NetworkKeyDealerInit;
   readonly #shares: NetworkKeyShares;
-  /** The z in this node's box of each open deal, by the deal's hex id; undefined for a false box. */
+  /** The z in this node's box of each open deal, by the deal's hex id; undefined for an invalid box. */
   readonly #seeds = new Map<string, Uint8Array | undefined>();
 
   constructor(init: NetworkKeyDealerInit) {
@@ -143,8 +143,9 @@ export class NetworkKeyDealer {
   }
 
   /**
-   * Confirms a key that settled without this node, since only confirmed holders count when a member is removed. A node that
-   * was dealt a false box names only the good deals, so that the cheat cannot block its own removal.
+   * Confirms a key that settled without this node, since only confirmed holders count when a member is
+   * removed. A node that was dealt an invalid box names only the valid deals, so that the cheat cannot block
+   * its own removal.
    */
   #confirmLate(get: Get): NetworkKeyStep | undefined {
     for (const key of readNetworkKeys(get)) {

@@ -37,12 +37,12 @@ export class NetworkKeyShares {
     this.#init = init;
   }
 
-  /** Undefined if this node is no holder, was dealt a false share, or has lost the key to its boxes. */
+  /** Undefined if this node is not a holder, was dealt an invalid share, or has lost the key to its boxes. */
   of(get: Get, key: NetworkKey): NetworkKeyShare | undefined {
     return this.#openOnce(get, key).share;
   }
 
-  /** The key's deals whose box for this node is good; all of them if it has its share. */
+  /** The key's deals whose box for this node is valid; all of them if the node has its share. */
   goodDeals(get: Get, key: NetworkKey): readonly Uint8Array[] {
     return this.#openOnce(get, key).goodDeals;
   }

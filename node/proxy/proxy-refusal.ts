@@ -1,4 +1,6 @@
-/** Why a proxy does not convert, or a node does not release its part of a shared key. Sent to the asking node as the code alone. */
+/**
+ * Reasons why a node refuses to convert a record or release a key share. Only the code is sent to the caller.
+ */
 export const PROXY_REFUSAL_CODES = [
   'malformed',
   'stale-view',

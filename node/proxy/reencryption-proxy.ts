@@ -45,9 +45,11 @@ export interface ReencryptionProxyInit extends CommittedView, HeaderSource {
   keys: NodeKeys;
   formerKeys?: readonly NodeKeys[];
   head: CommittedView['head'];
-  /** A committed access request is good for this many blocks (SCHEME 5): one that was banked soon is not. */
+  /**
+   * Number of blocks for which a committed access request is valid (SCHEME 5), so that none can be saved up.
+   */
   accessWindowHeights: number;
-  /** Where refusals outlast a restart; without it they are kept in memory. */
+  /** Durable storage for refusals. Without it, they are kept only in memory. */
   refusalStore?: RefusalStore;
 }
 
@@ -57,9 +59,9 @@ type ProxyRequest =
   | { readonly kind: 'release'; readonly id: Uint8Array; readonly request: ReleaseRequest };
 
 /**
- * The re-encryption proxy: converts only what a committed access request names, under a grant that is active at this
- * node's newest certified block. No audit entry, no key (SCHEME 5). It sees points and pseudonyms, no condition, no
- * keyword, no plaintext.
+ * The re-encryption proxy. It converts only the records that a committed access request names, under a grant
+ * that is active at this node's newest certified block, so every conversion has an audit entry (SCHEME 5). It
+ * sees curve points and pseudonyms, but no condition, keyword or plaintext.
  */
 export class ReencryptionProxy {
   readonly #init: ReencryptionProxyInit & { verified: VerifiedHeaderCache };
@@ -78,7 +80,7 @@ export class ReencryptionProxy {
     this.#refusals = new RefusalLog(store === undefined ? {} : { store, setTimeout });
   }
 
-  /** Bytes of a request for the conversions of one access. */
+  /** Encodes a request for the conversions of one access. */
   static request(access: Uint8Array): Uint8Array {
     return encode({ access });
   }
@@ -101,7 +103,7 @@ export class ReencryptionProxy {
     }
   }
 
-  /** What this proxy refused that the reader may know of, see `RefusalLog`. */
+  /** The refusals that `reader` may see. See `RefusalLog`. */
   refusals(reader: { id: Uint8Array; role: string }): RecordedRefusal[] {
     return this.#refusals.readBy(reader);
   }
@@ -120,7 +122,7 @@ export class ReencryptionProxy {
       : { grant: access.grant, patient: access.patient, delegate: access.delegate };
   }
 
-  /** Writes what is not on the disk yet; call it before the store is closed. */
+  /** Flushes the refusal log. Call it before the store is closed. */
   stop(): void {
     this.#refusals.close();
   }
@@ -130,7 +132,7 @@ export class ReencryptionProxy {
     this.#shareStore.forget(toHex(grantId));
   }
 
-  /** Wipes what is opened of a grant or deposit (32-byte id) whose blocks are gone. */
+  /** Wipes the opened shares of a grant or deposit (32-byte id) whose blocks were deleted. */
   released(owner: Uint8Array): void {
     this.#shareStore.forget(toHex(owner));
     this.#releases.forget(owner);
@@ -141,7 +143,7 @@ export class ReencryptionProxy {
     const { access, grant } = this.#authorize(accessId);
     const { shares } = await this.#shareStore.partOf(grant, signal);
     const items = await this.#convert(access, grant, shares, signal);
-    // The chain went on while blocks were fetched: a revocation committed meanwhile counts.
+    // Check again: the grant may have been revoked while the blocks were fetched.
     await waitForFreshView(this.#init, signal);
     this.#authorize(accessId);
     const { backend, keys } = this.#init;
@@ -157,7 +159,7 @@ export class ReencryptionProxy {
     );
   }
 
-  /** Every condition of SCHEME 5 that needs the ledger alone. @throws ProxyRefusal */
+  /** Checks every condition of SCHEME 5 that depends only on the ledger. @throws ProxyRefusal */
   #authorize(accessId: Uint8Array): { access: Access; grant: Grant } {
     const { head, fresh, clock, accessWindowHeights } = this.#init;
     if (!fresh()) throw new ProxyRefusal('stale-view');
@@ -170,7 +172,8 @@ export class ReencryptionProxy {
       throw new ProxyRefusal('grant-unknown');
     if (grant.revokedHeight !== null) throw new ProxyRefusal('grant-revoked');
     if (grant.expiresAtMs <= clock.now()) throw new ProxyRefusal('grant-expired');
-    // Shares that were held when it was committed count no more: a conversion is judged by the height of its access.
+    // A conversion is verified against the shares at its access's height, so re-sharing voids earlier
+    // requests.
     const isOld = height - access.height > accessWindowHeights || access.height < grant.sharesHeight;
     if (isOld) throw new ProxyRefusal('access-too-old');
     const isActive = readPerson(get, access.delegate)?.status === 'active';
@@ -211,7 +214,7 @@ export class ReencryptionProxy {
   }
 }
 
-/** What a proxy sent back: the signed answer's bytes, or why not. */
+/** Decodes a proxy's reply into the signed answer or the reason for refusing. */
 export function decodeProxyReply(reply: Uint8Array): { answer: Uint8Array } | { refused: string } {
   const value = decode(reply, PROXY_RESPONSE_BYTES_MAX);
   if (typeof value === 'object' && value !== null) {
@@ -222,7 +225,9 @@ export function decodeProxyReply(reply: Uint8Array): { answer: Uint8Array } | { 
   return { refused: 'malformed' };
 }
 
-/** A request for conversions names an access, and one for unlocking a key request; every other one is for a release. */
+/**
+ * Tells requests apart by their fields: `access` for conversions, `unlock` for keys, and otherwise a release.
+ */
 function decodeProxyRequest(request: Uint8Array): ProxyRequest {
   try {
     const value = decode(request, RELEASE_REQUEST_BYTES_MAX);

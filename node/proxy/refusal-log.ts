@@ -13,12 +13,12 @@ import {
 } from '#crypto';
 import { PROXY_REFUSAL_CODES, type ProxyRefusalCode } from './proxy-refusal.ts';
 
-/** What this node did not convert or release, and why. Pseudonyms only. */
+/** A conversion or release that this node refused, with the reason. It contains only pseudonyms. */
 export interface RecordedRefusal {
-  /** Id of the access request, of the emergency, or of the person who recovers. */
+  /** Id of the access request, the emergency, or the person whose account is being recovered. */
   readonly access: Uint8Array;
   readonly code: ProxyRefusalCode;
-  /** Known once the request is; `grant` is the deposit's id where a release was asked for. */
+  /** Null if the request is not on the ledger. For a release, `grant` is the deposit's id. */
   readonly about: {
     readonly grant: Uint8Array;
     readonly patient: Uint8Array;
@@ -26,30 +26,34 @@ export interface RecordedRefusal {
   } | null;
   readonly firstMs: number;
   readonly lastMs: number;
-  /** How often it was asked for; the same request refused for the same reason is one entry. */
+  /** Number of attempts. Repeated refusals of one request for the same reason share an entry. */
   readonly count: number;
 }
 
-/** Entries about known requests: each cost its delegate a transaction. */
+/** Maximum entries for committed requests. Each of those requests cost its delegate a transaction. */
 export const REFUSALS_MAX = 4096;
-/** Entries about requests that are not on the ledger; they can never push out the others. */
+/**
+ * Maximum entries for requests that are not on the ledger. The separate limit stops them evicting the others.
+ */
 export const REFUSALS_UNKNOWN_MAX = 256;
-/** Refusals of so long are written together: who is refused can not make the disk wait for each. */
+/**
+ * Refusals are batched for this long, so that a refused caller cannot force a disk write for each request.
+ */
 export const REFUSALS_WRITE_MS = 1_000;
 
 const ROW_NAMESPACE = 'refusals';
 const ENTRY_BYTES_MAX = 512;
 
-/** Where refusals outlast the process: rows of the node's own database. */
+/** Durable storage for refusals in the node's own database. */
 export interface RefusalStore {
   list(namespace: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
   update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
 }
 
 /**
- * Refusals of this node, newest last, the oldest forgotten first. They are this node's word: not on the ledger, where a
- * refusal would show a try to everybody and cost a transaction that a refused one could force. With a store they outlast
- * a restart; a crash takes those of the last second.
+ * A bounded log of this node's refusals, oldest first. It is local and unproven: on the ledger, a refusal
+ * would reveal the attempt to everybody and let a refused caller force a transaction. With a store, the log
+ * survives a restart, but a crash loses the last second.
  */
 export class RefusalLog {
   readonly #known = new Map<string, RecordedRefusal>();
@@ -88,7 +92,7 @@ export class RefusalLog {
     }
   }
 
-  /** An auditor reads all, everybody else what is about herself, as patient or as delegate. */
+  /** An auditor sees every refusal. Other readers see those that name them as patient or delegate. */
   readBy(reader: { id: Uint8Array; role: string }): RecordedRefusal[] {
     const all = [...this.#known.values()];
     if (reader.role === 'auditor') return [...this.#unknown.values(), ...all];
@@ -98,7 +102,7 @@ export class RefusalLog {
     );
   }
 
-  /** Writes what waits. */
+  /** Writes the pending changes. */
   flush(): void {
     this.#cancel?.();
     this.#cancel = undefined;
@@ -107,7 +111,7 @@ export class RefusalLog {
     this.#unwritten.clear();
   }
 
-  /** Writes what waits, and nothing any more. */
+  /** Writes the pending changes and stops using the store. */
   close(): void {
     this.flush();
     this.#store = undefined;
@@ -137,7 +141,7 @@ function valueOf({ access, code, about, firstMs, lastMs, count }: RecordedRefusa
   return encode({ access, code, about: ids, firstMs, lastMs, count });
 }
 
-/** Undefined for a row that this version did not write: an old word is better lost than misread. */
+/** Decodes a stored entry. A row in an unknown format is dropped rather than misread. */
 function entryFrom(value: Uint8Array): RecordedRefusal | undefined {
   try {
     const fields = ['access', 'code', 'about', 'firstMs', 'lastMs', 'count'] as const;

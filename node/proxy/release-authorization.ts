@@ -14,14 +14,14 @@ import { ProxyRefusal } from './proxy-refusal.ts';
 
 type Get = (key: Uint8Array) => Uint8Array | undefined;
 
-/** Why a part may be given out, to whom, and to what the release is bound. */
+/** Authorizes the release of a part: its recipient, and the ledger entry that it is bound to. */
 export interface ReleaseAuthorization {
   readonly patient: Uint8Array;
   readonly sharing: EmergencySharing;
   readonly requester: { readonly id: Uint8Array; readonly seal: Uint8Array };
-  /** Id of what the ledger committed. */
+  /** Id of the committed emergency or recovery. */
   readonly accessId: Uint8Array;
-  /** The height from which on it was open. */
+  /** The height at which the emergency was countersigned or the recovery started. */
   readonly height: number;
 }
 
@@ -31,7 +31,10 @@ interface Now {
   readonly height: number;
 }
 
-/** The emergency as the ledger has it now, at the time of the newest certified block. @throws ProxyRefusal */
+/**
+ * Authorizes a release for an emergency, as of the newest certified block.
+ * @throws ProxyRefusal
+ */
 export function authorizeEmergencyRelease(get: Get, id: Uint8Array, now: Now): ReleaseAuthorization {
   const emergency = readReleasable(get, id, now);
   if (emergency === undefined) throw new ProxyRefusal(refusalReason(get, id, now));
@@ -49,7 +52,9 @@ export function authorizeEmergencyRelease(get: Get, id: Uint8Array, now: Now): R
   };
 }
 
-/** A recovery that nobody stopped: its deposit goes to the keys that it gave. @throws ProxyRefusal */
+/**
+ * Authorizes the release of a deposit to the new keys of a recovery that nobody vetoed. @throws ProxyRefusal
+ */
 export function authorizeRecoveryRelease(get: Get, id: Uint8Array): ReleaseAuthorization {
   const found = readRecoverable(get, id);
   if (found === undefined) throw new ProxyRefusal('not-recoverable');
@@ -63,7 +68,7 @@ export function authorizeRecoveryRelease(get: Get, id: Uint8Array): ReleaseAutho
   };
 }
 
-/** In words what `readReleasable` says with a no; should it know another reason than these, it is over as well. */
+/** Explains why `readReleasable` refused. Any reason not recognized here is reported as `emergency-over`. */
 function refusalReason(get: Get, id: Uint8Array, { timeMs, height }: Now): ProxyRefusal['code'] {
   const emergency = readEmergency(get, id);
   if (emergency === undefined) return 'emergency-unknown';

@@ -47,21 +47,26 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 import { errorName } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
 
-/** Grants and deposits worked on at a time: a block holds few deals, so that none takes long to check. */
+/** Grants and deposits that are re-shared at a time. Few deals in a block keep it quick to validate. */
 export const RESHARE_CONCURRENCY = 8;
-/** Those looked at in one go, so that a long list does not hold up everything else. */
+/** Maximum entries scanned in one round, so that a long list does not block the event loop. */
 const SCAN_MAX = 256;
 const LOOK_MAX = 64;
 const RETRY_MS = 2_000;
 /** A new network has no block that would wake its nodes, so they poll for each other before they deal the first key. */
 const FIRST_BLOCK_RETRY_MS = 250;
-/** A share that could not be opened (it is false, or its block is not to be had) is tried again after so long. */
+/**
+ * Delay before retrying a share that could not be opened because it is invalid or its block is unavailable.
+ */
 const LATER_MS = 60_000;
 const ROUND_TIMEOUT_MS = 20_000;
 const EXPIRY_HEIGHTS = 1_000;
-/** What has not moved so long after a change of members, in block time, keeps nobody in the network: its issuer gave false shares. */
+/**
+ * After this much block time since a membership change, shares that still have not moved stop delaying a
+ * member's departure. Their issuer must have dealt invalid shares.
+ */
 export const RESHARE_TIMEOUT_MS = 7 * 24 * 3_600_000;
-/** What a long re-sharing remembers of boxes that it has tried. */
+/** Maximum number of deal verifications that are cached during a long re-sharing. */
 const VERIFIED_DEALS_MAX = 4_096;
 
 type Kind = 'reshare.deal' | 'reshare.confirm' | 'reshare.finish';
@@ -76,7 +81,7 @@ export interface ResharerInit {
   genesis: Genesis;
   /** The newest committed block. */
   head(): { state: LedgerState; height: number; timeMs: number };
-  /** Time of the block of a height that was committed. */
+  /** The time of the committed block at `height`. */
   timeAt(height: number): number;
   fetchBlock(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
   /** Stores the boxes here and at f+1 nodes. */
@@ -93,21 +98,21 @@ export interface ResharerInit {
 }
 
 /**
- * Moves the shares of grants and deposits to the present members after an institution has joined, left or replaced its key (SCHEME 7), by itself: as
- * a holder it deals, as a member it says which deals it can use. All it goes by is the ledger, so it goes on after a
- * kill where the ledger stands.
+ * Automatically moves the shares of grants and deposits to the current members after an institution has
+ * joined, left or replaced its key (SCHEME 7). As a holder, the node deals its share; as a member, it
+ * confirms the deals that it can use. Every step follows from the ledger, so the work resumes after a crash.
  */
 export class Resharer {
   readonly #init: ResharerInit;
   readonly #task: BackgroundTask;
   readonly #shareStore: ShareStore;
-  /** Grants and deposits whose holders are to change, by hex id. */
+  /** Grants and deposits that need re-sharing, by hex id. */
   readonly #due = new Map<string, Uint8Array>();
-  /** When this node tries again to open its shares of one. */
+  /** When to retry opening this node's shares, by the hex id of the grant or deposit. */
   readonly #later = new Map<string, number>();
-  /** Whether this node can use what it got in a deal, by the deal's hex id. */
+  /** Whether this node's box in a deal is valid, by the deal's hex id. */
   readonly #judged = new Map<string, boolean>();
-  /** Epoch and place in the list of what is held up to which it were looked at. */
+  /** The epoch and the position up to which the list of grants and deposits has been scanned. */
   #scanned = { epoch: 0, position: 0 };
   /** Whether a block followed the last round's transaction for a network key, so that the next step may be due. */
   #hasKeyProgress = false;
@@ -126,7 +131,7 @@ export class Resharer {
     await this.#task.stop();
   }
 
-  /** Something was committed. */
+  /** Schedules a round if there is work. Call it after each commit. */
   wake(): void {
     if (this.#isIdle()) return;
     this.#schedule(0);
@@ -139,7 +144,7 @@ export class Resharer {
     return isDone && this.#isFinished();
   }
 
-  /** True when this node has said that all shares have moved, or nobody asks it. */
+  /** True if this node has declared the re-sharing finished, or is not required to. */
   #isFinished(): boolean {
     const { keys, head } = this.#init;
     const { number, members } = this.#epoch();
@@ -150,7 +155,9 @@ export class Resharer {
     return !isAsked || readReshared(this.#get, number).some((id) => equalBytes(id, keys.id));
   }
 
-  /** True while something waits that can still move: enough of its holders belong, and the change is not long ago. */
+  /**
+   * True while a pending re-sharing can succeed: enough holders are still members, and it has not timed out.
+   */
   #isMoving({ fromHeight, members }: Epoch): boolean {
     if (!this.#isScanned()) return true;
     const { head, timeAt } = this.#init;
@@ -163,7 +170,7 @@ export class Resharer {
 
   readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#init.head().state)(key);
 
-  /** The members of the next block: what a transaction that is made now is judged by. */
+  /** The epoch of the next block, against which a transaction sent now is validated. */
   #epoch(): ReturnType<typeof epochAt> {
     return epochAt(this.#get, this.#init.head().height + 1);
   }
@@ -189,7 +196,7 @@ export class Resharer {
     this.#schedule(this.#isScanned() && !this.#hasKeyProgress ? retryMs : 0);
   }
 
-  /** The next of the list; all anew in a new epoch. A consortium that never changed has nothing to look for. */
+  /** Scans the next part of the list, starting again in each epoch. Epoch 0 has nothing to re-share. */
   #scan(): void {
     const epoch = this.#epoch();
     if (this.#scanned.epoch !== epoch.number) this.#scanned = { epoch: epoch.number, position: 0 };
@@ -205,7 +212,7 @@ export class Resharer {
     }
   }
 
-  /** Looks for what waits, and does what is to be done now for the first of it. */
+  /** Finds pending re-sharings, and sends the next transaction for the first few. */
   async step(signal: AbortSignal): Promise<void> {
     await this.#stepNetworkKeys(signal);
     this.#scan();
@@ -221,7 +228,7 @@ export class Resharer {
         this.#done(name, id);
         continue;
       }
-      // What waits for others goes to the end, so that it holds up nothing.
+      // Move the entry to the back, so that one that waits for other nodes does not block the rest.
       this.#due.delete(name);
       this.#due.set(name, id);
       const made = (await this.#deal(held, signal, boxes)) ?? (await this.#confirm(held, signal));
@@ -267,7 +274,7 @@ export class Resharer {
     );
   }
 
-  /** What this node shares again of a grant or deposit, unless it has, or holds nothing of it. */
+  /** Deals this node's share of a grant or deposit, unless it holds none or has already dealt. */
   async #deal(held: Held, signal: AbortSignal, boxes: Box[]): Promise<Body | undefined> {
     const { backend, keys, genesis } = this.#init;
     const epoch = this.#epoch();
@@ -301,7 +308,7 @@ export class Resharer {
     return { kind: 'reshare.deal', body };
   }
 
-  /** A share that this node never got right it can not share again: the others do. */
+  /** Returns undefined if this node cannot open a valid share. The other holders then deal without it. */
   async #partOf(held: Held, signal: AbortSignal): Promise<HeldPart | undefined> {
     try {
       return await this.#shareStore.partOf(held, signal);
@@ -332,7 +339,10 @@ export class Resharer {
     return known?.epoch === this.#epoch().number ? known : undefined;
   }
 
-  /** Opens what a dealer sent to this node, once; a box that is not here yet is asked for again. */
+  /**
+   * Verifies this node's box in a deal, and caches the result. An unavailable box is requested again next
+   * time.
+   */
   async #isGood(held: Held, id: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const name = toHex(id);
     const known = this.#judged.get(name);
@@ -360,7 +370,7 @@ export class Resharer {
         box: await fetchBlock(cid, signal),
       });
     } catch (error) {
-      // Not here yet is no judgement.
+      // A failed fetch says nothing about the box, so it is not cached.
       if (!(error instanceof CryptoError)) return false;
       isGood = false;
       this.#init.logger.info({ dealer: toHex(dealer.id), owner: toHex(held.id) }, 'reshare-box-false');

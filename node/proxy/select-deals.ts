@@ -4,9 +4,10 @@ import type { Resharing } from '#consensus/ledger';
 type Dealing = Pick<Resharing, 'deals' | 'confirmations'>;
 
 /**
- * Which deals a member names (SCHEME 7): as many as the threshold, of those that are good here, the ones that fewest
- * other members left out, in the ledger's order. So members agree where one dealer gave something false to some of
- * them, and a member that objects to everybody changes nothing for the others. Undefined while there are too few.
+ * Selects the deals that a member confirms (SCHEME 7). Of the deals that are valid for this member, it takes
+ * the `threshold` that the fewest other members left out, in ledger order. Members therefore agree even if a
+ * dealer sent invalid boxes to some of them, and a member that objects to every deal does not affect the
+ * others. Returns undefined while there are too few valid deals.
  */
 export function selectDeals(
   resharing: Dealing,
@@ -27,7 +28,7 @@ export function selectDeals(
   return candidates.toSorted((a, b) => a.place - b.place).map(({ id }) => id);
 }
 
-/** A member that names a later deal instead of this one has something against it. */
+/** A member objects to a deal if it skips that deal and names a later one. */
 function leavesOut({ deals }: Dealing, named: readonly Uint8Array[], place: number): boolean {
   const places = named.map((id) => deals.findIndex((deal) => equalBytes(deal, id)));
   return !places.includes(place) && place < Math.max(...places);

@@ -23,7 +23,7 @@ import {
 } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
 
-/** Grants and deposits whose opened shares stay in memory; the boxes themselves lie sealed in the block store. */
+/** Maximum grants and deposits with opened shares in memory. The sealed boxes stay in the block store. */
 const OPEN_MAX = 1024;
 
 export interface ShareStoreInit {
@@ -36,9 +36,9 @@ export interface ShareStoreInit {
 }
 
 /**
- * This node's shares: of re-encryption keys, and of what patients have deposited. They lie on disk only as the box that
- * the issuer sealed to this node; opening verifies every share against the Feldman commitments on the ledger (SCHEME 5,
- * 7). After a re-sharing there is one box of each dealer in its place (SCHEME 7).
+ * This node's shares of re-encryption keys and of patients' deposits. On disk they exist only in the box that
+ * the issuer sealed to this node, or in one box from each dealer after a re-sharing. Opening them verifies
+ * every share against the Feldman commitments on the ledger (SCHEME 5, 7).
  */
 export class ShareStore {
   readonly #init: ShareStoreInit;
@@ -57,14 +57,16 @@ export class ShareStore {
   }
 
   /**
-   * The shares f_j(i), 32 bytes each: one a rekey of a grant, one a scalar of a deposit; and z of a deposit.
-   * @throws ProxyRefusal `no-share` when this node has none of it, `share-invalid` when what it was given is false
+   * Returns the 32-byte shares f_j(i): one for each rekey of a grant or each scalar of a deposit. For a
+   * deposit it also returns z.
+   * @throws ProxyRefusal `no-share` if this node holds no share, `share-invalid` if its share fails
+   * verification
    */
   async partOf(held: Held, signal: AbortSignal): Promise<HeldPart> {
     const key = toHex(held.id);
     const known = this.#open.get(key);
     if (known?.since === held.sharesHeight) return known.part;
-    // What was held before a re-sharing is of no use, and not kept.
+    // Shares from before a re-sharing are useless, so wipe them.
     this.forget(key);
     const part = await (held.dealers.length === 0 ? this.#issued(held, signal) : this.#dealt(held, signal));
     if (this.#open.size >= OPEN_MAX) {
@@ -127,7 +129,7 @@ export class ShareStore {
   async #issued(held: Held, signal: AbortSignal): Promise<HeldPart> {
     const { keys, state, fetchBlock } = this.#init;
     const mine = held.shares.find(({ node }) => toHex(node) === toHex(keys.id));
-    // The issuer may have other keys by now: what counts is the one of the block that made it.
+    // The issuer may have replaced her keys since, so use those that were valid at the issuing block.
     const signKeys = readSignKeysAt((key) => state().get(key), held.issuer, held.height);
     const [link] = mine?.boxes ?? [];
     if (link === undefined || signKeys.length === 0) throw new ProxyRefusal('no-share');
