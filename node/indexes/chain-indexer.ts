@@ -4,10 +4,10 @@ import { startTimeSlice, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
 const HEIGHT = utf8('height');
-/** Whoever reads the rows waits for so many blocks of which there are none yet. */
+/** Maximum number of blocks that are indexed while a reader waits. */
 const BLOCKS_WAITED_FOR = 32;
 const RETRY_MS = 5_000;
-/** Progress over blocks that gave no rows is written this often: more are not gone through again after a crash. */
+/** Progress is saved this often when blocks yield no rows, which bounds the work repeated after a crash. */
 const PROGRESS_BLOCKS = 64;
 
 export interface ChainIndexerInit {
@@ -18,16 +18,16 @@ export interface ChainIndexerInit {
   /** Name of the index. The namespace `<name>-progress` records the height that it has reached. */
   name: string;
   rowsOf(found: { readonly block: Uint8Array; readonly certificate: Uint8Array }): PrivateRow[];
-  /** The rows of a block are there. */
+  /** Called after a block has been indexed. */
   written?(height: number): void;
 }
 
-/** Rows of a node that are made of the committed blocks alone, in order, and made again from them when they are not there. */
+/** Builds a local index from the committed blocks, in order, and rebuilds it if it is missing. */
 export class ChainIndexer {
   readonly #init: ChainIndexerInit;
   #cancel: (() => void) | undefined;
   #stopped = false;
-  /** Gone through since the start, and of that what the store knows. */
+  /** The last height indexed. `#written` is the last height saved in the store. */
   #through: number | undefined;
   #written = 0;
 
@@ -40,14 +40,14 @@ export class ChainIndexer {
     this.#cancel?.();
   }
 
-  /** At the start, and when something was committed. */
+  /** Schedules indexing. Call it at start-up and after each commit. */
   wake(delayMs = 0): void {
     if (this.#stopped) return;
     this.#cancel?.();
     this.#cancel = this.#init.clock.setTimeout(() => {
       try {
         const before = this.through();
-        // Without the next block there is nothing to do until somebody has brought it.
+        // If the next block is missing, there is nothing to do until it has been fetched.
         if (!this.#writeUntil(startTimeSlice()) && this.through() > before) this.wake();
       } catch (error) {
         this.#init.logger.warn({ code: errorCode(error), rows: this.#init.name }, 'rows-wait');
@@ -56,7 +56,7 @@ export class ChainIndexer {
     }, delayMs);
   }
 
-  /** The height up to which there are rows. */
+  /** The last height that has been indexed. */
   through(): number {
     if (this.#through !== undefined) return this.#through;
     const row = this.#init.store.get(this.#progress(), HEIGHT);
@@ -64,13 +64,13 @@ export class ChainIndexer {
     return (this.#through = this.#written);
   }
 
-  /** The next blocks, for whoever reads the rows; true when none is left. */
+  /** Indexes the next few blocks for a waiting reader. Returns true if the index is up to date. */
   writeOn(): boolean {
     let blocks = 0;
     return this.#writeUntil(() => ++blocks >= BLOCKS_WAITED_FOR);
   }
 
-  /** A node that catches up has thousands of blocks before it, and others want the processor meanwhile. */
+  /** Indexes until `isOver`, so that a backlog of thousands of blocks does not block the event loop. */
   #writeUntil(isOver: () => boolean): boolean {
     const { store, height, rowsOf, written } = this.#init;
     for (let at = this.through() + 1; at <= height(); at += 1) {
@@ -78,7 +78,7 @@ export class ChainIndexer {
       if (found === undefined) return false;
       const rows = rowsOf(found);
       if (rows.length > 0 || at >= this.#written + PROGRESS_BLOCKS) {
-        // Lost with a power cut, the progress is lost as well, and the block is gone through again.
+        // If a power cut loses these rows, it also loses the progress, so the block is indexed again.
         store.writeSoon([...rows, [this.#progress(), HEIGHT, uint64(at)]]);
         this.#written = at;
       }

@@ -16,22 +16,22 @@ import type { Logger } from '../runtime/logger.ts';
 import { decodeBlockCached } from '../ledger/block-cache.ts';
 
 const NAME = 'directory';
-/** list | position -> hash over the lines before it | line. */
+/** list | position -> hash of the preceding entries | entry. */
 const LINES = 'directory-lines';
-/** list -> its end. */
+/** list -> its head (entry count and digest). */
 const ENDS = 'directory-ends';
 /** Working data from which the lists are derived. */
 const MEMORY = 'directory-memory';
 
 const DIGEST_BYTES = 32;
-/** Blocks whose lists are known in the form that they had then: other nodes may be some behind. */
+/** Number of recent versions to keep, because other nodes may be a few blocks behind. */
 const VERSIONS_MAX = 16;
 
-/** All lists as they are after a block. */
+/** The state of all lists after one block. */
 export interface DirectoryVersion {
   readonly height: number;
   readonly blockHash: Uint8Array;
-  /** Ends of lists by list, as a map with root and proofs. */
+  /** The head of each list, in a Merkle map that provides a root and proofs. */
   readonly ends: LedgerState;
 }
 
@@ -44,15 +44,15 @@ export interface DirectoryListsInit {
 }
 
 /**
- * Lists of people and of what was decided about them, which the ledger's state does not have. They only grow, and every node
- * makes the same of the same blocks.
+ * Lists of people and of the decisions about them, which are not in the ledger's state. The lists are
+ * append-only, and every node derives the same lists from the same blocks.
  */
 export class DirectoryLists {
   readonly #init: DirectoryListsInit;
   readonly #rows: ChainIndexer;
   readonly #versions = new HeightRingBuffer<DirectoryVersion>(VERSIONS_MAX);
   #newest: DirectoryVersion;
-  /** The block whose rows are being written, and the ends that it changed. */
+  /** The block that is being indexed, and the list heads that it changed. */
   #next: { blockHash: Uint8Array; ends: PrivateRow[] } = { blockHash: EMPTY_LIST_HEAD.digest, ends: [] };
 
   constructor(init: DirectoryListsInit) {
@@ -73,23 +73,23 @@ export class DirectoryLists {
     this.#rows.stop();
   }
 
-  /** At the start, and when something was committed. */
+  /** Schedules indexing. Call it at start-up and after each commit. */
   wake(): void {
     this.#rows.wake();
   }
 
-  /** The lists after the newest block; undefined while blocks of long ago are still gone through. */
+  /** The lists after the newest block; undefined while the index is catching up. */
   newest(): DirectoryVersion | undefined {
     return this.#rows.writeOn() ? this.#newest : undefined;
   }
 
-  /** The lists after one of the newest blocks; undefined for others. */
+  /** The lists after a recent block; undefined for any other height. */
   at(height: number): DirectoryVersion | undefined {
     const newest = this.newest();
     return newest?.height === height ? newest : this.#versions.at(height);
   }
 
-  /** Lines `from` to `to`, left out, in order, and the hash over those before them. */
+  /** Returns the entries from `from` up to but excluding `to`, and the hash of the entries before them. */
   read(list: Uint8Array, from: number, to: number): { before: Uint8Array; lines: Uint8Array[] } {
     const rows: Uint8Array[] = [];
     for (let at = from; at < to; at += 1) {

@@ -17,15 +17,16 @@ import type { Logger } from '../runtime/logger.ts';
 import { decodeBlockCached } from '../ledger/block-cache.ts';
 
 /**
- * patient | writer | last sequence, counted down -> where the chain has the anchor, see `Place`. Erasures are there as a lane of
- * nobody's, see `ERASURES`.
+ * patient | writer | last sequence, descending -> the anchor's position in the chain (see `Place`).
+ * Erasures are stored under the reserved writer `ERASURE_LANE`.
  */
 const LOG = 'record-log';
-/** Bytes of a block: where they begin, and how many they are. */
+/** A byte range within a block. */
 type Span = readonly [at: number, length: number];
 /**
- * Height and the parts of that block, then the transaction's place in it; of one that replaced provisional records, the first
- * sequence of these: they are passed over.
+ * Locates an anchor: its block's height, the byte ranges of the header and the transaction, and its Merkle
+ * proof. If the anchor replaced provisional records, `replacedFrom` is their first sequence, and readers skip
+ * them.
  */
 type Place = readonly [
   height: number,
@@ -37,7 +38,7 @@ type Place = readonly [
   replacedFrom?: number,
 ];
 const PLACE_BYTES_MAX = 2048;
-/** With which a list begins in CBOR, and no map: an earlier version wrote the anchors themselves, as maps. */
+/** Whether a row is a CBOR array. An earlier release stored the anchors themselves, as CBOR maps. */
 const isPlace = (row: Uint8Array): boolean => (row[0] ?? 0) >> 5 === 4;
 
 const SEQUENCE_BYTES = 8;
@@ -53,8 +54,8 @@ export interface RecordLogInit {
 }
 
 /**
- * The anchors of every patient, lane by lane, newest first: what a client takes whole to search on its own device. Made
- * of the committed blocks alone, and made again from them when it is not there.
+ * Every patient's anchors by lane, newest first. A client downloads the whole log to search on its own
+ * device. The log is derived from the committed blocks, and is rebuilt if it is missing.
  */
 export class RecordLog {
   readonly #init: RecordLogInit;
@@ -69,17 +70,17 @@ export class RecordLog {
     this.#rows.stop();
   }
 
-  /** At the start, and when something was committed. */
+  /** Schedules indexing. Call it at start-up and after each commit. */
   wake(): void {
     this.#rows.wake();
   }
 
   /**
-   * Anchors that hold the asked stretches, each newest first, until `bytesMax` are together; at least one, if there is any.
-   * Undefined while blocks of long ago are still gone through.
+   * Returns the anchors that cover the requested ranges, newest first within each, up to `bytesMax` in total
+   * but at least one if any exists. Returns undefined while the index is catching up.
    */
   read(patient: Uint8Array, stretches: readonly LaneRange[], bytesMax: number): Uint8Array[] | undefined {
-    // What was committed a moment ago is proven in the state already: the log may not be behind it.
+    // The state already proves the newest commit, so the log must not lag behind it.
     if (!this.#rows.writeOn()) return undefined;
     const found: Uint8Array[] = [];
     let bytes = 0;
@@ -98,7 +99,7 @@ export class RecordLog {
     for (let last = to - 1; last >= from;) {
       const rows = this.#init.store.range(LOG, lane, ROWS_AT_ONCE, concatBytes(lane, countedDown(last)));
       for (const [key, row] of rows) {
-        // Passed over: it was replaced by the one before.
+        // Skip an anchor that the previously returned, newer one replaced.
         if (sequenceIn(key) > last) continue;
         last = sequenceIn(key);
         if (last < from) return;
@@ -110,7 +111,7 @@ export class RecordLog {
     }
   }
 
-  /** With its proof, as clients take it. */
+  /** Encodes the anchor with its inclusion proof, in the form that clients expect. */
   #anchorAt([height, header, transaction, index, count, path]: Place): Uint8Array {
     const found = this.#init.store.blockAt(height);
     if (found === undefined) throw new Error(`no block ${height}`);
@@ -181,11 +182,11 @@ export class RecordLog {
   }
 }
 
-/** The sequence of the first record that an anchor replaced, if it did. */
+/** The sequence of the first record that an anchor replaced, if any. */
 const replacedFrom = ({ records, replaces = [] }: AnchorBody): number | undefined =>
   replaces.length === 0 ? undefined : (records[0]?.sequence ?? 0) - replaces.length;
 
-/** Sequences in this form sort from the newest to the oldest. */
+/** Encodes a sequence so that keys sort from newest to oldest. */
 const countedDown = (sequence: number): Uint8Array => uint64(Number.MAX_SAFE_INTEGER - sequence);
 
 function sequenceIn(key: Uint8Array): number {

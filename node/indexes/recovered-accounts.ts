@@ -6,8 +6,9 @@ import type { LedgerStore } from '#storage';
 const ROW_NAMESPACE = 'recovered-accounts';
 
 /**
- * To whom a recovery or a replacement gave which keys. An id is the hash of the first keys, so the new recovery code alone does not tell it, and
- * its owner can read nothing of the ledger before she is in. Both stand on the ledger; a stranger knows neither.
+ * Maps the keys from a recovery or a key replacement to their owner. A person's id is the hash of her first
+ * keys, so a new recovery code does not reveal it, and she cannot read the ledger before she signs in. The id
+ * and the keys are both on the ledger; an outsider knows neither.
  */
 export class RecoveredAccounts {
   readonly #rows: Pick<LedgerStore, 'get' | 'put'>;
@@ -21,7 +22,7 @@ export class RecoveredAccounts {
   committed(events: readonly Pick<LedgerEvent, 'kind' | 'persons'>[]): void {
     for (const { kind, persons } of events) {
       if (kind !== 'recovery.finish' && kind !== 'person.rotate-keys') continue;
-      // Her doctors are among them: whose keys are their first needs no row.
+      // The event also names her doctors. A person who still has her first keys needs no row.
       for (const person of persons.flatMap((id) => readPerson(this.#get, id) ?? [])) {
         const keys = personIdOf(person.keys);
         if (readPerson(this.#get, keys) === undefined) this.#rows.put(ROW_NAMESPACE, keys, person.id);
@@ -29,7 +30,7 @@ export class RecoveredAccounts {
     }
   }
 
-  /** Undefined also for a recovery in a block that this node did not execute. */
+  /** Returns the keys' owner, or undefined if they are unknown or this node did not execute their block. */
   find(keys: Uint8Array): Uint8Array | undefined {
     return this.#rows.get(ROW_NAMESPACE, keys);
   }

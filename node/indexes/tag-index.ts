@@ -11,20 +11,24 @@ import {
 import { LOG_ANSWER_BYTES_MAX, parseCommittedTransaction, TagTable } from '#node/api';
 import type { RecordLog } from './record-log.ts';
 
-/** Anchors that are taken in one go: nothing else of the node waits longer. */
+/** Bytes of anchors that are indexed before yielding to the event loop. */
 const BYTES_AT_ONCE = 128 * 1024;
-/** Of all patients together, at some 30 bytes each: whose were asked about longest ago make room. */
+/**
+ * Maximum tags cached over all patients, at about 30 bytes each. The least recently used patient is evicted.
+ */
 const TAGS_KEPT_MAX = 2_000_000;
-/** Of a tag in a question. */
+/** Number of 32-bit words in a queried tag. */
 const WORDS_ASKED = SEARCH_TAG_BYTES / 4;
 
 interface Patient {
   readonly tags: TagTable;
-  /** Records that are in it, by writer (hex). */
+  /** Number of indexed records, by writer (hex). */
   readonly through: Map<string, number>;
-  /** Records that were replaced when it was made, by writer (hex): it has none of them. */
+  /**
+   * Number of replaced records when the table was built, by writer (hex). Their tags are not in the table.
+   */
   readonly replaced: Map<string, number>;
-  /** One after the other brings it up to date. */
+  /** The latest update. Updates are chained so that they run one at a time. */
   updated: Promise<boolean>;
 }
 
@@ -34,12 +38,12 @@ export interface TagIndexInit {
 }
 
 /**
- * The search tags of patients who were asked about, out of their logs: for clients that can not hold a log. It says which of
- * some tags are there; what they mean nobody here can tell.
+ * A cache of the search tags of recently queried patients, built from their record logs, for clients that
+ * cannot hold a whole log. It reports which tags exist; the node cannot tell what they mean.
  */
 export class TagIndex {
   readonly #init: TagIndexInit;
-  /** By id (hex), the one that was asked about last at the end. */
+  /** Keyed by patient id (hex), least recently used first. */
   readonly #patients = new Map<string, Patient>();
 
   constructor(init: TagIndexInit) {
@@ -47,8 +51,8 @@ export class TagIndex {
   }
 
   /**
-   * One bit for each tag of 16 bytes, the lowest first: whether a record has it. Undefined when there is no log to answer
-   * from: it is still being written, or went with its patient.
+   * Returns one bit for each 16-byte tag, least significant first, set if a record has that tag. Returns
+   * undefined if the log is unavailable, because it is still being built or the patient was erased.
    */
   async find(patient: Uint8Array, tags: Uint8Array, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const name = toHex(patient);
@@ -74,7 +78,9 @@ export class TagIndex {
     return readPerson((key) => this.#init.state().get(key), patient)?.status === 'revoked';
   }
 
-  /** A device has replaced records that are in it: no tag leaves a table. */
+  /**
+   * Whether a device has replaced indexed records. Tags cannot be removed, so the table must then be rebuilt.
+   */
   #isOutdated(patient: Uint8Array, { replaced }: Patient): boolean {
     const state = this.#init.state();
     return [...replaced].some(
@@ -83,7 +89,7 @@ export class TagIndex {
     );
   }
 
-  /** Takes in what was anchored since; false when the log is not there. */
+  /** Adds the records anchored since the last update. Returns false if the log is unavailable. */
   async #update(
     patient: Uint8Array,
     { tags, through, replaced }: Patient,
@@ -123,7 +129,10 @@ const newPatient = (): Patient => ({
   updated: Promise.resolve(true),
 });
 
-/** Of a row that this node wrote itself, out of a committed block: the first sequence that it has. */
+/**
+ * Adds an anchor's tags, and returns the first sequence that it covers. The anchor comes from this node's own
+ * record log, so it is not verified.
+ */
 function take(tags: TagTable, anchor: Uint8Array): number {
   const { transaction } = decodeTransaction(
     parseCommittedTransaction(decode(anchor, LOG_ANSWER_BYTES_MAX)).transaction,
