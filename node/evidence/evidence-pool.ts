@@ -2,7 +2,7 @@ import { concatBytes, toHex } from '#crypto';
 import type { checkEvidence } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 
-/** Evidence against one node that waits at a time: one that equivocates without end must not fill memory or blocks. */
+/** Maximum pending evidence against one node, so that endless equivocation cannot fill memory or blocks. */
 export const EVIDENCE_PER_NODE_MAX = 4;
 
 const ROW_NAMESPACE = 'evidence';
@@ -16,19 +16,20 @@ interface Item {
 }
 
 export interface EvidencePoolInit {
-  /** Against the newest committed state. */
+  /** Validates evidence against the newest committed state. */
   check(bytes: Uint8Array): ReturnType<typeof checkEvidence>;
-  /** Where evidence outlasts the process until a block holds it. */
+  /** Durable storage for evidence until a block includes it. */
   rows: Pick<LedgerStore, 'list' | 'update'>;
 }
 
 /**
- * Evidence that no block holds yet. Every node keeps what it found or heard, and puts it into the next block it proposes;
- * it is on the disk before anybody is told of it, so a kill loses none.
+ * Evidence that is not in a block yet. Every node keeps the evidence that it found or received, and includes
+ * it in the next block that it proposes. Evidence is written to disk before it is announced, so a crash loses
+ * none.
  */
 export class EvidencePool {
   readonly #init: EvidencePoolInit;
-  /** By accused node and occasion. */
+  /** Keyed by the accused node and the slot in which it misbehaved. */
   readonly #items = new Map<string, Item>();
 
   constructor(init: EvidencePoolInit) {
@@ -39,7 +40,7 @@ export class EvidencePool {
     return this.#items.size;
   }
 
-  /** Takes up what waited when the process ended; what a block holds by now, or is none, leaves the disk. */
+  /** Reloads the evidence that was pending at shutdown, and deletes any that is now committed or invalid. */
   restore(): void {
     const { rows } = this.#init;
     const gone: (readonly [key: Uint8Array, value: null])[] = [];
@@ -59,12 +60,12 @@ export class EvidencePool {
     return 'new';
   }
 
-  /** At most `max` items, each of another occasion. */
+  /** Returns up to `max` items, each about a different fault. */
   take(max: number): Uint8Array[] {
     return [...this.#items.values()].slice(0, max).map(({ bytes }) => bytes);
   }
 
-  /** After a block: drops what the ledger has now. */
+  /** Drops the evidence that the ledger now has. Call it after each block. */
   settle(): void {
     const gone = [...this.#items.values()].filter(({ bytes }) => !this.#init.check(bytes).ok);
     if (gone.length === 0) return;

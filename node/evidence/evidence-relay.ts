@@ -15,7 +15,10 @@ import type { Logger } from '../runtime/logger.ts';
 import type { LedgerStore } from '#storage';
 
 export const EVIDENCE_TOPIC = 'phr/evidence/1';
-/** Two heads with certificates of 64 validators and what leads to them from the genesis, framed: some 50 changes of 64 members, 400 of five. */
+/**
+ * Fits a fork proof: two headers certified by 64 validators, and the validator changes since the genesis
+ * (about 50 changes with 64 members, or 400 with five).
+ */
 const MESSAGE_BYTES_MAX = 768 * 1024;
 const ROW_NAMESPACE = 'alarms';
 const FORK = new Uint8Array([1]);
@@ -30,13 +33,14 @@ export interface EvidenceRelayInit {
   store: Pick<LedgerStore, 'get' | 'put'>;
   logger: Logger;
   publish(bytes: Uint8Array): Promise<void>;
-  /** New evidence waits for a block. */
+  /** Signals that new evidence is waiting for a block. */
   notifyWork(): void;
 }
 
 /**
- * What this node found out about others, and what it hears that they found: equivocation and false conversions go round
- * until a block holds them; two certificates for one height raise an alarm that stays until people take it away.
+ * Gossips the misbehaviour that this node detects or receives from peers. Evidence of equivocation and of
+ * invalid conversions circulates until a block includes it. Two certificates for one height raise an alarm,
+ * which stays until an operator clears it.
  */
 export class EvidenceRelay {
   readonly #init: EvidenceRelayInit;
@@ -49,7 +53,7 @@ export class EvidenceRelay {
     if (kept !== undefined) this.#fork = this.#checked(kept);
   }
 
-  /** The file that proves two certified blocks of one height; undefined while all is well. */
+  /** The proof of two certified blocks at one height; undefined if no fork is known. */
   get fork(): { height: number; file: Uint8Array } | undefined {
     return this.#fork;
   }
@@ -58,14 +62,14 @@ export class EvidenceRelay {
     this.#onAlarm.push(listener);
   }
 
-  /** Two votes as `encodeEvidence` gives them. */
+  /** Reports two conflicting votes, encoded by `encodeEvidence`. */
   equivocation(votes: Uint8Array): void {
     this.#found(encodeNodeEvidence({ kind: 'equivocation', votes }));
   }
 
   /**
-   * Looks at one conversion, chosen by `pick`, of every answer that passes through this node. Clients check all of
-   * them; this is so that a lie does not depend on its victim to be reported.
+   * Spot-checks one conversion, chosen by `pick`, in every proxy answer that passes through this node.
+   * Clients check all of them, but reporting an invalid conversion should not depend on its victim.
    */
   answers(answers: readonly Uint8Array[], pick: (items: number) => number): void {
     for (const bytes of answers) {
@@ -90,7 +94,10 @@ export class EvidenceRelay {
     );
   }
 
-  /** With the names of who signed both and joined later; undefined when there are none, or this node can not prove them. */
+  /**
+   * Builds a fork proof that also names the double signers who joined after the genesis. Returns undefined if
+   * there are none, or if this node cannot prove their names.
+   */
   #namedFile(heads: ForkHeads, changes: readonly SetChange[]): Uint8Array | undefined {
     const { backend, genesis } = this.#init;
     const joined = unnamedSigners(backend, genesis, heads, changes);
@@ -102,7 +109,7 @@ export class EvidenceRelay {
     }
   }
 
-  /** Proves the institutions by this node's newest state. */
+  /** Proves the institutions' entries against this node's newest state. */
   #namesOf(institutions: readonly Uint8Array[]): StateEvidence | undefined {
     const { application } = this.#init;
     const head = application.certifiedHead();
@@ -110,14 +117,15 @@ export class EvidenceRelay {
     return head && { header: head.header, certificate: head.certificate, proof };
   }
 
-  /** Takes a message of a peer; the verdict decides whether it is forwarded. */
+  /** Handles a peer's message. The result decides whether gossip forwards it. */
   receive(bytes: Uint8Array): 'accept' | 'ignore' | 'reject' {
     const message = messageOf(bytes);
     if (message === undefined) return 'reject';
     if (message.kind === 'fork') return this.#raise(message.bytes) ? 'accept' : 'ignore';
     const admission = this.#init.application.evidence.admit(message.bytes);
     if (admission === 'new') this.#init.notifyWork();
-    // What is invalid here may only be early: the access request that it is about can still be on its way.
+    // Invalid evidence is ignored, not rejected: the access request that it concerns may not have arrived
+    // yet.
     return admission === 'new' ? 'accept' : 'ignore';
   }
 
@@ -137,12 +145,12 @@ export class EvidenceRelay {
       if (chosen === undefined || wanted === 0) return undefined;
       return encodeNodeEvidence({ kind: 'proxy', payload, signature, item: chosen.item });
     } catch {
-      // No answer at all is no evidence: the client sees it and asks somebody else.
+      // A malformed answer is not evidence. The client notices it and asks another proxy.
       return undefined;
     }
   }
 
-  /** True when the file is good and the first. */
+  /** Raises the alarm. Returns true if the proof is valid and no fork was known before. */
   #raise(file: Uint8Array): boolean {
     if (this.#fork !== undefined) return false;
     this.#fork = this.#checked(file);

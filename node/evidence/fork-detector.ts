@@ -5,10 +5,10 @@ import type { ConsensusPorts } from '../consensus/ports.ts';
 import type { CertifiedBlock } from '../consensus/block-server.ts';
 import type { CertifiedBytes, HeadStatement } from '../consensus/messages.ts';
 
-/** One validator is asked at most this often about a block that is not ours. */
+/** Minimum interval between requests to one validator for a conflicting block. */
 const ASK_MS = 5_000;
 
-/** Two certified blocks of one height: that of this node, and one that a peer showed. */
+/** Two certified blocks at one height: this node's and a peer's. */
 export interface Fork {
   readonly height: number;
   readonly own: CertifiedBytes;
@@ -16,8 +16,9 @@ export interface Fork {
 }
 
 /**
- * Notices a second certified block of a height. Certificates of q(n) mean that more than f validators signed both:
- * agreement is gone, and people have to look. Where a validator states another block than ours, it is asked for it.
+ * Detects a second certified block at the same height. Two quorums overlap in more than f validators, who
+ * must have signed both blocks, so safety is lost and operators must intervene. When a validator announces a
+ * block that differs from ours, the node requests that block.
  */
 export class ForkDetector {
   readonly #ports: ConsensusPorts;
@@ -29,13 +30,14 @@ export class ForkDetector {
     this.#ports = ports;
   }
 
-  /** Told of the first fork that is seen; one is enough for people to look. */
+  /** Registers a listener for the first fork only, which is enough to alert the operators. */
   onFork(listener: (fork: Fork) => void): void {
     this.#listeners.push(listener);
   }
 
   /**
-   * Compares a certified block of a height that this node has. Blocks of different terms are no fork: the later term counts.
+   * Compares a certified block with this node's block at the same height. Blocks from different terms are not
+   * a fork: the later term wins.
    * @throws ConsensusError `branch-abandoned` when the members restarted from below this node's block
    */
   compare(item: CertifiedBytes, { proposal, certificate }: CertifiedBlock): void {
@@ -50,14 +52,14 @@ export class ForkDetector {
     for (const listener of this.#listeners) listener(this.#fork);
   }
 
-  /** The height to ask a validator about, when it states another block there than ours. */
+  /** Returns the height to request from a validator whose announced block differs from ours. */
   heard(validator: number, { height, hash }: Pick<HeadStatement, 'height' | 'hash'>): number | undefined {
     const own = this.#hashAt(height);
     if (this.#fork !== undefined || own === undefined || equalBytes(own, hash)) return undefined;
     return this.ask(validator, height);
   }
 
-  /** The height itself, unless this validator was asked a moment ago. */
+  /** Returns `height`, or undefined if this validator was asked within the last `ASK_MS`. */
   ask(validator: number, height: number): number | undefined {
     const nowMs = this.#ports.clock.now();
     const askedAtMs = this.#askedAtMs.get(validator);
