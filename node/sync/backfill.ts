@@ -54,7 +54,10 @@ export function readBackfillProgress(store: Pick<LedgerStore, 'get'>): Progress 
   return { done: Number(view.getBigUint64(0)), all: Number(view.getBigUint64(8)) };
 }
 
-/** Certified blocks from a height on, as many as fit; none when this node lacks the first. */
+/**
+ * Answers with as many certified blocks as fit, from the requested height. Throws if this node lacks the
+ * first.
+ */
 export function serveBackfill(
   application: Pick<LedgerApplication, 'blockAt'>,
   request: Uint8Array,
@@ -79,11 +82,11 @@ export interface BackfillInit {
   readonly store: Pick<LedgerStore, 'blockAt' | 'putBlocks' | 'get' | 'writeSoon'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Members in reach. */
+  /** The reachable members. */
   readonly peers: () => readonly Uint8Array[];
-  /** Bytes of `serveBackfill`; rejects when the peer has none to give. */
+  /** Requests a `serveBackfill` response. Rejects if the peer does not have the blocks. */
   readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
-  /** There are more blocks than before. */
+  /** Called after blocks were stored. */
   readonly onBlocks: () => void;
 }
 
@@ -109,12 +112,15 @@ export class Backfill {
     return past && { part: 'blocks', ...past };
   }
 
-  /** Are all blocks here, as far as `start` found out? Who can wait goes through them then. */
+  /**
+   * Whether the chain is complete; true until `start` has checked. Work that can wait for all blocks uses
+   * this.
+   */
   get isWhole(): boolean {
     return this.#isWhole;
   }
 
-  /** Also after `stop`. */
+  /** Starts backfilling, or resumes it after `stop`. */
   start(): void {
     this.#isStopped = false;
     this.#isWhole = this.progress === undefined;
@@ -132,7 +138,7 @@ export class Backfill {
     await this.#work;
   }
 
-  /** Certified blocks from a height on, as a peer gives them. */
+  /** Fetches certified blocks from a peer, starting at `from`. They are not verified here. */
   async blocksFrom(peer: Uint8Array, from: number): Promise<StoredBlock[]> {
     const said = decodePeerMessage(await this.#init.ask(peer, encode(from)));
     if (said.kind !== 'range') throw new ConsensusError('malformed', 'past');
@@ -199,7 +205,7 @@ export class Backfill {
   }
 }
 
-/** @throws ConsensusError, LedgerError unless a quorum certified exactly this block, on the one before */
+/** @throws ConsensusError, LedgerError unless a quorum certified this exact block and it follows `before` */
 function verifyBackfilledBlocks(
   { height, block, certificate }: StoredBlock,
   history: ValidatorHistory,

@@ -8,25 +8,28 @@ import { errorCode, type Logger } from '../runtime/logger.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 
 const WATCH_MS = 500;
-/** After a look that led to nothing; twice as long each time. */
+/** Delay after an attempt that installed nothing. It doubles each time. */
 const RETRY_MS = 10_000;
 const RETRY_MS_MAX = 3_600_000;
-/** Places among the missed blocks at which their size is looked at. */
+/** Number of points among the missed blocks at which their size is sampled. */
 const SAMPLES = 3;
 /** Disk space for a state's rows and pages, as a multiple of its weight. */
 const DISK_BYTES_PER_WEIGHT = 4;
 
-/** What the two ways take on the reference machine (`tests/bench/ledger/snapshot-sync.ts`); it is their ratio that counts. */
+/**
+ * Costs of replaying blocks and of installing a snapshot on the reference machine
+ * (`tests/bench/ledger/snapshot-sync.ts`). Only their ratio matters.
+ */
 const COSTS = {
   blockMs: 4,
-  /** For the keys that a block of so many bytes changes. */
+  /** Cost for each byte of a block, which stands for the number of keys that it changes. */
   blockByteMs: 0.001,
   /** No block is expected to take longer. */
   blockMsMax: 500,
   stateByteMs: 0.0002,
   /** Fixed cost of a snapshot: consensus restarts, and listens before it signs. */
   installMs: 5_000,
-  /** So few are taken one by one whatever they hold: a busy network leaves a node that far behind now and then. */
+  /** A smaller lag is always replayed, since a node in a busy network sometimes falls this far behind. */
   blocksMin: 64,
 };
 
@@ -37,19 +40,19 @@ export interface LagDetectorInit {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly costs?: Partial<typeof COSTS>;
-  /** The height that the network has surely reached; 0 while that is not known. */
+  /** A height that the network is known to have reached; 0 if unknown. */
   readonly newest: () => number;
-  /** Blocks from a height on, as a peer gives them. */
+  /** Fetches blocks from a peer, starting at `height`. */
   readonly blocksFrom: (peer: Uint8Array, height: number) => Promise<readonly StoredBlock[]>;
-  /** Rejects when the disk has no room for so many bytes more. */
+  /** Rejects if the disk has no room for this many more bytes. */
   readonly requireDisk: (bytes: number) => Promise<void>;
-  /** Does the work while nothing is signed, committed or given to others. */
+  /** Runs `work` while the node signs, commits and serves nothing. */
   readonly whilePaused: (work: () => Promise<void>) => Promise<void>;
 }
 
 interface Listeners {
   readonly onSnapshotInstalled: () => void;
-  /** The node can not go on. */
+  /** Called after a fatal error. */
   readonly onFailure: (cause: unknown) => void;
 }
 
@@ -62,7 +65,7 @@ export class LagDetector {
   readonly #task: BackgroundTask;
   readonly #costs: typeof COSTS;
   #retryMs = RETRY_MS;
-  /** An attempt, also one before this start, may have left a part of a state on the disk. */
+  /** Whether an attempt, possibly before this start, may have left a partial snapshot on disk. */
   #mayHaveStaged = true;
 
   constructor(init: LagDetectorInit) {
@@ -81,12 +84,13 @@ export class LagDetector {
     await this.#task.stop();
   }
 
-  /** Gives the time until the next look. */
+  /** Checks the lag, and returns the delay until the next check. */
   async #watch({ onSnapshotInstalled }: Listeners): Promise<number> {
     const { application, newest } = this.#init;
     const { blocksMin, blockMsMax } = this.#costs;
     const behind = newest() - application.height;
-    // A state hardly shrinks: so nobody has to outline his where even this node's own would take too long.
+    // The state rarely shrinks. If installing one of our own size would be too slow, do not ask peers for
+    // offers.
     const ownWeight = (): number => application.state.tree?.weight ?? 0;
     if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownWeight()) || !application.knowsRules()) {
       if (newest() > 0) this.#tidy();
@@ -126,7 +130,8 @@ export class LagDetector {
       let bytes = 0;
       for (let i = 0; i < SAMPLES; i += 1) {
         const sample = await this.#sample(offer, height + 1 + Math.floor((i * behind) / SAMPLES));
-        // On another branch this node would write over what shows the fork: block by block it raises the alarm.
+        // If this node is on another branch, a snapshot would overwrite the evidence. Replaying raises the
+        // fork alarm.
         if (i === 0 && !equalBytes(sample.first.parentHash, hash))
           throw new ConsensusError('malformed', 'another parent');
         bytes += sample.bytes / SAMPLES;
@@ -140,7 +145,9 @@ export class LagDetector {
     }
   }
 
-  /** The certified header of a height, and the mean size of the blocks from there on. */
+  /**
+   * Returns the certified header at `height`, and the mean size of the blocks that the peer sends from there.
+   */
   async #sample({ by, history }: SnapshotOffer, height: number): Promise<{ first: Header; bytes: number }> {
     const blocks = await this.#init.blocksFrom(by, height);
     const [{ block, certificate } = { block: new Uint8Array(0), certificate: new Uint8Array(0) }] = blocks;
@@ -156,7 +163,7 @@ export class LagDetector {
   }
 
   #tidy(): void {
-    // After a stop the next start may have use for it.
+    // When stopping, keep the staged rows so that the next start can reuse them.
     if (!this.#mayHaveStaged || this.#task.isStopped) return;
     this.#mayHaveStaged = false;
     try {

@@ -16,7 +16,7 @@ const PIECE_CONCURRENCY = 4;
 /** A download can take hours, so it has to outlast a dropped connection. */
 const ATTEMPTS_MAX = 4;
 const RETRY_MS = 3_000;
-/** Staged rows read for one piece. Its range is the peer's word, and may cover the whole state. */
+/** Maximum staged bytes read for one piece. Its range comes from the peer, and may cover the whole state. */
 const STAGED_BYTES_MAX = 2 * PIECE_WEIGHT_MAX;
 
 /** A piece of an older release's flat outline is requested by its number. */

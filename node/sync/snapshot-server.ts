@@ -21,18 +21,18 @@ import {
 /** Ratio between the weights of pieces on successive levels. It leaves room for an uneven tree within `OUTLINE_DEPTH_MAX`. */
 const FANOUT = 256;
 const FLAT_DEPTH_MAX = Math.floor(Math.log2(FLAT_PIECES_MAX));
-/** A younger and smaller ledger is had from its blocks within seconds. */
+/** A ledger below both of these limits can be replayed within seconds, so no snapshot is offered. */
 const HEIGHT_MIN = 4_096;
 const WEIGHT_MIN = 4 * 1024 * 1024;
-/** Whoever asks next within this time gets the same state. */
+/** Requests within this time are offered the same snapshot. */
 const OFFERED_MS = 60_000;
-/** Each that is kept holds the disk back from what changed since. */
+/** Maximum snapshots kept at once. Each prevents the reuse of disk pages that have changed since. */
 const OFFERS_MAX = 3;
-/** Kept so long after it was last asked for. */
+/** How long a snapshot is kept after its last request. */
 const KEPT_MS = 60_000;
 
 interface ServedSnapshot {
-  /** In memory, and with it its pages on the disk. */
+  /** Holding the state in memory also keeps its pages on disk. */
   readonly state: LedgerState;
   readonly whole: PieceContent;
   /** Block, certificate and validator changes. */
@@ -61,7 +61,10 @@ const LIMITS = {
   fanout: FANOUT,
 };
 
-/** Gives members that have no ledger, or an old one, the state after the newest block, piece by piece, while blocks go on. */
+/**
+ * Serves a snapshot of the newest state, piece by piece, to members whose ledger is empty or far behind.
+ * Blocks continue to be committed meanwhile.
+ */
 export class SnapshotServer {
   readonly #init: SnapshotServerInit;
   readonly #limits: typeof LIMITS;
@@ -133,7 +136,7 @@ export class SnapshotServer {
   #forget(): void {
     const { clock } = this.#init;
     for (const [height, { whole, atMs, askedAtMs }] of this.#offers) {
-      // The deadline stops a member from holding the disk back for ever by asking now and then.
+      // The deadline stops a member from pinning disk pages for ever with occasional requests.
       const deadlineMs = atMs + OFFERED_MS + transferMsMax(whole.weight);
       if (clock.now() >= Math.min(askedAtMs + KEPT_MS, deadlineMs)) this.#offers.delete(height);
     }

@@ -31,10 +31,10 @@ import { StateStore } from '../ledger/state-store.ts';
 import { FLAT_PIECES_MAX, PIECE_WEIGHT_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-protocol.ts';
 import { buildValidatorHistory, parseSetChanges } from '#node/api';
 
-/** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
+/** How long to wait for offers. Without one, the node replays the blocks instead. */
 const POLL_INTERVAL_MS = 5_000;
 const POLL_STEP_MS = 50;
-/** Of asking all members. */
+/** Maximum number of times that all members are asked for offers. */
 const ROUNDS_MAX = 5;
 /** Keeps the progress, which counts the weight twice, a safe integer. */
 const WEIGHT_MAX = 2 ** 51;
@@ -47,7 +47,7 @@ export interface SnapshotOffer {
   /** The validators from the genesis up to that block. */
   readonly history: ValidatorHistory;
   readonly pieces: readonly OfferedPiece[];
-  /** Roughly the state's size in bytes. It is the member's word; a download that exceeds it fails. */
+  /** Roughly the state's size in bytes, as claimed by the member. A download that exceeds it fails. */
   readonly weight: number;
 }
 
@@ -58,13 +58,13 @@ export interface SnapshotSyncInit {
   readonly store: LedgerStore;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** How many members have to say that there is nothing to take: one of them is honest. */
+  /** Number of answers to wait for, so that at least one comes from an honest member. */
   readonly needed: () => number;
-  /** Members in reach. */
+  /** The reachable members. */
   readonly peers: () => readonly Uint8Array[];
-  /** Bytes of `SnapshotServer.answer`; rejects when the peer has none to give. */
+  /** Requests a `SnapshotServer.answer` response. Rejects if the peer cannot answer. */
   readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
-  /** Certified blocks from a height on. */
+  /** Fetches certified blocks from a peer, starting at `height`. */
   readonly blocksFrom: (peer: Uint8Array, height: number) => Promise<readonly StoredBlock[]>;
 }
 
@@ -82,7 +82,10 @@ export class SnapshotSync {
     this.#init = init;
   }
 
-  /** While a state comes. The weight of each piece counts twice: when it is here, and when it is in pages. */
+  /**
+   * Progress of the current download. Each piece's weight counts twice: when fetched, and when written to
+   * pages.
+   */
   get progress(): { readonly part: 'state'; readonly done: number; readonly all: number } | undefined {
     return this.#progress;
   }
@@ -91,10 +94,12 @@ export class SnapshotSync {
     this.#stopping.abort();
   }
 
-  /** Returns when the chain has begun, or when there is nobody to begin it with: then it begins with its first block. */
+  /**
+   * Installs a snapshot into an empty ledger. If that is not possible, the node replays from the first block.
+   */
   async run(): Promise<void> {
     for (let i = 0; i < ROUNDS_MAX && this.#init.application.height === 0; i += 1) {
-      // Offers are not kept for long: after a failure that came late there are others, and what is here already stays.
+      // Offers expire quickly, so ask again after a failure. Rows that were already staged are reused.
       const offers = await this.findOffers();
       if (offers.length === 0) return;
       for (const offer of offers) if (await this.install(offer)) return;
@@ -127,7 +132,7 @@ export class SnapshotSync {
     return true;
   }
 
-  /** Asks whoever comes into reach until enough have answered. The newest offer is the first. */
+  /** Asks members as they become reachable, until enough have answered. Returns the offers, newest first. */
   async findOffers(): Promise<SnapshotOffer[]> {
     const { clock, needed, peers } = this.#init;
     const endMs = clock.now() + POLL_INTERVAL_MS;
@@ -161,7 +166,10 @@ export class SnapshotSync {
     }
   }
 
-  /** Brings and checks all that a start from the offered block needs. Gives the last blocks of former validators. */
+  /**
+   * Downloads and verifies everything needed to start from the offered block. Returns the last block of each
+   * earlier validator set.
+   */
   async #gather(offer: SnapshotOffer): Promise<StoredBlock[]> {
     const { application, store, clock, ask } = this.#init;
     const { by, head, pieces, weight } = offer;
@@ -189,13 +197,16 @@ export class SnapshotSync {
       return found;
     };
     readValidatorSetChanges({ blockAt }, get, head.height);
-    // What blocks of unknown rules mean for the records on this disk, this program can not say.
+    // This release cannot tell how blocks under unknown rules affect the records that it already stores.
     if (application.height > 0 && rulesAt(get, head.height) > application.rules.known)
       throw new ConsensusError('version-unknown', 'rules');
     return ends;
   }
 
-  /** Their blocks prove the next validators to whoever asks this node. */
+  /**
+   * Fetches the last block of each earlier validator set, which this node needs to prove the changes to
+   * others.
+   */
   async #endsOf({ by, head, history }: SnapshotOffer): Promise<StoredBlock[]> {
     const { store, blocksFrom } = this.#init;
     const ends: StoredBlock[] = [];
@@ -227,13 +238,17 @@ export class SnapshotSync {
 interface Known {
   readonly backend: Backend;
   readonly genesis: Genesis;
-  /** Of the validators, as this node's own ledger has them: who has left since the genesis certifies no other past. */
+  /**
+   * The validator changes in this node's ledger. They stop former members from certifying a different
+   * history.
+   */
   readonly changes: readonly SetChange[];
 }
 
 /**
- * What `SnapshotServer.answer` says to the first question; undefined from a member that offers nothing.
- * @throws ConsensusError, CryptoError, LedgerError unless a quorum certified the block, and the pieces lead to its root
+ * Verifies a member's answer to the request for an offer. Returns undefined if the member offers nothing.
+ * @throws ConsensusError, CryptoError, LedgerError unless a quorum certified the block and the pieces match
+ * its root
  */
 function verifySnapshotOffer(known: Known, by: Uint8Array, answer: unknown): SnapshotOffer | undefined {
   if (answer === null) return undefined;

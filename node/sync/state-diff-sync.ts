@@ -7,18 +7,23 @@ import type { Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
-/** Closer to the head a node executes every block, as those did who certified it. */
+/**
+ * Minimum lag for using state diffs. Closer to the head, a node executes every block as the validators did.
+ */
 export const STATE_DIFF_LAG_MIN = 16;
 export const STATE_DIFF_REQUEST_BYTES_MAX = 16;
-/** An answer stops before so many bytes of keys and values, except that it always has its first block: more holds up who answers. */
+/**
+ * Maximum bytes of keys and values in an answer, so that serving it is quick. The first block is always
+ * included.
+ */
 const CHANGES_BYTES_MAX = 512 * 1024;
 const CHANGES_BLOCKS_MAX = 256;
 const CHANGES_KEYS_MAX = 65_536;
 export const STATE_DIFF_RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
-/** Who gave nothing in time, or what is not true, is asked again after this long. */
+/** How long a peer is skipped after a late, empty or invalid answer. */
 const PEER_BAN_MS = 60_000;
 
-/** What successive blocks changed, from a height on. */
+/** The state changes of consecutive blocks, starting at `from`. */
 interface Batch {
   readonly from: number;
   readonly by: Uint8Array;
@@ -30,31 +35,34 @@ export interface StateDiffSyncInit {
   readonly application: Pick<LedgerApplication, 'takeChanges'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The height that the network has surely reached. */
+  /** A height that the network is known to have reached. */
   newest(): number;
-  /** Members in reach. */
+  /** The reachable members. */
   peers(): readonly Uint8Array[];
-  /** Bytes of `serveStateDiffs`; rejects when the peer has none to give. */
+  /** Requests a `serveStateDiffs` response. Rejects if the peer cannot answer. */
   ask(peer: Uint8Array, request: Uint8Array): Promise<Uint8Array>;
 }
 
 /**
- * What the blocks before a node that is far behind do to the state, as other nodes have it on their disks. The root after each is
- * in its certified header: so nothing can be left out, added or changed, and the block need not be executed here.
+ * Lets a node that is far behind fetch each block's state changes from its peers instead of executing the
+ * block. The certified header contains the resulting state root, so a peer cannot omit, add or alter a
+ * change.
  */
 export class StateDiffSync {
   readonly #init: StateDiffSyncInit;
   readonly #shunnedAtMs = new Map<string, number>();
   #turn = 0;
   #batch = NOTHING;
-  /** The next one, on its way while this one is used. */
+  /** The next batch, which is fetched while the current one is applied. */
   #prefetched = Promise.resolve(NOTHING);
 
   constructor(init: StateDiffSyncInit) {
     this.#init = init;
   }
 
-  /** Whether the application knows the state after this certified block now, and has not to execute it. */
+  /**
+   * Returns true if the application now has the state after this certified block, and need not execute it.
+   */
   async prefetchDiff(block: Block): Promise<boolean> {
     const { application, logger } = this.#init;
     const { height } = block.header;
@@ -73,7 +81,7 @@ export class StateDiffSync {
     return false;
   }
 
-  /** The first block brings the genesis to the disk, and is executed by everybody. */
+  /** Block 1 is always executed, because it writes the genesis state to disk. */
   #isFar(height: number): boolean {
     return height > 1 && this.#init.newest() - height >= STATE_DIFF_LAG_MIN;
   }
@@ -118,7 +126,10 @@ export class StateDiffSync {
 const changesAt = ({ from, blocks }: Batch, height: number): StateChange[] | undefined =>
   blocks[height - from];
 
-/** What blocks changed from the height on that a peer asks for: for each a list of keys and values, null where a key was removed. */
+/**
+ * Answers with the state changes of the blocks from the requested height: for each block, a list of keys and
+ * values, with null for a removed key.
+ */
 export function serveStateDiffs(rows: LedgerStore['stateRows'], request: Uint8Array): Uint8Array {
   const from = asInteger(decode(request, STATE_DIFF_REQUEST_BYTES_MAX), 2, HEIGHT_MAX, 'height');
   const blocks: (Uint8Array | null)[][] = [];
@@ -139,14 +150,14 @@ function decodeChanges(bytes: Uint8Array): StateChange[][] {
   return blocks.map(decodeStateRows);
 }
 
-/** Keys and values by turns, null where a key was removed, as they are in a message. @throws ConsensusError */
+/** Decodes alternating keys and values, with null for a removed key. @throws ConsensusError */
 export function decodeStateRows(value: unknown): StateChange[] {
   const parts = asArray(value, 0, 2 * CHANGES_KEYS_MAX, 'rows');
   const rows: StateChange[] = [];
   for (let i = 0; i < parts.length; i += 2) {
     const [key, row] = [asHash(parts[i], 'key'), parts[i + 1]];
     const before = rows.at(-1)?.[0];
-    // The tree takes each key once.
+    // Strict ordering rules out duplicate keys, which the tree does not accept.
     if (before !== undefined && compareBytes(before, key) >= 0)
       throw new ConsensusError('malformed', 'order');
     rows.push([key, row === null ? null : asBytes(row, 0, STATE_VALUE_BYTES_MAX, 'value')]);
