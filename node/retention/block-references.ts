@@ -1,18 +1,24 @@
 import { CID, concatBytes, equalBytes, markedOwner } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
 
-/** owner | digest -> the link: what an owner (a record, a grant, a deposit, a transaction) keeps. */
+/** owner | digest -> CID. Lists the blocks of an owner (a record, grant, deposit or transaction). */
 const OF_OWNER = 'links-of';
-/** digest | owner -> claim | person: who keeps a block, and as what. A disputed link is digest | DISPUTED | person | owner. */
+/**
+ * digest | owner -> claim | person. Lists a block's owners, with the kind of each reference.
+ * A disputed link has the key digest | DISPUTED | person | owner.
+ */
 const OF_BLOCK = 'linked-by';
-/** person | owner -> nothing: what a person's erasure takes along. */
+/** person | owner -> empty. Lists the owners that are deleted when a person is erased. */
 const OF_PERSON = 'owners-of';
-/** digest -> claim: erased, neither taken nor given any more. `UNSEEN` follows if this node has not read the block. */
+/**
+ * digest -> claim. Erased blocks, which are neither accepted nor served. `UNSEEN` is appended if this node
+ * has not read the block.
+ */
 const ERASED = 'erased-blocks';
 
 const NONE = new Uint8Array(0);
 const ID_BYTES = 32;
-/** Links of one owner that are looked at: a body of 1 GiB has 1,093 blocks. */
+/** Maximum links that are read for one owner. A body of 1 GiB has 1,093 blocks. */
 const LINKS_MAX = 4096;
 const OWNERS_MAX = 1024;
 /** Sorts after every owner, so that no number of disputed links hides the ones that count. */
@@ -20,14 +26,18 @@ const DISPUTED = new Uint8Array(ID_BYTES).fill(0xff);
 const UNSEEN = 1;
 
 /**
- * As what an owner keeps a block. A header belongs to one record, says the ledger, and goes with it whoever else names
- * it. Bodies and attachments are named by their owners alone: they stay while another owner names them, so that nobody
- * takes away what is not his by naming it first and erasing it then.
+ * The kinds of reference from an owner to a block. The ledger assigns a header to exactly one record, so it
+ * is deleted with that record whoever else links it. The ledger does not check links to bodies and
+ * attachments, so these stay while any owner links them. Otherwise somebody could delete another person's
+ * block by linking it first and then erasing it.
  */
 export const REFERENCE_KIND = { header: 1, body: 2, attachment: 3 } as const;
 export type ReferenceKind = (typeof REFERENCE_KIND)[keyof typeof REFERENCE_KIND];
 
-/** A block that an owner links. `isKept`: another owner keeps it too. `isDisputed`: only its owner mark can tell whose it is. */
+/**
+ * A block that an owner links. `isKept` means that another owner also keeps it, and `isDisputed` that only
+ * its owner mark can show whose it is.
+ */
 export interface LinkedBlock {
   readonly cid: CID;
   readonly claim: number;
@@ -38,7 +48,7 @@ export interface LinkedBlock {
 const isDisputedKey = (key: Uint8Array): boolean => key.length > 2 * ID_BYTES;
 const digestOf = (cid: CID): Uint8Array => cid.multihash.digest;
 
-/** Which blocks are kept for what, durably: the rows behind every deletion. */
+/** Durable references between blocks and their owners. Every deletion is decided from these rows. */
 export class BlockReferences {
   readonly #store: Pick<LedgerStore, 'get' | 'range'>;
 
@@ -52,8 +62,9 @@ export class BlockReferences {
   }
 
   /**
-   * A block that was erased unseen may be the key box of somebody else who links it. It is still fetched, and taken if the
-   * `offered` bytes have that person's mark.
+   * Whether a block must be refused. A block that was erased without being read may be the key box of another
+   * person who links it. Such a block is still fetched, and is accepted if the `offered` bytes have that
+   * person's mark.
    */
   isErased(digest: Uint8Array, offered?: Uint8Array): boolean {
     const row = this.#store.get(ERASED, digest);
@@ -66,8 +77,9 @@ export class BlockReferences {
   }
 
   /**
-   * Rows by which `owner` of `person` keeps the blocks. An attachment that is somebody else's already gets a disputed link,
-   * which keeps nothing by itself. A body that went with another record comes back for a record that lives.
+   * Returns the rows that link blocks to `owner`, which belongs to `person`. An attachment that already
+   * belongs to another person gets a disputed link, which does not keep the block by itself. A body that was
+   * erased with another record is restored for a live record.
    */
   link(owner: Uint8Array, person: Uint8Array, cids: readonly CID[], claim: ReferenceKind): PrivateRow[] {
     const rows = cids.flatMap((cid): PrivateRow[] => {
@@ -92,7 +104,7 @@ export class BlockReferences {
       .some(([key, value]) => !isDisputedKey(key) && !equalBytes(value.subarray(1), person));
   }
 
-  /** Rows that keep a block until `person`, whose mark it has, is erased. */
+  /** Returns the rows that keep a block until `person`, whose owner mark it carries, is erased. */
   restore(cid: CID, person: Uint8Array): PrivateRow[] {
     return [
       ...this.link(digestOf(cid), person, [cid], REFERENCE_KIND.attachment),
@@ -101,9 +113,9 @@ export class BlockReferences {
   }
 
   /**
-   * Attachments that are kept, those of some rows at a time.
-   * @param from where to begin: empty, or the `next` of the call before
-   * @returns `next` undefined behind the last
+   * Lists the retained attachments, scanning `rows` rows in each call.
+   * @param from empty for the first page, or `next` from the previous call
+   * @returns `next` is undefined after the last page
    */
   attachments(from: Uint8Array, rows: number): { cids: CID[]; next: Uint8Array | undefined } {
     const found = this.#store.range(OF_BLOCK, NONE, rows, from);
@@ -118,19 +130,19 @@ export class BlockReferences {
     return { cids, next: isEnd ? undefined : concatBytes(last, Uint8Array.of(0)) };
   }
 
-  /** The digests of blocks that rows of `link` link. */
+  /** The digests of the blocks in rows that `link` returned. */
   linkedIn(rows: readonly PrivateRow[]): Uint8Array[] {
     return rows.flatMap(([namespace, key, value]) =>
       namespace === OF_BLOCK && value !== null ? [key.slice(0, ID_BYTES)] : [],
     );
   }
 
-  /** Who keeps a block, a few of them. */
+  /** Up to eight of a block's owners. */
   ownersOf(cid: CID): Uint8Array[] {
     return this.#store.range(OF_BLOCK, digestOf(cid), 8).map(([key]) => key.slice(-ID_BYTES));
   }
 
-  /** Owners that a person has now, some at a time; `release` makes them fewer. */
+  /** One page of a person's owners. `release` removes an owner from this list. */
   ownersBy(person: Uint8Array, after?: Uint8Array): Uint8Array[] {
     const from = after === undefined ? person : concatBytes(person, after, Uint8Array.of(0));
     return this.#store.range(OF_PERSON, person, OWNERS_MAX, from).map(([key]) => key.slice(ID_BYTES));
@@ -158,13 +170,16 @@ export class BlockReferences {
     return undefined;
   }
 
-  /** The row that refuses a block from now on. `isSeen`: its bytes were read, and have no living person's mark. */
+  /**
+   * Returns the row that marks a block as erased. `isSeen` means that its bytes were read, and do not carry
+   * the mark of a person who is still registered.
+   */
   erased({ cid, claim }: LinkedBlock, isSeen: boolean): PrivateRow {
     const isFinal = isSeen || this.#store.get(ERASED, digestOf(cid))?.length === 1;
     return [ERASED, digestOf(cid), isFinal ? Uint8Array.of(claim) : Uint8Array.of(claim, UNSEEN)];
   }
 
-  /** Rows by which `owner` keeps nothing any more. */
+  /** Returns the rows that remove all of `owner`'s links. */
   release(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
     return [
       [OF_PERSON, concatBytes(person, owner), null],

@@ -8,19 +8,19 @@ import { decodeBlockCached, type ChainReaderStore } from '../ledger/block-cache.
 import { listResharingDeals, retentionEffects, type RetentionEffect } from './retention-rules.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 
-/** The height up to which the chain was gone through. */
+/** The last height that retention has processed. */
 const PROGRESS = 'retention-progress';
-/** person | slot -> owner: the deposit that the next one replaces. */
+/** person | slot -> owner. The current deposit or checkpoint, which the next one replaces. */
 const NEWEST = 'newest-of';
-/** record -> person | header: its body is not known here yet. */
+/** record -> person | header. Records whose header has not been read, so their body is unknown. */
 const UNREAD = 'bodies-unread';
-/** There as long as the node is stopped, if it has read every header that it holds. */
+/** Present while the node is stopped, if it had read every header that it holds. */
 const ALL_READ = 'bodies-read';
-/** owner -> person: to be deleted, until it is. */
+/** owner -> person. Owners that are waiting to be deleted. */
 const LEAVING = 'leaving';
-/** person -> nothing: all that is hers is leaving. */
+/** person -> empty. People whose data is waiting to be deleted. */
 const FORGETTING = 'forgetting';
-/** There while something deleted may still be in the log of the database. */
+/** Present while deleted data may remain in the database's log. */
 const UNSCRUBBED = 'unscrubbed';
 const TO_DO = [LEAVING, FORGETTING];
 
@@ -29,15 +29,18 @@ const HEIGHT = utf8('height');
 const ID_BYTES = 32;
 const RETRY_MS = 5_000;
 const POSTPONE_MS = 30_000;
-/** Much that was written of late takes several goes, and a backup holds the log for minutes. */
+/** Delay between scrub attempts. Many recent writes need several, and a backup holds the log for minutes. */
 const SCRUB_AGAIN_MS = 5_000;
-/** Of which the rows are written together. */
+/** Number of headers whose rows are written in one batch. */
 const READ_AT_ONCE = 32;
-/** Progress over blocks that say nothing of the disk is written this often. */
+/** Progress is saved this often when blocks have no effect on retention. */
 const PROGRESS_BLOCKS = 64;
 const ROWS_AT_ONCE = 500;
 
-/** Written by whoever deletes rows that must not stay on the disk: with the next block, or at the next start, they go. */
+/**
+ * Write this row when deleting rows that must not remain on disk. They are then scrubbed after the next
+ * block, or at the next start.
+ */
 export const SECURE_DELETE_PENDING: PrivateRow = [UNSCRUBBED, HEIGHT, NONE];
 
 export interface BlockRetentionInit {
@@ -48,36 +51,40 @@ export interface BlockRetentionInit {
   state(): LedgerState;
   height(): number;
   decode(wire: Uint8Array): DecodedTransaction;
-  /** The body blocks that a header held here names, erased or not; undefined when header or list of its body is not here. */
+  /**
+   * The body blocks that a local header links, even if erased; undefined if the header or its block list is
+   * missing.
+   */
   bodyOf(header: CID): Promise<CID[] | undefined>;
-  /** A block that is held here, erased or not. */
+  /** Reads a local block, even if it is erased. */
   read(cid: CID): Promise<Uint8Array | undefined>;
   /** Deletes a block unless it is pinned. */
   delete(cid: CID): Promise<void>;
-  /** Called with attachments that this node is to have, before the block that links them counts as gone through. */
+  /** Called with the attachments that this node must hold, before their ledger block counts as processed. */
   want(cids: readonly CID[]): void;
   /** Called with the digests of blocks that a committed transaction names. */
   linked(digests: readonly Uint8Array[]): void;
-  /** Called for every owner that left, so that what is kept of it in memory goes too. */
+  /** Called for every deleted owner, so that its data can also be dropped from memory. */
   onRelease(owner: Uint8Array): void;
 }
 
 /**
- * Goes through the chain, block by block and never leaving one out, and keeps the disk as the chain says: what was
- * erased, revoked, taken back or replaced is refused at once and then deleted, also by a node that was away or whose
- * blocks came from a backup. Every step is a durable row until it is done.
+ * Processes every ledger block in order, and makes the block store follow the ledger. Data that was erased,
+ * revoked, withdrawn or replaced is refused at once and then deleted, even on a node that was offline or
+ * restored from a backup. Each step is recorded in a durable row until it is done.
  */
 export class BlockRetention {
   readonly #init: BlockRetentionInit;
   readonly #task: BackgroundTask;
-  /** Gone through since the start, and of that what the store knows. */
+  /** The last height processed. `#written` is the last height saved in the store. */
   #reached: number | undefined;
   #written = 0;
-  /** Nothing leaves: known since it was looked for, until rows say otherwise. */
+  /** True if no deletion is pending. Writing a row that schedules one resets it. */
   #isIdle = false;
   /**
-   * Whose a body is decides what may go, and a header is read when it or its anchor comes. A crash may have come between: then
-   * the records from this one on are looked at before anything is deleted. Undefined once none is left.
+   * Cursor over the records whose headers must be read before anything is deleted; undefined when none is
+   * left. Deletion depends on which records link a body. A header is normally read when it or its anchor
+   * arrives, but a crash may have interrupted that.
    */
   #unreadFrom: Uint8Array | undefined = NONE;
   #isRecalled = false;
@@ -101,12 +108,12 @@ export class BlockRetention {
     if (this.#unreadFrom === undefined) this.#init.store.writeSoon([[ALL_READ, HEIGHT, NONE]]);
   }
 
-  /** Something was committed. */
+  /** Schedules a round. Call it after each commit. */
   wake(): void {
     this.#schedule(0);
   }
 
-  /** True when nothing that the chain says is left to be done. */
+  /** True if every ledger block has been processed and no deletion is pending. */
   settled(): boolean {
     const { store, height } = this.#init;
     const isPending = [LEAVING, FORGETTING].some((namespace) => store.range(namespace, NONE, 1).length > 0);
@@ -118,7 +125,9 @@ export class BlockRetention {
     return this.settled() || (this.#isOnlyPostponedLeft && this.#through() >= this.#init.height());
   }
 
-  /** A block came by: if it is a header, or a list of body blocks, what it names is kept for its record. */
+  /**
+   * Called when a block arrives. If it is a header or a list of body blocks, links the body to its record.
+   */
   async seen(cid: CID): Promise<void> {
     await this.#readAll(this.#init.references.ownersOf(cid));
   }
@@ -158,7 +167,7 @@ export class BlockRetention {
         await yieldToEventLoop(clock);
       await this.#leave();
     } catch (error) {
-      // Between an anchor and its header, it may be.
+      // The failure may have come between processing an anchor and reading its header.
       if (this.#reached !== height()) this.#unreadFrom = NONE;
       logger.warn({ code: errorCode(error) }, 'retention-waits');
       this.#schedule(RETRY_MS);
@@ -168,7 +177,7 @@ export class BlockRetention {
   #recall(): void {
     const { store } = this.#init;
     if (!this.#isRecalled && store.get(ALL_READ, HEIGHT) !== undefined) {
-      // After a crash it is not to be found.
+      // Delete the marker now, so that it is absent after a crash.
       store.delete(ALL_READ, HEIGHT);
       this.#unreadFrom = undefined;
     }
@@ -183,8 +192,8 @@ export class BlockRetention {
   }
 
   /**
-   * The next blocks of the chain: what they say becomes rows, the last of a block together with the progress.
-   * @returns false when the next one is not here yet
+   * Processes ledger blocks for one time slice. A block's last rows are written together with the progress.
+   * @returns false if the next block is not stored yet
    */
   async #walk(): Promise<boolean> {
     const { store, height } = this.#init;
@@ -195,14 +204,18 @@ export class BlockRetention {
       const found = store.blockAt(at);
       if (found === undefined) break;
       anchored.push(...this.#walkBlock(found.block, at));
-      // At least one, however late it is: nobody would come back for the rest.
+      // Checked last, so that at least one block is processed. Without progress, the caller would not
+      // continue.
       if (isOver()) break;
     }
     await this.#readAll(anchored);
     return this.#through() > before;
   }
 
-  /** Few waits for the disk: only what looks at earlier rows has them written before. Gives the records anchored. */
+  /**
+   * Applies one ledger block, and returns the records that it anchored. Rows are batched, and are flushed
+   * early only for an effect that reads earlier rows.
+   */
   #walkBlock(block: Uint8Array, height: number): Uint8Array[] {
     const { state } = this.#init;
     const anchored: Uint8Array[] = [];
@@ -225,7 +238,7 @@ export class BlockRetention {
     }
     this.#init.want(wanted);
     if (hasRows || height >= this.#written + PROGRESS_BLOCKS) {
-      // Lost with a power cut, the progress is lost as well, and the block is gone through again.
+      // If a power cut loses these rows, it also loses the progress, so the block is processed again.
       this.#write([...rows, [PROGRESS, HEIGHT, uint64(height)]]);
       this.#written = height;
     }
@@ -272,7 +285,7 @@ export class BlockRetention {
     }
   }
 
-  /** What is linked for a patient who left, before or since, leaves as well. */
+  /** Schedules the deletion of an owner whose person has been erased, whether before or after this link. */
   #ofTheGone({ owner, person }: { owner: Uint8Array; person: Uint8Array }): PrivateRow[] {
     return this.#isGone(person) ? [[LEAVING, owner, person]] : [];
   }
@@ -281,13 +294,13 @@ export class BlockRetention {
     return readPerson(readsOf(this.#init.state()), person)?.status === 'revoked';
   }
 
-  /** A deposit goes with whatever its holders have dealt since. */
+  /** Schedules the deletion of a replaced deposit and of all its re-sharing deals. */
   #replaced(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
     const owners = [owner, ...listResharingDeals(owner, this.#init.state())];
     return owners.flatMap((one) => this.#leaving(one, person));
   }
 
-  /** Refused from here on, deleted soon: what the owner alone keeps as far as it is known now. */
+  /** Marks the blocks that only this owner is known to keep as erased, and schedules their deletion. */
   #leaving(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
     const { references } = this.#init;
     const going = references.blocksOf(owner).filter(({ isKept, isDisputed }) => !isKept && !isDisputed);
@@ -297,7 +310,7 @@ export class BlockRetention {
   async #leave(): Promise<void> {
     const { store } = this.#init;
     this.#isIdle ||= TO_DO.every((namespace) => store.range(namespace, NONE, 1).length === 0);
-    // In between, new blocks are gone through: what they erase is refused at once.
+    // New ledger blocks are processed between batches, so that their erasures take effect at once.
     if (!this.#isIdle && (await this.#readOn())) return this.wake();
     if (!this.#isIdle) await this.#letAll();
     if (store.get(UNSCRUBBED, HEIGHT) === undefined) return;
@@ -305,7 +318,7 @@ export class BlockRetention {
     else this.#schedule(SCRUB_AGAIN_MS);
   }
 
-  /** Some more of the records that a crash may have left unread. Gives whether there were any. */
+  /** Reads the next batch of headers that a crash may have left unread. Returns false if none was left. */
   async #readOn(): Promise<boolean> {
     if (this.#unreadFrom === undefined) return false;
     const [rows = []] = this.#pages(UNREAD, this.#unreadFrom);
@@ -367,7 +380,7 @@ export class BlockRetention {
   async #let(owner: Uint8Array, person: Uint8Array): Promise<void> {
     const { store, references, onRelease, logger } = this.#init;
     if (this.#task.isStopped) throw new Error('stopped');
-    // Its body may have come after the record was agreed on.
+    // The body may have arrived after the record was committed.
     await this.#readAll([owner]);
     const going = await this.#condemn(owner);
     // A body is pinned again if a live record links it meanwhile.
@@ -387,8 +400,8 @@ export class BlockRetention {
   }
 
   /**
-   * Marks as erased the blocks that go with `owner`, and returns them. A block with an owner mark goes when that person is
-   * erased and at no other time, whoever links it.
+   * Marks the blocks that are deleted with `owner` as erased, and returns them. A block with an owner mark is
+   * deleted only when that person is erased, whoever links it.
    */
   async #condemn(owner: Uint8Array): Promise<LinkedBlock[]> {
     const { store, references, read } = this.#init;
@@ -427,17 +440,17 @@ export class BlockRetention {
     }
   }
 
-  /** Rows that link the body of a record to it; none while its header is not here. */
+  /** Returns the rows that link a record's body to it; none if its header is not stored here. */
   async #read(owner: Uint8Array): Promise<PrivateRow[]> {
     const { store, references, bodyOf } = this.#init;
     const row = store.get(UNREAD, owner);
     if (row === undefined) return [];
     const person = row.slice(0, ID_BYTES);
     const body = await bodyOf(CID.decode(row.slice(ID_BYTES)));
-    // Asked again: while the header was read, the record may have left with everything.
+    // Check again, because the record may have been deleted while its header was read.
     if (body === undefined || store.get(UNREAD, owner) === undefined) return [];
     const claimed = references.link(owner, person, body, REFERENCE_KIND.body);
-    // A record that is leaving takes what it names along and brings nothing back.
+    // A record that is being deleted links its body so that it is deleted too, but restores no erased block.
     const isLeaving = store.get(LEAVING, owner) !== undefined;
     const rows = isLeaving ? claimed.filter(([, , value]) => value !== null) : claimed;
     return [...rows, [UNREAD, owner, null]];

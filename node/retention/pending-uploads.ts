@@ -5,18 +5,18 @@ import type { Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 
-/** digest -> person | u64 time | u32 bytes: stored, and named by no committed transaction yet. */
+/** digest -> person | u64 time | u32 bytes. Stored blocks that no committed transaction links yet. */
 const UNFINISHED = 'unfinished-blocks';
-/** digest -> nothing: this node has signed that it holds the block. */
+/** digest -> empty. Blocks for which this node has signed a receipt. */
 const PROMISED = 'promised-blocks';
 
 const NONE = new Uint8Array(0);
 const ID_BYTES = 32;
-/** Who sent a block is not always known: other members replicate for their people. */
+/** Stands for an unknown uploader, as when another member replicates its users' blocks. */
 const NOBODY = new Uint8Array(ID_BYTES);
 const SWEEP_MS = 10 * 60_000;
 
-/** Bytes that one person may have at a node without a committed record that names them. */
+/** Maximum bytes that one person may store at a node before a committed record links them. */
 export const PENDING_UPLOAD_BYTES_MAX = 512 * 1024 * 1024;
 /** How long blocks of an upload that was never finished are kept. */
 export const PENDING_UPLOAD_TTL_MS = 24 * 3_600_000;
@@ -26,7 +26,9 @@ export interface PendingUploadsInit {
   references: BlockReferences;
   clock: Clock;
   logger: Logger;
-  /** True when this node has gone through everything that a quorum has committed: only then is anything deleted. */
+  /**
+   * True if this node has processed every block that a quorum has committed. Nothing is deleted otherwise.
+   */
   isSettled(): boolean;
   delete(cid: CID): Promise<void>;
   bytesMax?: number;
@@ -40,17 +42,19 @@ interface Row {
 }
 
 /**
- * Blocks between their upload and the transaction that names them. A person can fill only so much of a disk with them,
- * and what was never finished goes after a day. What a committed transaction names is never touched, nor what this node
- * has signed a receipt for: that may be committed at any time.
+ * Tracks blocks between their upload and the transaction that links them. Each person has a quota, and
+ * abandoned uploads are deleted after a day. A block is never deleted here if a committed transaction links
+ * it, or if this node has signed a receipt for it, because that receipt may be committed at any time.
  */
 export class PendingUploads {
   readonly #init: PendingUploadsInit;
   readonly #task: BackgroundTask;
   readonly #bytesMax: number;
-  /** By person, hex. */
+  /** Pending bytes by person (hex). */
   readonly #bytes = new Map<string, number>();
-  /** Digests noted or dropped since the store last wrote rows: whether the disk had nothing of them then. */
+  /**
+   * Digests staged or dropped since the store's last write. The value is true if the disk had no row for it.
+   */
   readonly #unwritten = new Map<string, boolean>();
   #timesWritten = -1;
   #promising = 0;
@@ -77,8 +81,8 @@ export class PendingUploads {
   }
 
   /**
-   * Notes blocks that are about to be stored.
-   * @returns false when the person has too much unfinished already: nothing is noted then
+   * Records blocks that are about to be stored.
+   * @returns false, recording nothing, if they would exceed the person's quota
    */
   stage(blocks: readonly { cid: CID; bytes: Uint8Array }[], person: Uint8Array = NOBODY): boolean {
     const { store, references, clock } = this.#init;
@@ -91,7 +95,7 @@ export class PendingUploads {
       if (known === undefined && references.isLinked(digest)) continue;
       this.#noteChange(digest, known === undefined);
       if (known === undefined) added += bytes.length;
-      // Who sent it first answers for it; that it came again makes it young.
+      // The block counts against its first uploader. Uploading it again restarts its expiry time.
       const owner = known?.subarray(0, ID_BYTES) ?? person;
       rows.push([UNFINISHED, digest, concatBytes(owner, time, uint32(bytes.length))]);
     }
@@ -100,20 +104,24 @@ export class PendingUploads {
       this.#settle(person);
       if (this.#of(person) + added > this.#bytesMax) return false;
     }
-    // What a power cut takes of this is a block that stays without a reason.
+    // If a power cut loses these rows, the only cost is a block that is kept needlessly.
     store.writeSoon(rows);
     this.#count(person, added);
     return true;
   }
 
-  /** Committed transactions name these blocks: their rows go while they are new, and never have a place to be changed. */
+  /**
+   * Drops the rows of blocks that are now committed. Doing so early spares the database from writing them in
+   * place.
+   */
   finished(digests: readonly Uint8Array[]): void {
     this.#drop(digests.flatMap((digest) => this.#row(digest) ?? []));
   }
 
   /**
-   * Says durably that this node will hold the blocks: called before it signs so. Only what is on the disk as unfinished is
-   * ever deleted, so a promise that gets there no later than that needs no wait.
+   * Durably records that this node will keep the blocks. Call it before signing a receipt. A block is deleted
+   * only if its pending row is on disk, so a promise that is written together with that row need not wait for
+   * a sync.
    */
   async promise(cids: readonly CID[]): Promise<void> {
     const { store, references } = this.#init;
@@ -128,7 +136,7 @@ export class PendingUploads {
     if (isLate) await store.allSynced();
   }
 
-  /** Nothing is deleted while `run` looks which blocks are here and signs for them. */
+  /** Suspends deletion while `run` checks which blocks are stored and signs a receipt for them. */
   async undisturbed<T>(run: () => Promise<T>): Promise<T> {
     this.#promising += 1;
     try {
@@ -147,7 +155,7 @@ export class PendingUploads {
     return !references.isLinked(digest) && store.get(PROMISED, digest) === undefined && isSettled();
   }
 
-  /** Forgets what has been committed, and deletes what nobody finished. Resolves with the number of blocks deleted. */
+  /** Drops the rows of committed blocks and deletes expired uploads. Returns the number of blocks deleted. */
   async sweep(): Promise<number> {
     const { references, clock, isSettled, logger } = this.#init;
     const finished = [...this.#rows()].filter(({ digest }) => references.isLinked(digest));
@@ -182,7 +190,7 @@ export class PendingUploads {
     return this.#unwritten;
   }
 
-  /** What of a person's has been committed counts no longer. */
+  /** Removes a person's committed blocks from her quota. */
   #settle(person: Uint8Array): void {
     const { references } = this.#init;
     this.#drop(
@@ -193,7 +201,7 @@ export class PendingUploads {
   #drop(rows: readonly Row[]): void {
     if (rows.length === 0) return;
     for (const { digest } of rows) this.#noteChange(digest, false);
-    // Lost with a power cut, they are found again by the next sweep.
+    // If a power cut loses this write, the next sweep drops the rows again.
     this.#init.store.writeSoon(
       rows.flatMap(({ digest }): PrivateRow[] => [
         [UNFINISHED, digest, null],

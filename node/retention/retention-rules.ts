@@ -28,18 +28,20 @@ export type RetentionEffect =
       readonly person: Uint8Array;
       readonly cids: CID[];
     }
-  /** A record's header is kept; its body is what the header says, once it is here. */
+  /** Keeps a record's header, and its body once the header has arrived and been read. */
   | { readonly kind: 'record'; readonly owner: Uint8Array; readonly person: Uint8Array; readonly header: CID }
-  /** The newest of a `slot` (a person's deposit) takes the place of the one before and its deals; null: there is none. */
+  /**
+   * Replaces the owner in a person's `slot` (a deposit or checkpoint), with its deals. Null empties the slot.
+   */
   | {
       readonly kind: 'newest';
       readonly slot: string;
       readonly person: Uint8Array;
       readonly owner: Uint8Array | null;
     }
-  /** What only `owner` kept goes. */
+  /** Deletes the blocks that only `owner` kept. */
   | { readonly kind: 'release'; readonly owner: Uint8Array; readonly person: Uint8Array }
-  /** All that is kept for a person goes. */
+  /** Deletes everything that is kept for a person. */
   | { readonly kind: 'forget'; readonly person: Uint8Array };
 
 /** The effects of one transaction; `hash` is its id. `state` is that of its block or any later one. */
@@ -60,7 +62,7 @@ export function retentionEffects(
           person: patient,
           header,
         })),
-        // What somebody had amended is in the state still, and kept.
+        // A replaced record that somebody had amended is still in the state, so it is kept.
         ...replaces
           .filter(({ record }) => readRecord(get, record) === undefined)
           .map(({ record }): RetentionEffect => ({ kind: 'release', owner: record, person: patient })),
@@ -120,7 +122,7 @@ export function retentionEffects(
       const owner = sharingIdOf(sender, person, nonce);
       return [
         { kind: 'keep', owner, person, cids: shares.map(({ box }) => box) },
-        // What r opens stays when the boxes change hands.
+        // The sealed block has an owner of its own, so that it stays when a re-sharing replaces the boxes.
         { kind: 'keep', owner: hash, person, cids: [sealed] },
         ...newestOf(transaction.kind, person, { boxes: owner, sealed: hash }),
       ];
@@ -172,7 +174,7 @@ function newestOf(
   ];
 }
 
-/** What the present holders do not need any more: the shares before theirs, and deals that were not used. */
+/** Releases what the current holders no longer need: earlier shares and unused deals. */
 function obsoleteOf(held: Held, state: LedgerState): RetentionEffect[] {
   const { id, patient: person } = held;
   if (held.dealers.length === 0) return [];
@@ -183,7 +185,7 @@ function obsoleteOf(held: Held, state: LedgerState): RetentionEffect[] {
 function isObsolete(held: Held, deal: Uint8Array, state: LedgerState): boolean {
   if ((isGrant(held) ? held.revokedHeight : held.endedHeight) !== null) return true;
   const found = readDeal((key) => state.get(key), deal);
-  // A deal that was used keeps its boxes; one that waits is of a later epoch than the holders.
+  // A deal in use keeps its boxes. A pending deal has a later epoch than the current holders.
   return (
     found === undefined ||
     (found.boxes.length === 0 && found.commitments.length === 0) ||

@@ -1,6 +1,7 @@
 /**
- * Whether this node gives blocks to the others. Closed from its start until a quorum has confirmed its view once and
- * everything that the chain says of its blocks is done: it may have been away, or its blocks may come from a backup.
+ * Decides whether this node serves blocks to others. After a start, the gate stays closed until a quorum has
+ * confirmed the node's view and retention has applied the whole chain. The node may have been offline or
+ * restored from a backup, and so may still hold erased blocks.
  */
 export class ServingGate {
   readonly #isFresh: () => boolean;
@@ -15,7 +16,7 @@ export class ServingGate {
     this.#retention = retention;
   }
 
-  /** The others have gone on without this node: it is as after its start. */
+  /** Closes the gate again when the node has fallen behind the others. */
   close(): void {
     this.#open = false;
   }

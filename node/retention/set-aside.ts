@@ -15,7 +15,10 @@ const FOLDERS =
   /^(?:(?:before-restore|(?:ledger|journal|accounts)-damaged)(?:-\d+)?|restore-[0-9a-f]{16}|ledger-copy)$/;
 const CHECK_PAGES = /^check-\d+\.pages$/;
 const INTERVAL_MS = 2_000;
-/** A node that has just started can look complete before it learns that it is behind. */
+/**
+ * Consecutive checks required, because a node that has just started can look complete before it learns that
+ * it is behind.
+ */
 const COMPLETE_LOOKS_MIN = 3;
 const RETRY_MS = 10 * 60_000;
 
