@@ -36,13 +36,13 @@ export interface PackOffloaderInit {
   readonly bucket: PackBucket | undefined;
   readonly clock: Pick<Clock, 'now' | 'setTimeout'>;
   readonly logger: Logger;
-  /** Rejects if the disk has no room for so many bytes. */
+  /** Rejects if the disk has no room for this many bytes. */
   readonly requireSpace: (bytes: number) => Promise<void>;
   /** Whether this node is up to date, and retention has deleted everything that the ledger has erased. */
   readonly isSettled: () => boolean;
-  /** Whether every record has a copy in reach. Otherwise an orphan may hold the last one. */
+  /** Whether every record has a reachable copy. Otherwise an orphan may hold the last one. */
   readonly isEveryRecordHeld: () => boolean;
-  /** Called when blocks were lost or found, so that repair takes stock. */
+  /** Called when blocks were lost or found, so that replica repair updates its inventory. */
   readonly onInventoryChange: () => void;
 }
 
@@ -174,7 +174,7 @@ export class PackOffloader {
         orphans.delete(name);
         logger.info({ pack: name }, 'bucket-orphan-deleted');
       } catch (error) {
-        // One locked object must not protect the others.
+        // One locked object must not prevent the deletion of the others.
         if (failures.push(error) === PACKS_PER_ROUND_MAX) break;
       }
     }
