@@ -13,7 +13,8 @@ export const systemClock: Clock = {
   monotonicMs: () => Math.round(performance.now()),
   setTimeout: (fn, ms) => {
     const timer = setTimeout(fn, ms);
-    // Node drops its list for this duration with the last timer that keeps the process alive, and makes it anew with the next.
+    // Node frees its timer list for a duration when the last referenced timer is cleared. `unref` lets it
+    // reuse the list.
     return () => clearTimeout(timer.unref());
   },
 };
@@ -26,23 +27,26 @@ export function sleep(clock: Clock, ms: number): Promise<void> {
 }
 
 /**
- * Lets everything else have its turn between the steps of a long work: of a chain that is caught up with the next block is
- * here already, and without this no request would be answered before the last.
+ * Lets other work run between the steps of a long task. During catch-up the next block is always ready, so
+ * without this no request would be answered until the last block.
  */
 export function yieldToEventLoop(clock: Clock): Promise<void> {
   return sleep(clock, 0);
 }
 
-/** How long work in the background keeps the processor before others have their turn. */
+/** How long background work may run before it yields to the event loop. */
 const SLICE_MS = 10;
 
-/** Says when a slice that begins now is over. */
+/** Starts a time slice, and returns a function that says whether it has ended. */
 export function startTimeSlice(): () => boolean {
   const endMs = performance.now() + SLICE_MS;
   return () => performance.now() > endMs;
 }
 
-/** For a long row of short steps: waits after the steps that fill a slice, so that everything else has its turn. */
+/**
+ * Returns a function to await between the short steps of a long task. It yields whenever a time slice has
+ * ended.
+ */
 export function createTimeSlicer(clock: Clock): () => Promise<void> {
   let isOver = startTimeSlice();
   return async () => {

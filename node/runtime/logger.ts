@@ -37,7 +37,7 @@ export function createLogger(
   );
 }
 
-/** The code or name of a thrown value: what of an unknown error is fit for a log line. */
+/** The code or name of a thrown value. These are the only parts of an unknown error that are safe to log. */
 export function errorCode(error: unknown): string {
   const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined;
   return typeof code === 'string' ? code : errorName(error);

@@ -1,4 +1,4 @@
-/** Every reason for which a node refuses to start, or to go on, on what lies on its disk. */
+/** Reasons why a node refuses to start or continue with the data on its disk. */
 export const START_REFUSED_CODES = [
   'certified-block-does-not-apply',
   'key-of-another',

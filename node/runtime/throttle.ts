@@ -1,6 +1,7 @@
 /**
- * Calls `run` at once, then not before `pauseMs` have passed, and once more for all that was asked meanwhile. Asked with
- * `isDue`, it does not wait, and the pause begins anew.
+ * Returns a function that calls `run` at most once every `pauseMs`. The first call runs at once, and calls
+ * during the pause are combined into one run at its end. A call with `isDue` runs at once and restarts the
+ * pause.
  */
 export function throttle(
   clock: { setTimeout(run: () => void, ms: number): () => void },
