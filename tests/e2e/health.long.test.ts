@@ -211,6 +211,23 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     expect(await readyz('west')).toBe(503);
     for (const command of ['status', 'doctor', 'recover'])
       expect(await run('west', command)).toMatch(/^exit 3 .*365 days in the future/);
-    // WAY OUT
+
+    // The backup has followed the node past the jump.
+    expect(await run('west', 'backup', 'follow', '--once', ...backup)).toMatch(`height ${height}`);
+    await Promise.all(NODE_NAMES.map(network.stop));
+    const lastGood = String(futureBlock?.lastGoodHeight);
+    for (const name of NODE_NAMES)
+      expect(await run(name, 'backup', 'restore', '--yes', '--height', lastGood, ...backup)).toMatch(/^exit 0/);
+    await Promise.all(NODE_NAMES.map(network.start));
+    for (const name of NODE_NAMES)
+      await expect.poll(() => disaster.look(name), WAIT).toMatchObject({ needsRestart: true, point: expect.stringMatching(`^${lastGood}-`) });
+    expect(await run('west', 'status')).toContain('Run "phr recover"');
+    await disaster.restart((await disaster.look('west')).point);
+    await untilAllReady();
+    await save('north');
+    const { records } = clientAt('east');
+    const { hits } = await records.search({ patient: keys.id, categories: ['vital-signs'], keywords: 'note' });
+    const opened = (await records.openAll(hits)).map(({ resource }) => new TextDecoder().decode(resource));
+    expect(opened.toSorted()).toEqual(saved);
   });
 });

@@ -74,6 +74,17 @@ it('a patient signs in with her old passphrase, finds her records and adds one',
   await expectPatientCanWrite(network);
 });
 
+it('an updated node is ready, and does not accuse the older members of refusing records', async () => {
+  const north = async () => {
+    const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === 'north');
+    return view?.answers ? view.status : undefined;
+  };
+  // By then it has probed them twice.
+  await until(async () => expect(Date.now() - (await north())!.startedAtMs).toBeGreaterThan(15_000));
+  const { isReady, validators } = (await north())!;
+  expect([isReady, validators.filter(({ refusal }) => refusal !== undefined)]).toEqual([true, []]);
+});
+
 it.each([
   ['west', 'has not been updated (control)'],
   ['north', 'has been updated'],

@@ -1,0 +1,61 @@
+/** Evaluates docs/monitoring/alerts.yml with Prometheus's own `promtool`. Skipped where that is not installed. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, it, onTestFinished } from 'vitest';
+
+const RULES = fileURLToPath(new URL('../../docs/monitoring/alerts.yml', import.meta.url));
+const promtool = (...words: string[]) => spawnSync('promtool', words, { encoding: 'utf8' });
+
+/** One sample a minute, in promtool's notation. */
+const HEALTHY: Readonly<Record<string, string>> = {
+  phr_ready: '1x20',
+  phr_working: '1x20',
+  phr_syncing: '0x20',
+  'phr_member_refusing{member="east"}': '0x20',
+  phr_routes_failing: '0x20',
+  phr_http_failures_total: '0x20',
+  phr_urgent_mails_undelivered: '0x20',
+  phr_urgent_mails_bounced: '0x20',
+  phr_clock_offset_seconds: '0.1x20',
+  phr_clock_paused: '0x20',
+  phr_block_ahead_seconds: '0x20',
+};
+
+/** What differs from a healthy node, and the only alert that may fire after 15 minutes. */
+const CASES: readonly (readonly [Record<string, string>, string?])[] = [
+  [{}],
+  [{ phr_ready: '0x20' }, 'PhrCannotSave'],
+  [{ phr_ready: '0x20', phr_working: '0x20' }, 'PhrNotWorking'],
+  [{ 'phr_member_refusing{member="east"}': '1x20' }, 'PhrMemberRefuses'],
+  [{ phr_routes_failing: '0x12 1 0x7' }, 'PhrRouteFails'],
+  [{ phr_http_failures_total: '0+3x20' }, 'PhrRequestsFail'],
+  [{ phr_http_failures_total: '0x8 2x12' }],
+  [{ phr_urgent_mails_undelivered: '0x10 1x10' }, 'PhrUrgentMailUndelivered'],
+  [{ phr_urgent_mails_bounced: '1x20' }, 'PhrUrgentMailBounced'],
+  [{ phr_clock_offset_seconds: '1.5x20' }, 'PhrClockWrong'],
+  [{ phr_clock_paused: '1x20' }, 'PhrClockJumped'],
+  [{ phr_block_ahead_seconds: '0x14 86400x5' }, 'PhrBlockFromFuture'],
+];
+
+it.skipIf(promtool('--version').error)('each fault fires its alert, and a healthy node fires none', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'phr-alerts-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const tests = CASES.map(([faults, alert]) => ({
+    interval: '1m',
+    input_series: Object.entries({ ...HEALTHY, ...faults }).map(([series, values]) => ({ series, values })),
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '15m',
+        exp_samples: alert ? [{ labels: `{alertname="${alert}"}`, value: 1 }] : [],
+      },
+    ],
+  }));
+  const file = join(directory, 'tests.json');
+  writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests }));
+  for (const { status, stdout, stderr } of [promtool('check', 'rules', RULES), promtool('test', 'rules', file)])
+    expect(status, stdout + stderr).toBe(0);
+});
