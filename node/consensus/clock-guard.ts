@@ -73,7 +73,7 @@ export class ClockGuard {
   /** Reads the clock. Ask after reading the time that a vote or a statement rests on, and before signing. */
   isPaused(): boolean {
     const { nowMs, monotonicMs } = this.#read();
-    const byMs = nowMs - monotonicMs - this.#baseMs;
+    const byMs = Math.round(nowMs - monotonicMs - this.#baseMs);
     const driftMs = (monotonicMs - this.#checkedMs) * DRIFT_RATE_MAX;
     this.#checkedMs = monotonicMs;
     if (this.#jump !== undefined) {

@@ -1,5 +1,6 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
+import { ClockGuard } from '../../../node/consensus/clock-guard.ts';
 import { HEAD_FRESH_MS } from '../../../node/consensus/head-statements.ts';
 import { encodePeerMessage } from '../../../node/consensus/messages.ts';
 import { DriverCluster } from './driver-cluster.ts';
@@ -176,6 +177,21 @@ describe('clocks that jump', () => {
       await cluster.run(2_000);
     }
     expect(paused(cluster)).toEqual(THREE);
+  });
+
+  test('a jump is measured in whole milliseconds, which the status and the file require', () => {
+    const time = { nowMs: 0, monotonicMs: 0 };
+    const guard = new ClockGuard({
+      clock: { now: () => time.nowMs, monotonicMs: () => time.monotonicMs },
+      store: { load: () => undefined, save: () => undefined, takeConfirmedMs: () => undefined },
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
+      isDevnet: false,
+    });
+    guard.compare([], 1);
+    Object.assign(time, { nowMs: 8, monotonicMs: 7 });
+    expect(guard.isPaused()).toBe(false);
+    time.nowMs = HOUR_MS + 7;
+    expect([guard.isPaused(), guard.jump]).toEqual([true, { atMs: 7, byMs: HOUR_MS }]);
   });
 
   test('restarting the paused nodes changes nothing', async () => {
