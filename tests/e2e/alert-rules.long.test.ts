@@ -56,6 +56,9 @@ it.skipIf(promtool('--version').error)('each fault fires its alert, and a health
   }));
   const file = join(directory, 'tests.json');
   writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests }));
-  for (const { status, stdout, stderr } of [promtool('check', 'rules', RULES), promtool('test', 'rules', file)])
+  for (const { status, stdout, stderr } of [
+    promtool('check', 'rules', RULES),
+    promtool('test', 'rules', file),
+  ])
     expect(status, stdout + stderr).toBe(0);
 });

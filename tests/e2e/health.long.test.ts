@@ -217,16 +217,24 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     await Promise.all(NODE_NAMES.map(network.stop));
     const lastGood = String(futureBlock?.lastGoodHeight);
     for (const name of NODE_NAMES)
-      expect(await run(name, 'backup', 'restore', '--yes', '--height', lastGood, ...backup)).toMatch(/^exit 0/);
+      expect(await run(name, 'backup', 'restore', '--yes', '--height', lastGood, ...backup)).toMatch(
+        /^exit 0/,
+      );
     await Promise.all(NODE_NAMES.map(network.start));
     for (const name of NODE_NAMES)
-      await expect.poll(() => disaster.look(name), WAIT).toMatchObject({ needsRestart: true, point: expect.stringMatching(`^${lastGood}-`) });
+      await expect
+        .poll(() => disaster.look(name), WAIT)
+        .toMatchObject({ needsRestart: true, point: expect.stringMatching(`^${lastGood}-`) });
     expect(await run('west', 'status')).toContain('Run "phr recover"');
     await disaster.restart((await disaster.look('west')).point);
     await untilAllReady();
     await save('north');
     const { records } = clientAt('east');
-    const { hits } = await records.search({ patient: keys.id, categories: ['vital-signs'], keywords: 'note' });
+    const { hits } = await records.search({
+      patient: keys.id,
+      categories: ['vital-signs'],
+      keywords: 'note',
+    });
     const opened = (await records.openAll(hits)).map(({ resource }) => new TextDecoder().decode(resource));
     expect(opened.toSorted()).toEqual(saved);
   });
