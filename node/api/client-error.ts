@@ -3,41 +3,43 @@ import { CLIENT_ERROR_REASONS, type ClientErrorReason } from './client-error-rea
 
 /** Every `code` of a `ClientError`. docs/ERRORS.md explains each. */
 export const CLIENT_ERROR_CODES = [
-  /** The node could not be reached, or the connection broke. */
+  /** The node could not be reached, or the connection was lost. */
   'unreachable',
-  /** The caller's signal or the call's own limit ended it. */
+  /** The call timed out, through the caller's signal or its own limit. */
   'timed-out',
   'aborted',
-  /** The node answered with an error; `api` has its code and words. */
+  /** The node returned an error; `api` has its code and message. */
   'refused',
-  /** The answer has not the shape of the API, or is larger than was asked for. */
+  /** The response does not match the API's schema, or is larger than requested. */
   'answer-malformed',
-  /** The answer does not verify: certificate, proof, block hash, signature or inclusion. Do not trust this node. */
+  /** A certificate, proof, block hash or signature in the response is invalid. Do not trust this node. */
   'proof-invalid',
-  /** The network has newer rules or formats than this program knows; nothing is wrong with the answer. */
+  /** The network uses newer rules or formats than this program supports. The response is not at fault. */
   'rules-unknown',
   /** The node shows an older state than this client has already seen. */
   'stale-head',
   'network-restarted',
-  /** A quorum certified two blocks of one height; the evidence is in `client.evidence`. Nothing goes on. */
+  /** A quorum certified two blocks at one height, so the client has stopped. See `client.evidence`. */
   'ledger-forked',
   /** The members changed while this client was away for over 30 days, and `members` is absent or is not `facts.fingerprint`. */
   'members-unconfirmed',
-  /** The call needs the person's keys, and the client was made without. */
+  /** The call needs the person's keys, but the client was created without them. */
   'no-keys',
-  /** No key of this client opens the category, period or record asked for. */
+  /** This client has no key for the requested category, period or record. */
   'no-access',
   /** A record, grant, person or keyring entry does not exist (proven absent). */
   'not-found',
-  /** A block or box does not open, or says something else than its anchor. */
+  /** A block or box cannot be decrypted, or does not match its anchor. */
   'record-invalid',
-  /** Fewer honest conversions than the grant's threshold; `facts.liars` counts proven wrong answers. */
+  /**
+   * Fewer valid conversions than the grant's threshold; `facts.liars` counts the provably invalid answers.
+   */
   'not-enough-conversions',
-  /** What was asked for is outside the bounds; nothing was sent. */
+  /** The input is invalid or exceeds a limit. Nothing was sent. */
   'input-invalid',
-  /** Another writer was faster several times in a row; nothing was lost, try again. */
+  /** The call lost several races against another writer. Nothing was lost; try again. */
   'contended',
-  /** A file is not the one that was read before: it was changed, or another one was chosen. */
+  /** The file differs from the one that was read before: it has changed, or another file was chosen. */
   'file-changed',
 ] as const;
 /** The `code` of a `ClientError`. */
@@ -55,7 +57,7 @@ export class ClientError extends Error {
   /** The exact cause, where a code has several that call for different handling. Branch on this, never on a text. */
   readonly reason: ClientErrorReason | undefined;
   readonly facts: ClientFacts;
-  /** The node's own words when `code` is `refused`. */
+  /** The node's error body, when `code` is `refused`. */
   readonly api: ApiErrorBody | undefined;
 
   constructor(
@@ -75,7 +77,7 @@ export class ClientError extends Error {
   }
 }
 
-/** Makes the error for a reason, with that reason's code. */
+/** Creates the error for a reason, with that reason's code. */
 export function errorFor(
   reason: ClientErrorReason,
   facts: ClientFacts = {},
@@ -88,7 +90,10 @@ export function errorFor(
 export const hasReason = (error: unknown, reason: ClientErrorReason): boolean =>
   error instanceof ClientError && error.reason === reason;
 
-/** What a proof that did not verify means: a later format is no lie. An error of this class stays what it is. */
+/**
+ * Wraps a failed verification. A newer format gives `rules-unknown`, and anything else `proof-invalid`. A
+ * `ClientError` is returned unchanged.
+ */
 export function toProofError(what: string, cause: unknown): ClientError {
   if (cause instanceof ClientError) return cause;
   const facts = cause instanceof Error && 'facts' in cause ? (cause.facts as ClientFacts) : {};

@@ -9,7 +9,10 @@ export const JSON_BODY_BYTES_MAX = 512 * 1024;
 export const STREAMS_MAX_DEFAULT = 4_000;
 export const SESSION_COOKIE = '__Host-phr-session';
 
-/** Every route: the OpenAPI document, the authorization matrix and the router-table tests are made from this. */
+/**
+ * Every route. The OpenAPI document, the authorization matrix and the router's tests are generated from this
+ * list.
+ */
 export const ROUTES = [
   { method: 'GET', path: '/status', access: 'public', response: 'basicStatusSchema' },
   { method: 'GET', path: '/status/details', access: 'public', response: 'statusSchema' },
@@ -38,10 +41,13 @@ export const ROUTES = [
   { method: 'DELETE', path: '/session', access: 'any-session', response: 'none' },
   { method: 'GET', path: '/session/wrapping-key', access: 'any-session', response: 'wrappingKeySchema' },
   { method: 'GET', path: '/sessions', access: 'session', response: 'sessionsSchema' },
-  /** Ends all sessions of the account but the one that asks. */
+  /** Ends all of the account's sessions except the current one. */
   { method: 'DELETE', path: '/sessions', access: 'session', response: 'none' },
   { method: 'DELETE', path: '/sessions/:session', access: 'session', response: 'none' },
-  /** Ends all sessions of a person at this node: one's own, or as an administrator of her institution. */
+  /**
+   * Ends all of a person's sessions at this node. Allowed for that person and her institution's
+   * administrators.
+   */
   { method: 'DELETE', path: '/people/:person/sessions', access: 'active', response: 'none' },
   { method: 'GET', path: '/openid', access: 'public', response: 'openIdStatusSchema' },
   { method: 'DELETE', path: '/openid', access: 'public', response: 'none' },
@@ -56,7 +62,7 @@ export const ROUTES = [
   { method: 'GET', path: '/openid/refusals', access: 'active', response: 'openIdRefusalsSchema' },
   { method: 'GET', path: '/wraps', access: 'session', response: 'wrapsSchema' },
   { method: 'POST', path: '/wraps', access: 'session', request: 'wrapRequestSchema', response: 'none' },
-  /** The id fetches the sealed root, so it stands in the body: what is in a path lies in the logs of proxies. */
+  /** The id retrieves the sealed root key, so it goes in the body: paths end up in proxy logs. */
   {
     method: 'POST',
     path: '/wraps/removal',
@@ -64,10 +70,10 @@ export const ROUTES = [
     request: 'wrapRemovalRequestSchema',
     response: 'none',
   },
-  /** What pages said last, for the next device of who read them. */
+  /** Sealed caches of a person's pages, for use on her other devices. */
   { method: 'GET', path: '/views/:view', access: 'session', response: 'keptViewSchema' },
   { method: 'POST', path: '/views', access: 'active', request: 'viewRequestSchema', response: 'none' },
-  /** Sealed notes between the two people of a grant. */
+  /** Sealed notes between the issuer and the delegate of a grant. */
   { method: 'GET', path: '/advice', access: 'active', response: 'adviceThreadsSchema' },
   { method: 'POST', path: '/advice', access: 'active', request: 'adviceRequestSchema', response: 'none' },
   {
@@ -86,7 +92,7 @@ export const ROUTES = [
     request: 'arrivalQuerySchema',
     response: 'arrivalNotesSchema',
   },
-  /** What the institution mails to a person, and where. */
+  /** A person's email address and notification settings. */
   { method: 'GET', path: '/mail', access: 'active', response: 'mailSchema' },
   {
     method: 'POST',
@@ -124,7 +130,9 @@ export const ROUTES = [
     request: 'recoveredRequestSchema',
     response: 'recoveredSchema',
   },
-  /** Only `person.register` is taken without a session; everything else needs the sender's own session. */
+  /**
+   * Only `person.register` is accepted without a session. Every other kind needs the sender's own session.
+   */
   {
     method: 'POST',
     path: '/transactions',
@@ -147,7 +155,7 @@ export const ROUTES = [
     request: 'stateRequestSchema',
     response: 'provenStateSchema',
   },
-  /** Who registered where, and what was decided about whom, by pages, newest first. */
+  /** Pages of the lists of registered people and of events about them, newest first. */
   {
     method: 'POST',
     path: '/directory',
@@ -155,7 +163,7 @@ export const ROUTES = [
     request: 'directoryRequestSchema',
     response: 'directorySchema',
   },
-  /** The anchors of a patient's records, to search them where the keys are. */
+  /** The anchors of a patient's records, so that the client can search them locally. */
   { method: 'POST', path: '/log', access: 'session', request: 'logRequestSchema', response: 'octet-stream' },
   {
     method: 'POST',
@@ -164,7 +172,7 @@ export const ROUTES = [
     request: 'logBatchRequestSchema',
     response: 'octet-stream',
   },
-  /** Which tags are in that log, for who can not hold it. */
+  /** Looks up tags in that log, for a client that cannot hold it. */
   {
     method: 'POST',
     path: '/log/tags',
@@ -172,10 +180,10 @@ export const ROUTES = [
     request: 'tagsRequestSchema',
     response: 'tagsFoundSchema',
   },
-  /** For a device: the answer waits a while for somebody to look at its patient's record. */
+  /** A long poll that tells a device whether somebody is viewing its patient's record. */
   { method: 'GET', path: '/watched', access: 'session', response: 'watchedSchema' },
   { method: 'GET', path: '/ledger/:height', access: 'any-session', response: 'ledgerBlockSchema' },
-  /** The block of this height and some that follow it. */
+  /** A batch of consecutive blocks, starting at this height. */
   { method: 'GET', path: '/chain/:height', access: 'session', response: 'ledgerBlocksSchema' },
   { method: 'POST', path: '/store', access: 'active', request: 'dag-cbor', response: 'storedSchema' },
   { method: 'GET', path: '/store/:cid', access: 'active', response: 'octet-stream' },
@@ -200,7 +208,7 @@ export const ROUTES = [
     request: 'conversionsRequestSchema',
     response: 'conversionsSchema',
   },
-  /** Each answer is a signed release, see release-answer.ts: its box opens for the requester alone. */
+  /** Each answer is a signed release (see release-answer.ts) with a box that only the requester can open. */
   {
     method: 'POST',
     path: '/releases',
@@ -217,7 +225,7 @@ export const ROUTES = [
     response: 'conversionsSchema',
   },
   { method: 'GET', path: '/refusals', access: 'active', response: 'refusalsSchema' },
-  /** The service wants an administrator of the node's institution. */
+  /** For administrators of the node's institution. */
   { method: 'GET', path: '/backups', access: 'active', response: 'backupsSchema' },
   /** Needs no session: the request is signed with the node's own key. */
   {
@@ -239,7 +247,10 @@ export const ROUTES = [
   },
   /** For administrators of the node's institution. */
   { method: 'GET', path: '/identity/untagged', access: 'active', response: 'untaggedPatientsSchema' },
-  /** The service wants an administrator of the node's institution, or a doctor of it who asks for herself. */
+  /**
+   * For an administrator of the node's institution, or for a doctor, auditor or member of staff there who
+   * searches.
+   */
   {
     method: 'POST',
     path: '/identity/evaluations',

@@ -21,20 +21,22 @@ import {
 } from '#consensus/ledger';
 import { ClientError } from '../client-error.ts';
 
-/** Something that was decided about people: registrations, approvals, assignments, devices, keys. */
+/**
+ * A ledger event about people, such as a registration, approval, assignment, or change of devices or keys.
+ */
 export interface PersonEvent {
   /** `unknown` for an action that this version does not know. */
   readonly kind: TransactionKind | 'unknown';
   readonly height: number;
   readonly timeMs: number;
-  /** 32 bytes, as all ids here. */
+  /** The transaction's hash. All ids here are 32 bytes. */
   readonly transaction: Uint8Array;
   readonly sender: Uint8Array;
-  /** Whom it is about: the sender, when nobody else. */
+  /** The people whom the event concerns; the sender if it names nobody else. */
   readonly about: readonly Uint8Array[];
 }
 
-/** What an institution's people are looked for by: their role, or something that was begun about them. */
+/** Selects a list of an institution's people: by role, or by a procedure that was started for them. */
 export type DirectoryTopic = PersonRole | 'guardianship' | 'move' | 'recovery';
 
 const PERSON_EVENT_BYTES_MAX = 2_048;
@@ -42,22 +44,22 @@ const IDS_MAX = 32;
 const PERSON_EVENT_KINDS = /^(person|assignment|device|recovery|guardianship|cover)\./;
 const SUBJECT_FIELDS = ['person', 'patient', 'doctor', 'doctors', 'device', 'guardian'] as const;
 
-/** A block that has transactions: an idle network makes a block a minute without any. */
+/** A block with transactions. An idle network produces an empty block every minute. */
 export interface NonEmptyBlock {
   readonly height: number;
   readonly transactions: number;
-  /** Transactions of all blocks up to this one. */
+  /** Total number of transactions up to and including this block. */
   readonly through: number;
 }
 
-/** A list of the directory: of an institution's people, of the acts of and about one of them, or of busy blocks. */
+/** Keys of the directory's lists: non-empty blocks, an institution's people, and the events of one person. */
 export const directoryListKeys = {
   blocks: hash(DOMAIN.listKey, utf8('blocks')),
   people: (home: Uint8Array, topic: DirectoryTopic) => hash(DOMAIN.listKey, utf8(topic), home),
   acts: (person: Uint8Array) => hash(DOMAIN.listKey, utf8('acts'), person),
 } as const;
 
-/** What whoever makes the lists has to remember from block to block, under 32 bytes each. */
+/** State that deriving the lists carries from block to block, under 32-byte keys. */
 export interface DirectoryState {
   get(key: Uint8Array): Uint8Array | undefined;
   set(key: Uint8Array, value: Uint8Array): void;
@@ -68,8 +70,8 @@ const TRANSACTION_TOTAL_KEY = hash(DOMAIN.listKey, utf8('transactions-through'))
 const requestedHomeKey = (person: Uint8Array): Uint8Array => hash(DOMAIN.listKey, utf8('wish-of'), person);
 
 /**
- * The lines that a committed block adds to the lists, in order. Nodes and clients make the same lists with it: nothing here
- * depends on anything but the blocks so far.
+ * Returns the entries that a committed block appends to the lists, in order. The result depends only on the
+ * blocks so far, so nodes and clients derive the same lists.
  */
 export function deriveDirectoryEntries(
   transactions: readonly DecodedTransaction[],
@@ -94,7 +96,7 @@ export function deriveDirectoryEntries(
 const decodeCount = (bytes: Uint8Array | undefined): number =>
   bytes === undefined ? 0 : expectInteger(decode(bytes, 16), 0, Number.MAX_SAFE_INTEGER, 'through');
 
-/** The act that a transaction is, and the lists that it belongs to; undefined when it is about no person. */
+/** A transaction's event and the lists that it belongs in; undefined if it is not about a person. */
 function toPersonEvent(
   { transaction: { kind, sender, body }, hash: transaction }: DecodedTransaction,
   { height, time: timeMs }: { readonly height: number; readonly time: number },
@@ -137,7 +139,7 @@ function peopleLists(
       const home = memory.get(requestedHomeKey(person));
       if (home === undefined) return [];
       memory.set(homeKey(person), home);
-      // Guardianships come along.
+      // A patient's guardianships move with her.
       return [directoryListKeys.people(home, 'patient'), directoryListKeys.people(home, 'guardianship')];
     }
     case 'recovery.start':
@@ -184,10 +186,10 @@ export function decodeNonEmptyBlock(bytes: Uint8Array): NonEmptyBlock {
   return { height, transactions, through };
 }
 
-/** Up to where a list goes: how many lines, and a hash over all of them in order. */
+/** The head of a list: its number of entries, and a hash chain over them. */
 export interface ListHead {
   readonly count: number;
-  /** 32 bytes; zeros of an empty list. */
+  /** 32 bytes; all zero for an empty list. */
   readonly digest: Uint8Array;
 }
 
@@ -209,7 +211,7 @@ export function decodeListHead(bytes: Uint8Array): ListHead {
   };
 }
 
-/** Lines lead from one end of a list to a later one: none left out, added or changed. */
+/** Whether `lines` are exactly the entries between two heads of a list. */
 export function connectsListHeads(from: ListHead, lines: readonly Uint8Array[], to: ListHead): boolean {
   const end = lines.reduce(advanceListHead, from);
   const isWhole = from.count > 0 || equalBytes(from.digest, EMPTY_LIST_HEAD.digest);

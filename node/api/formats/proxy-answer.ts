@@ -12,7 +12,7 @@ import {
 } from '#crypto';
 import { ACCESS_ITEMS_MAX, SEATS_MAX } from '#consensus/ledger';
 
-/** What one proxy did for one item of an access request. */
+/** One proxy's conversion of one item of an access request. */
 export interface ProxyAnswerItem {
   /** Index into the items of the access request. */
   readonly item: number;
@@ -24,7 +24,9 @@ export interface ProxyAnswerItem {
   readonly proof: Uint8Array;
 }
 
-/** A proxy's whole answer. Signed, so that a false conversion can be shown to others (SCHEME 5). */
+/**
+ * A proxy's complete answer. It is signed, so that an invalid conversion can be proven to others (SCHEME 5).
+ */
 export interface ProxyAnswer {
   /** Hash of the access request's transaction. */
   readonly access: Uint8Array;
@@ -37,7 +39,7 @@ export interface ProxyAnswer {
   readonly items: readonly ProxyAnswerItem[];
 }
 
-/** Shape-checked; `verifyProxyAnswer` says whether the node signed it. */
+/** A decoded answer whose signature has not been checked. See `verifyProxyAnswer`. */
 export interface UnverifiedProxyAnswer extends ProxyAnswer {
   readonly payload: Uint8Array;
   readonly signature: Uint8Array;
@@ -61,7 +63,10 @@ export function encodeProxyAnswer(
   return encode([payload, sign(payload)]);
 }
 
-/** Size, canonical form and fields of an answer; no item twice. @throws CryptoError `encoding` */
+/**
+ * Decodes an answer, checking its size, canonical form and fields, and that no item repeats.
+ * @throws CryptoError `encoding`
+ */
 export function decodeProxyAnswer(bytes: Uint8Array): UnverifiedProxyAnswer {
   const [outer, signature] = expectList(decode(bytes, PROXY_ANSWER_BYTES_MAX), 2, 2, 'answer');
   if (!(outer instanceof Uint8Array)) throw new CryptoError('encoding', 'payload');

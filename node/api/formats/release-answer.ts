@@ -21,30 +21,39 @@ export interface ReleaseItem {
   readonly slot: number;
 }
 
-/** What is asked of every holder of a part; `id` names the emergency, or the person who recovers. */
+/**
+ * A request to each holder of a part. `id` names the emergency, or the person whose account is being
+ * recovered.
+ */
 export interface ReleaseRequest {
   readonly ground: ReleaseGround;
   readonly id: Uint8Array;
-  /** At most ACCESS_ITEMS_MAX; none when only the shared bytes are asked for. */
+  /** At most `ACCESS_ITEMS_MAX`. Empty when only the deposited bytes are requested. */
   readonly items: readonly ReleaseItem[];
 }
 
-/** What a node puts its name to when it releases. The box is for the requester alone; its hash is in here. */
+/**
+ * The statement that a node signs for a release. It has the hash of the box, which only the requester can
+ * open.
+ */
 export interface ReleasePayload extends ReleaseRequest {
   readonly node: Uint8Array;
   /** Share index, 1..n. */
   readonly index: number;
-  /** Height at which the ledger opened it; the proofs in the box are bound to it. */
+  /** Height at which the ledger authorized the release. The proofs in the box are bound to it. */
   readonly height: number;
-  /** The block since which the node's share counts: shares from before a re-sharing and after it do not join. */
+  /**
+   * Height from which the node's share is valid. Shares from before and after a re-sharing cannot be
+   * combined.
+   */
   readonly sharesHeight: number;
-  /** The newest certified block when the node judged: by its state and time this was releasable. */
+  /** The newest certified block when the node answered. Its state and time authorized the release. */
   readonly view: { readonly height: number; readonly hash: Uint8Array };
   /** SHA-256 of the box. */
   readonly release: Uint8Array;
 }
 
-/** Shape-checked; `verifyReleaseAnswer` says whether the node signed it. */
+/** A decoded release whose signature has not been checked. See `verifyReleaseAnswer`. */
 export interface UnverifiedRelease extends ReleasePayload {
   readonly payload: Uint8Array;
   readonly signature: Uint8Array;
@@ -98,7 +107,11 @@ export function encodeReleaseAnswer(
   return encode([payload, sign(payload), box]);
 }
 
-/** Size, canonical form and fields; the box is the one that the payload names. @throws CryptoError `encoding` */
+/**
+ * Decodes an answer, checking its size, canonical form and fields, and that the box matches the payload's
+ * hash.
+ * @throws CryptoError `encoding`
+ */
 export function decodeReleaseAnswer(bytes: Uint8Array): UnverifiedRelease & { readonly box: Uint8Array } {
   const [payload, signature, box] = expectList(decode(bytes, RELEASE_ANSWER_BYTES_MAX), 3, 3, 'answer');
   const release = decodeReleasePayload(payload, signature);
@@ -107,7 +120,7 @@ export function decodeReleaseAnswer(bytes: Uint8Array): UnverifiedRelease & { re
   return { ...release, box };
 }
 
-/** The part of an answer that may be shown to others. @throws CryptoError `encoding` */
+/** Decodes the part of an answer that may be shown to others. @throws CryptoError `encoding` */
 export function decodeReleasePayload(payload: unknown, signature: unknown): UnverifiedRelease {
   if (!(payload instanceof Uint8Array)) throw new CryptoError('encoding', 'payload');
   const fields = [
@@ -139,7 +152,7 @@ export function decodeReleasePayload(payload: unknown, signature: unknown): Unve
   };
 }
 
-/** True when the node with this validator key put its name to it. Never throws. */
+/** True if the node with this validator key signed the release. Never throws. */
 export function verifyReleaseAnswer(
   backend: Backend,
   { payload, signature }: UnverifiedRelease,
@@ -148,7 +161,7 @@ export function verifyReleaseAnswer(
   return verifyTagged(backend, DOMAIN.releaseAnswer, payload, signature, validatorKey);
 }
 
-/** True when an answer is to exactly this request. */
+/** True if the answer is for exactly this request. */
 export function answersRequest(answer: ReleaseRequest, request: ReleaseRequest): boolean {
   return equalBytes(encodeReleaseRequest(answer), encodeReleaseRequest(request));
 }

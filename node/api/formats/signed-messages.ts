@@ -11,8 +11,8 @@ export const hardeningKeyStatement = (
 import type { CredentialChange } from '../schemas/accounts.ts';
 
 /**
- * What a sign-in signs: chain, node, person and challenge. A node cannot use it at another node, and the tag keeps
- * it from being a transaction.
+ * The bytes that a sign-in signs: chain, node, person and challenge. The node id stops a replay at another
+ * node, and the domain tag stops the signature from being used for a transaction.
  */
 export function sessionStatement(
   chainId: Uint8Array,
@@ -32,6 +32,6 @@ export function credentialChangeDigest(
   return hash(DOMAIN.credential, chainId, nodeId, person, challenge, encode(change));
 }
 
-/** What a validator signs: that the lists made of the blocks up to this one have this root. */
+/** The bytes that a validator signs to state the directory's root after this block. */
 export const directoryRootBytes = (blockHash: Uint8Array, root: Uint8Array): Uint8Array =>
   concatBytes(blockHash, root);

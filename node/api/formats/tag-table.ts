@@ -1,12 +1,12 @@
-/** Of a tag: as many as every anchor shows, see `SHORT_TAG_BYTES`. */
+/** Number of 32-bit words stored for a tag, which is as much as every anchor has. See `SHORT_TAG_BYTES`. */
 const TAG_WORDS = 2;
 const FREE = -1;
 const SLOTS_FIRST = 1 << 10;
 
 /**
- * The search tags of one writer's records, their first 8 bytes, each with the sequence of its record: open addressing over flat
- * memory, as a long life has hundreds of thousands of them. Tags are pseudorandom, so their first word is the hash; padding
- * that repeats a tag changes nothing, since the first one stays.
+ * Maps the first 8 bytes of a writer's search tags to their records' sequences. It uses open addressing in
+ * typed arrays, because a lifetime's chart has hundreds of thousands of tags. Tags are pseudorandom, so the
+ * first word serves as the hash. The first entry for a tag wins, so padding that repeats a tag has no effect.
  */
 export class TagTable {
   #tags = new Int32Array(SLOTS_FIRST * TAG_WORDS);
@@ -17,7 +17,7 @@ export class TagTable {
     return this.#count;
   }
 
-  /** Takes the tag that begins at the word `at`. */
+  /** Adds the tag that starts at word `at`. */
   add(tags: Int32Array, at: number, sequence: number): void {
     if (this.#count * 2 >= this.#sequences.length) this.#grow();
     const slot = this.#slotOf(tags, at);
@@ -27,7 +27,7 @@ export class TagTable {
     this.#count += 1;
   }
 
-  /** The same without the tags of records from a sequence on. */
+  /** Returns a copy with only the tags whose sequence is below `end`. */
   before(end: number): TagTable {
     const left = new TagTable();
     left.#take(this.#tags, this.#sequences, end);
@@ -58,7 +58,7 @@ export class TagTable {
     return this.#sequences[this.#slotOf(tags, at)] as number;
   }
 
-  /** Where the tag is, or the free place where it would be. */
+  /** The slot that holds the tag, or the free slot where it would be inserted. */
   #slotOf(tags: Int32Array, at: number): number {
     const mask = this.#sequences.length - 1;
     let slot = (tags[at] as number) & mask;

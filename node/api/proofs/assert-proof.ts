@@ -1,6 +1,6 @@
 import { ClientError } from '../client-error.ts';
 
-/** Fails a proof with what does not hold. */
+/** Throws `proof-invalid` unless the condition holds. `what` names the failed check. */
 export function assertProof(holds: boolean, what: string): asserts holds {
   if (!holds) throw new ClientError('proof-invalid', { what });
 }

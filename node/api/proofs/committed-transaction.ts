@@ -3,7 +3,7 @@ import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
 import type { TransactionProof } from '#consensus/ledger';
 import { expectProofBytes } from './assert-proof.ts';
 
-/** A transaction with its place in a certified block: head, certificate and path are all that is kept of the block. */
+/** A transaction with its proof of inclusion: the block's header and certificate, and the Merkle path. */
 export interface CommittedTransaction {
   readonly transaction: Uint8Array;
   readonly header: Uint8Array;
@@ -11,7 +11,7 @@ export interface CommittedTransaction {
   readonly place: TransactionProof;
 }
 
-/** The fields of one in canonical DAG-CBOR, for who adds more. */
+/** The fields to encode as canonical DAG-CBOR. Callers may add their own. */
 export function committedTransactionFields({
   transaction,
   header,
@@ -24,7 +24,7 @@ export function committedTransactionFields({
 
 export const COMMITTED_FIELDS = ['transaction', 'header', 'certificate', 'index', 'count', 'path'] as const;
 
-/** Shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
+/** Checks only the shape. @throws CryptoError `encoding`, ClientError `proof-invalid` */
 export function parseCommittedTransaction(value: unknown): CommittedTransaction {
   return committedTransactionFromFields(expectMap(value, [...COMMITTED_FIELDS], 'committed'));
 }

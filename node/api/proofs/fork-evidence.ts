@@ -35,34 +35,39 @@ export interface TwoCertificates {
   readonly height: number;
   /** Hashes of the two blocks. */
   readonly blocks: readonly [Uint8Array, Uint8Array];
-  /** Validators that signed both; they outnumber the faults that the network is made to stand. */
+  /**
+   * The validators that signed both blocks. There are more of them than the network can tolerate as faulty.
+   */
   readonly signedBoth: readonly Uint8Array[];
   /**
-   * Their names, in the same order: of the genesis, or proven by the file itself for those that joined later; the id in
-   * hex where it proves none. The ids are what the signatures bind; a name is what a certified state says of an id, and
-   * a quorum that signs two blocks could have certified a false one.
+   * Their names, in the same order. A name comes from the genesis, or from a proof in the file for a member
+   * that joined later; without either, it is the id in hex. Only the ids are bound by the signatures. A name
+   * comes from certified state, which a quorum that signs two blocks could have falsified.
    */
   readonly signedBothNames: readonly string[];
 }
 
-/** The head of a block: header and certificate, as a node gives them. */
+/** A block's header and certificate, as a node encodes them. */
 export interface EncodedHead {
   readonly header: Uint8Array;
   readonly certificate: Uint8Array;
 }
 
-/** Two certified heads of one height. */
+/** Two certified heads at the same height. */
 export type ForkHeads = readonly [EncodedHead, EncodedHead];
 
-/** What a file about two heads says besides them. */
+/** The supporting data in a fork proof. */
 export interface ForkContext {
-  /** From the genesis to the heads. */
+  /** The validator changes from the genesis to the heads. */
   readonly changes?: readonly SetChange[];
-  /** The institutions of `unnamedSigners`, in its order, out of a certified state. */
+  /** A state proof of the institutions that `unnamedSigners` returns, in the same order. */
   readonly names?: StateEvidence;
 }
 
-/** Who signed both heads and is not of the genesis: what `ForkContext.names` has to prove. @throws ClientError `proof-invalid` */
+/**
+ * The signers of both heads that are not in the genesis. `ForkContext.names` must prove their names.
+ * @throws ClientError `proof-invalid`
+ */
 export function unnamedSigners(
   backend: Backend,
   genesis: Genesis,
@@ -81,7 +86,10 @@ function forkProof(heads: ForkHeads, { changes = [], names }: ForkContext): Uint
   });
 }
 
-/** The alarm: two certified blocks of one height. @throws ClientError `proof-invalid` when they are no such thing. */
+/**
+ * Encodes the proof of a fork.
+ * @throws ClientError `proof-invalid` unless the heads are two certified blocks at one height
+ */
 export function encodeTwoCertificates(
   backend: Backend,
   genesis: Genesis,
@@ -122,7 +130,7 @@ function checkTwoCertificates(
   const heads = expectList(map['heads'], 2, 2, 'heads').map((value) => {
     const head = expectMap(value, ['header', 'certificate'], 'head');
     const [bytes, certificate] = [expectProofBytes(head.header), expectProofBytes(head.certificate)];
-    // A block of a set's last height may promise another set than the one that came: later changes say nothing of it.
+    // Ignore later changes: a forked block at a set's last height may name a different next set.
     const { height } = decodeHeader(bytes);
     const before = changes.filter((change) => decodeHeader(change.header).height < height);
     const header = verifyHead(backend, genesis, bytes, certificate, before);
@@ -163,7 +171,7 @@ const namesFieldKeys = (value: unknown): string[] =>
 const nonGenesisIds = (genesis: Genesis, ids: readonly Uint8Array[]): Uint8Array[] =>
   ids.filter((id) => !genesis.institutions.some((institution) => equalBytes(institution.id, id)));
 
-/** The institutions as the state under a certified head has them; none when the file proves no names. */
+/** Reads the institutions from the file's state proof. Returns none if the file has no such proof. */
 function provenInstitutionNames(
   history: ValidatorHistory,
   joined: readonly Uint8Array[],

@@ -3,31 +3,31 @@ import { decodeGenesis, type Genesis } from '#consensus/ledger';
 import { assertProof } from './assert-proof.ts';
 import { ClientError, toProofError } from '../client-error.ts';
 
-/** What a file shows to anybody who has the genesis. */
+/** The kinds of proof file. Anybody who has the genesis can verify one. */
 export const PROOF_FORMATS = [
-  /** One delegated access: who, what, when, under which grant, and what the proxies did for it. */
+  /** One delegated access: who opened what and when, under which grant, and the proxies' answers. */
   'phr-mesh-receipt',
-  /** One emergency: who asked, who vouched, and which institutions released what to whom. */
+  /** One emergency: who requested it, who countersigned it, and which institutions released what to whom. */
   'phr-mesh-emergency-receipt',
-  /** A proxy's signed answer that its own proof does not support. */
+  /** A proxy's signed answer with an invalid conversion proof. */
   'phr-mesh-false-conversion',
-  /** Two certified blocks of one height. */
+  /** Two certified blocks at the same height. */
   'phr-mesh-two-certificates',
 ] as const;
 export type ProofFormat = (typeof PROOF_FORMATS)[number];
 
-/** What the file says of itself in words: computed again from the proof by whoever verifies. */
+/** A file's human-readable summary. The verifier recomputes it from the proof. */
 export type ProofFacts = Readonly<Record<string, string | number | readonly string[]>>;
 
-/** 64 items of an access request with their headers, a proof, and the answers of 64 proxies, in base64url. */
+/** Fits an access request's 64 items with their headers, a proof and 64 proxies' answers, in base64url. */
 export const PROOF_FILE_BYTES_MAX = 8 * 1024 * 1024;
 
-/** The file: one line of JSON, the same bytes for the same facts and proof. `proof` is canonical DAG-CBOR. */
+/** Encodes a proof file deterministically, as one line of JSON. `proof` is canonical DAG-CBOR. */
 export function encodeProofEnvelope(format: ProofFormat, facts: ProofFacts, proof: Uint8Array): Uint8Array {
   return utf8(`${JSON.stringify({ format, version: 1, facts, proof: toBase64Url(proof) })}\n`);
 }
 
-/** Format and proof of a file; says nothing of its truth. @throws ClientError `input-invalid` */
+/** Reads a file's format and proof without verifying them. @throws ClientError `input-invalid` */
 export function readProofFile(file: Uint8Array): { format: ProofFormat; proof: Uint8Array } {
   try {
     if (file.length > PROOF_FILE_BYTES_MAX) throw new RangeError('too large');
@@ -43,9 +43,9 @@ export function readProofFile(file: Uint8Array): { format: ProofFormat; proof: U
 }
 
 /**
- * Verifies a file of one format. The proof is checked by `check`, which also says what it shows; the file must then be,
- * byte for byte, the one that frames exactly that: no byte of it is without a meaning.
- * @throws ClientError `input-invalid` for something else than such a file, `proof-invalid`.
+ * Verifies a proof file of the given format. `check` verifies the proof and returns its facts. The file must
+ * then equal their encoding byte for byte, so that it contains nothing unverified.
+ * @throws ClientError `input-invalid` if it is not a file of this format, `proof-invalid`
  */
 export function verifyProofEnvelope<T>(
   format: ProofFormat,
@@ -66,7 +66,9 @@ export function verifyProofEnvelope<T>(
   return checked.value;
 }
 
-/** Answers of enough institutions, each once: in the order of their share indices, so that a proof has one form. */
+/**
+ * Requires a threshold of answers in strictly increasing order of share index, so that a proof is canonical.
+ */
 export function assertThresholdAnswers(
   answers: readonly { readonly index: number }[],
   { threshold }: { readonly threshold: number },
@@ -76,7 +78,7 @@ export function assertThresholdAnswers(
   assertProof(answers.length >= threshold, 'fewer institutions than the threshold');
 }
 
-/** Name of an institution, of the genesis or of the holders given; its id when it is neither. */
+/** Looks up an institution's name in the genesis and in `holders`. Falls back to its id in hex. */
 export function resolveInstitutionName(
   genesis: Genesis,
   node: Uint8Array,

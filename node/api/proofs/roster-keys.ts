@@ -12,7 +12,10 @@ import {
   type Get,
 } from '#consensus/ledger';
 
-/** What proves the roster: the list and its length, every institution, and the proposals that admitted some. */
+/**
+ * The state keys that prove the roster: the list and its length, each institution, and the admission
+ * proposals.
+ */
 export function rosterKeys(
   institutions: readonly Uint8Array[],
   admissions: readonly Uint8Array[],
@@ -26,7 +29,7 @@ export function rosterKeys(
   ];
 }
 
-/** What the same proof shows about replaced node keys and changed administrators. */
+/** The additional state keys that prove replaced node keys and changed administrators. */
 export const rosterUpdateKeys = (institutions: readonly Uint8Array[]): Uint8Array[] => [
   stateKeys.formerNodeKeys(),
   ...institutions.map(stateKeys.administrators),

@@ -2,14 +2,14 @@ import { expectMap } from '#crypto';
 import { provenReader, verifyProof, type Get, type ValidatorHistory } from '#consensus/ledger';
 import { expectProofBytes } from './assert-proof.ts';
 
-/** For canonical DAG-CBOR. */
+/** Prepares state evidence for encoding as canonical DAG-CBOR. */
 export const stateEvidenceToCbor = ({ header, certificate, proof }: StateEvidence): object => ({
   header,
   certificate,
   proof,
 });
 
-/** Shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
+/** Checks only the shape. @throws CryptoError `encoding`, ClientError `proof-invalid` */
 export function parseStateEvidence(value: unknown): StateEvidence {
   const map = expectMap(value, ['header', 'certificate', 'proof'], 'state');
   return {
@@ -19,7 +19,11 @@ export function parseStateEvidence(value: unknown): StateEvidence {
   };
 }
 
-/** The state under a head that a quorum certified; `entries` throws for a key that the file does not prove. @throws LedgerError */
+/**
+ * Verifies that a quorum certified the header, and returns a reader of its state. `entries` throws for a key
+ * that the proof does not cover.
+ * @throws LedgerError
+ */
 export function verifyStateEvidence(
   history: ValidatorHistory,
   { header, certificate, proof }: StateEvidence,

@@ -4,7 +4,7 @@ import { ValidatorHistory, type Genesis, type SetChange } from '#consensus/ledge
 import { SET_CHANGES_MAX } from '../schemas/ledger.ts';
 import { expectProofBytes } from './assert-proof.ts';
 
-/** For canonical DAG-CBOR, to be spread into a map: the field is there when there is something in it. */
+/** The `changes` field, to spread into a DAG-CBOR map. It is omitted when there are no changes. */
 export function setChangesField(changes: readonly SetChange[]): { changes?: object[] } {
   if (changes.length === 0) return {};
   return {
@@ -16,7 +16,7 @@ export function setChangesField(changes: readonly SetChange[]): { changes?: obje
   };
 }
 
-/** The validators from the genesis along changes that a file carries. @throws LedgerError `head-invalid` */
+/** Builds the validator history by applying `changes` to the genesis. @throws LedgerError `head-invalid` */
 export function buildValidatorHistory(
   backend: Backend,
   genesis: Genesis,
@@ -27,12 +27,15 @@ export function buildValidatorHistory(
   return history;
 }
 
-/** The name of the field, if the map has it. */
+/** Returns `['changes']` if the map has that field, and otherwise an empty list. */
 export function setChangesFieldKeys(value: unknown): string[] {
   return typeof value === 'object' && value !== null && 'changes' in value ? ['changes'] : [];
 }
 
-/** Inverse of `setChangesField` on the whole map; shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
+/**
+ * Reads the field of `setChangesField` from a map, checking only its shape.
+ * @throws CryptoError `encoding`, ClientError `proof-invalid`
+ */
 export function parseSetChanges(value: unknown): SetChange[] {
   if (typeof value !== 'object' || value === null || !('changes' in value)) return [];
   return expectList(value.changes, 1, SET_CHANGES_MAX, 'changes').map((one) => {

@@ -1,12 +1,12 @@
 import * as z from 'zod/mini';
 import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
-/** Hardened wraps of one passphrase: one for each institution but the account's own. */
+/** Maximum hardened wraps of one passphrase: one for each institution except the account's own. */
 export const HARDENED_WRAPS_MAX = 255;
 
 /** Maximum length of a credential's label. */
 export const LABEL_LENGTH_MAX = 80;
-/** How a root is wrapped; every kind opens the account alone. */
+/** The credentials that can wrap a root key. Each one opens the account by itself. */
 export const WRAP_KINDS = ['passphrase', 'passkey', 'recovery-code'] as const;
 export type WrapKind = (typeof WRAP_KINDS)[number];
 /** A sealed box of at most ACCOUNT_BOX_BYTES_MAX bytes. */
@@ -20,8 +20,9 @@ const credentialProof = z.strictObject({
 export type CredentialProof = z.infer<typeof credentialProof>;
 
 /**
- * `box` holds the root, `label` the person's name for this credential; the node opens neither. `doors`: the same under the
- * evaluation of each institution that took part, the one of `lookup` among them.
+ * `box` holds the root key and `label` the person's name for this credential; the node can open neither.
+ * `doors` has a hardened wrap of the root key for each institution that evaluated the passphrase, including
+ * the wrap under `lookup`.
  */
 export const wrapRequestSchema = z.strictObject({
   lookup: hex32,
@@ -48,16 +49,18 @@ export const wrapsSchema = z.object({
 });
 export const unlockRequestSchema = z.strictObject({ lookup: hex32 });
 /**
- * An unknown id gets a box too, which nothing opens. `isFormer`: this hardened wrap belongs to a wrap that was made with a passphrase
- * alone and should be replaced.
+ * An unknown id also gets a box, which no key opens. `isFormer` means that this hardened wrap belongs to a
+ * wrap that was made with a passphrase alone and should be replaced.
  */
 export const unlockedSchema = z.object({ box: base64Url, isFormer: z.optional(z.boolean()) });
 
-/** `keys`: the hash of the public keys that a recovery gave, made as an id is. */
+/** `keys` is the hash of the public keys that a recovery installed, computed like a person's id. */
 export const recoveredRequestSchema = z.strictObject({ keys: hex32 });
 export const recoveredSchema = z.object({ person: z.nullable(hex32) });
 
-/** What a passphrase gives, blinded, for other institutions to evaluate; all of them for a new passphrase. */
+/**
+ * A blinded value derived from a passphrase, for other institutions to evaluate. With `isNew`, all are asked.
+ */
 export const hardeningRequestSchema = z.strictObject({ blinded: hex32, isNew: z.boolean() });
 /**
  * `hasFormer`: the node has passphrases of an earlier release that it has not upgraded yet. `hostSignature`: the node's
@@ -71,9 +74,9 @@ export const hardeningSchema = z.object({
   hostSignature: z.optional(base64Url),
 });
 
-/** Of what a page said last, before it is sealed. */
+/** Maximum size of a cached view before it is sealed. */
 export const VIEW_BYTES_MAX = 256 * 1024;
-/** What a page said last, sealed by who read it. `view` names it without saying which page it is. */
+/** A page's cached content, sealed by its reader. `view` identifies it without revealing which page it is. */
 export const viewRequestSchema = z.strictObject({
   view: hex32,
   box: boundedBase64Url(1, Math.ceil(((VIEW_BYTES_MAX + 512) * 4) / 3)),

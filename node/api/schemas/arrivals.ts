@@ -5,7 +5,7 @@ import { base64Url, boundedBase64Url, hex32 } from './fields.ts';
 const ARRIVAL_NOTE_KINDS = ['list', 'confirmation'] as const;
 export type ArrivalNoteKind = (typeof ARRIVAL_NOTE_KINDS)[number];
 export const ARRIVAL_NOTE_BYTES_MAX = { list: 132 * 1024, confirmation: 1024 } as const;
-/** Notes in one answer, and teams in one request. */
+/** Maximum notes in one answer. The limit for confirmations also bounds the teams in one request. */
 export const ARRIVAL_NOTES_MAX = { list: 4, confirmation: 256 } as const;
 
 const kind = z.enum(ARRIVAL_NOTE_KINDS);

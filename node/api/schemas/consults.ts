@@ -1,18 +1,21 @@
 import * as z from 'zod/mini';
 import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
-/** Characters of one note. */
+/** Maximum characters in one note. */
 export const ADVICE_LENGTH_MAX = 4000;
-/** Of its box: three bytes a character, padded, and what a box adds. */
+/** Maximum size of a note's box: three bytes for each character, plus padding and the box's overhead. */
 export const ADVICE_BOX_BYTES_MAX = 14 * 1024;
-/** Notes of one of the two under one grant. */
+/** Maximum notes that each party can write under one grant. */
 export const ADVICE_NOTES_MAX = 32;
-/** Grants with notes that a person is told of, those with the newest first. */
+/** Maximum threads that are listed for a person, most recent first. */
 export const ADVICE_THREADS_MAX = 512;
 
 const adviceBox = boundedBase64Url(1, Math.ceil((ADVICE_BOX_BYTES_MAX * 4) / 3));
 
-/** One note twice: `box` for the other, `copy` for who wrote it. A `note` that is there already stays as it is. */
+/**
+ * One note, sealed as `box` for the recipient and as `copy` for the writer. An existing `note` id is not
+ * overwritten.
+ */
 export const adviceRequestSchema = z.strictObject({
   grant: hex32,
   note: hex32,
@@ -20,7 +23,7 @@ export const adviceRequestSchema = z.strictObject({
   copy: adviceBox,
 });
 export const adviceReadRequestSchema = z.strictObject({ grant: hex32 });
-/** In the order in which they came. */
+/** A thread's notes, in order of arrival. */
 export const adviceNotesSchema = z.object({
   notes: z
     .array(z.object({ note: hex32, isOwn: z.boolean(), box: base64Url }))
@@ -36,8 +39,8 @@ export const adviceThreadsSchema = z.object({
 export interface ConsultThread {
   readonly grant: Uint8Array;
   readonly patient: Uint8Array;
-  /** The reader gave the grant. */
+  /** Whether the reader issued the grant. */
   readonly isIssuer: boolean;
-  /** Notes of the other since the reader last fetched them. */
+  /** Number of notes from the other party since the reader last fetched the thread. */
   readonly unread: number;
 }

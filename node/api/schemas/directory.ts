@@ -2,12 +2,12 @@ import * as z from 'zod/mini';
 import { base64Url, hex32, integer } from './fields.ts';
 import { certifiedHeadSchema } from './ledger.ts';
 
-/** Lists that one request asks about, and lines of an answer, of all lists together. */
+/** Maximum lists in one request, and maximum entries in one answer over all its lists. */
 export const DIRECTORY_LISTS_MAX = 64;
 export const DIRECTORY_LINES_MAX = 2_048;
 const SIGNERS_MAX = 255;
 
-/** The newest lines of some lists, or those before a position; at most `lines` of each. */
+/** Requests up to `lines` entries of each list: the newest, or those before a position. */
 export const directoryRequestSchema = z.strictObject({
   lists: z
     .array(z.strictObject({ list: hex32, before: z.optional(integer.check(z.gte(1))) }))
@@ -16,8 +16,9 @@ export const directoryRequestSchema = z.strictObject({
 });
 
 /**
- * `ends` proves how far the lists go whose newest lines were asked for: a map with `root`, which validators signed for the
- * block of the header. Of each list the lines in order, and the hash over all before them.
+ * `ends` proves the heads of the lists whose newest entries were requested, against a `root` that validators
+ * signed for the header's block. `lists` has each list's entries in order, and the hash of all earlier
+ * entries.
  */
 export const directorySchema = z.object({
   ends: z.optional(

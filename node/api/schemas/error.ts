@@ -16,7 +16,7 @@ export const errorSchema = z.object({
   error: z.object({
     code: z.string(),
     message: z.string(),
-    /** What is safe in spite of the error. */
+    /** What is still safe despite the error. */
     safe: z.string(),
     /** What the person can do. */
     action: z.string(),

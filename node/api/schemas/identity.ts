@@ -1,14 +1,14 @@
 import * as z from 'zod/mini';
 import { base64Url, hex32, integer } from './fields.ts';
 
-/** The newest entries that a node lists of emergency searches, and of patients without identity tags. */
+/** Maximum entries in the lists of emergency searches and of patients without identity tags. */
 export const IDENTITY_LIST_MAX = 1_000;
 
 /** Why an identity is evaluated. Each purpose has its own hourly limit, so that one kind of work cannot stop another. */
 export const IDENTITY_PURPOSES = ['check', 'search', 'emergency'] as const;
 export type IdentityPurpose = (typeof IDENTITY_PURPOSES)[number];
 
-/** Points of `blinded` are inputs that only the asking client can name. */
+/** The points in `blinded` hide their inputs from everybody but the requesting client. */
 export const identitiesRequestSchema = z.strictObject({
   applicant: hex32,
   blinded: z.array(hex32).check(z.minLength(1), z.maxLength(2)),
@@ -27,7 +27,7 @@ export const identityLimitSchema = z.object({
  */
 export type IdentityLimit = z.infer<typeof identityLimitSchema>;
 
-/** Not judged by the node: a client checks each proof against the published key. */
+/** The node does not verify these answers. The client checks each proof against the published key. */
 export const identitiesSchema = z.object({
   answers: z.array(
     z.object({ node: hex32, evaluated: z.array(hex32).check(z.maxLength(2)), proof: base64Url }),
@@ -37,14 +37,16 @@ export const identitiesSchema = z.object({
 });
 export const identityKeySchema = z.object({ publicKey: hex32, signature: base64Url });
 
-/** One entry for each doctor and UTC day, newest first: the node's word. */
+/** One entry for each doctor and UTC day, newest first. The list is not proven. */
 export const emergencySearchesSchema = z.object({
   searches: z
     .array(z.object({ doctor: hex32, lastMs: integer, count: integer, emergencies: integer }))
     .check(z.maxLength(IDENTITY_LIST_MAX)),
 });
 
-/** Patients whom the node's institution enrolled without identity tags, newest first: the node's word. */
+/**
+ * Patients whom the node's institution enrolled without identity tags, newest first. The list is not proven.
+ */
 export const untaggedPatientsSchema = z.object({
   patients: z.array(hex32).check(z.maxLength(IDENTITY_LIST_MAX)),
 });

@@ -2,21 +2,24 @@ import * as z from 'zod/mini';
 import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
 export const STATE_KEYS_MAX = 512;
-/** Changes of the validators that a client follows; each puts or takes one institution. */
+/** Maximum validator changes that a client follows. */
 export const SET_CHANGES_MAX = 1024;
-/** As the ledger's: institutions that ever belonged. */
+/** Maximum number of past and present institutions, as in the ledger. */
 const INSTITUTIONS_LISTED_MAX = 255;
 
-/** Largest block that a registration may bring along. */
+/** Maximum size of the profile block that accompanies a registration. */
 export const PROFILE_BYTES_MAX = 24 * 1024;
-/** `profile`: the block that a `person.register` links. Whoever registers can not store anything yet. */
+/**
+ * `profile` is the block that a `person.register` links. It is sent here because an applicant cannot upload
+ * yet.
+ */
 export const submitRequestSchema = z.strictObject({
   transaction: base64Url,
   profile: z.optional(boundedBase64Url(0, Math.ceil((PROFILE_BYTES_MAX * 4) / 3))),
 });
 export const submittedSchema = z.object({ hash: hex32, height: integer });
 
-/** Half of what a mempool takes of one sender. */
+/** Half of the mempool's limit for one sender. */
 export const REPORTS_MAX = 32;
 /** Signed `access.report` transactions with consecutive nonces. */
 export const reportsRequestSchema = z.strictObject({
@@ -25,7 +28,10 @@ export const reportsRequestSchema = z.strictObject({
 export const reportedSchema = z.object({ heights: z.array(integer).check(z.maxLength(REPORTS_MAX)) });
 
 export const certifiedHeadSchema = z.object({ header: base64Url, certificate: base64Url });
-/** Changes of the validators since the genesis, oldest first: each with the last header that the old ones certified. */
+/**
+ * The validator changes since the genesis, oldest first, each with the last header that the outgoing set
+ * certified.
+ */
 export const setChangesSchema = z.object({
   changes: z
     .array(
@@ -49,7 +55,9 @@ export const provenStateSchema = z.object({
   proof: base64Url,
 });
 
-/** Every institution that ever belonged, the proposals that admitted some, and the proof of `rosterKeys` of both. */
+/**
+ * All past and present institutions, the proposals that admitted them, and the proof of their `rosterKeys`.
+ */
 export const institutionsSchema = z.object({
   ...provenStateSchema.shape,
   institutions: z.array(hex32).check(z.maxLength(INSTITUTIONS_LISTED_MAX)),
@@ -57,10 +65,10 @@ export const institutionsSchema = z.object({
 });
 
 export const ledgerBlockSchema = z.object({ block: base64Url, certificate: base64Url });
-/** Blocks in one answer, and bytes of them: the first comes whatever its size. */
+/** Maximum blocks and bytes in one answer. The first block is included whatever its size. */
 export const CHAIN_BLOCKS_MAX = 64;
 export const CHAIN_BYTES_MAX = 4 * 1024 * 1024;
-/** In order, without a hole, the first of the height that was asked for. */
+/** Consecutive blocks, starting at the requested height. */
 export const ledgerBlocksSchema = z.object({
   blocks: z.array(ledgerBlockSchema).check(z.minLength(1), z.maxLength(CHAIN_BLOCKS_MAX)),
 });

@@ -1,23 +1,23 @@
 import * as z from 'zod/mini';
 import { ABORT } from './fields.ts';
 
-/** What somebody can be told of by e-mail. */
+/** The topics of email notifications. */
 export const MAIL_TOPICS = ['emergency', 'request', 'news'] as const;
 export type MailTopic = (typeof MAIL_TOPICS)[number];
 export const MAIL_LANGUAGES = ['en', 'ar'] as const;
 export type MailLanguage = (typeof MAIL_LANGUAGES)[number];
 
-/** RFC 5321 has 64 and 255 octets; what stands between the quotes of a quoted one is not taken. */
+/** RFC 5321 allows 64 octets before the @ and 255 after it. Quoted local parts are not accepted. */
 const ADDRESS =
   /^[\w.!#$%&'*+/=?^`{|}~-]{1,64}@([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)+[A-Za-z]{2,63}$/;
 export const MAIL_ADDRESS_LENGTH_MAX = 254;
 const topics = z.array(z.enum(MAIL_TOPICS)).check(z.maxLength(MAIL_TOPICS.length));
 
-/** `isOffered`: the institution has a mail server for it. Without an address nothing is mailed. */
+/** `isOffered` means that the institution has a mail server. No mail is sent without an address. */
 export const mailSchema = z.object({ isOffered: z.boolean(), address: z.optional(z.string()), topics });
 export type MailPreferences = { isOffered: boolean; address?: string | undefined; topics: MailTopic[] };
 
-/** A new address gets a code first, and no other mail before that was said back. */
+/** A new address is sent a confirmation code, and gets no other mail until that code is entered. */
 export const mailRequestSchema = z.strictObject({
   address: z.string().check(z.trim(), z.maxLength(MAIL_ADDRESS_LENGTH_MAX, ABORT), z.regex(ADDRESS, ABORT)),
   topics,

@@ -44,5 +44,5 @@ export const olderClientsSchema = z.object({
     )
     .check(z.maxLength(INSTITUTIONS_MAX)),
 });
-/** One member's own word about its clients. `report` is null if its node did not answer. */
+/** One member's unproven report on its clients. `report` is null if its node did not answer. */
 export type OlderClients = z.infer<typeof olderClientsSchema>['members'][number];

@@ -3,7 +3,10 @@ import { SEARCH_TAG_BYTES } from '#crypto';
 import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
 import { ABORT, base64Url, hex32, integer } from './fields.ts';
 
-/** Lanes that one request asks about, anchors of an answer, and bytes of it: the first anchor comes whatever its size. */
+/**
+ * Maximum lanes in one request, and anchors and bytes in one answer. The first anchor is included whatever
+ * its size.
+ */
 export const LOG_STRETCHES_MAX = 64;
 export const LOG_ANCHORS_MAX = 16_384;
 export const LOG_BYTES_MAX = 4 * 1024 * 1024;
@@ -30,7 +33,7 @@ export const logBatchRequestSchema = z.strictObject({
 export const TAG_QUERY_SIZES = [512, 1024, 2048, 4096] as const;
 const textLengthOf = (tags: number): number => Math.ceil((tags * SEARCH_TAG_BYTES * 4) / 3);
 
-/** `tags`: one behind the other, in their own order. */
+/** `tags` is the concatenation of the tags, in sorted order. */
 export const tagsRequestSchema = z.strictObject({
   patient: hex32,
   tags: z.string().check(
@@ -39,17 +42,17 @@ export const tagsRequestSchema = z.strictObject({
     z.refine(({ length }) => TAG_QUERY_SIZES.some((tags) => length === textLengthOf(tags))),
   ),
 });
-/** A bit for each tag, the lowest first: whether a record of the patient has it. The node's word, not proven. */
+/** One bit for each tag, least significant first, set if one of the patient's records has it. Not proven. */
 export const tagsFoundSchema = z.object({ found: base64Url });
 
-/** As whose lane a patient's log has the erasures of her records: nobody has this id. */
+/** The reserved writer id of the lane that lists a patient's erasures. */
 export const ERASURE_LANE = new Uint8Array(32);
 
-/** Where an erasure stands in that lane: in the order of the chain. */
+/** An erasure's position in that lane, which follows the order of the chain. */
 export const erasurePosition = (height: number, index: number): number =>
   height * BLOCK_TRANSACTIONS_MAX + index;
 
-/** The records of a writer with these sequences, `to` left out. */
+/** A range of one writer's sequences, excluding `to`. */
 export interface LaneRange {
   readonly writer: Uint8Array;
   readonly from: number;

@@ -3,14 +3,16 @@ import { base64Url, boundedBase64Url, cidText, hex32, integer } from './fields.t
 
 export const STORE_REQUEST_BYTES_MAX = 4 * 1024 * 1024;
 export const STORE_CONTENT_TYPE = 'application/vnd.ipld.dag-cbor';
-/** Blocks that one request reads, and bytes after which no further one is added to the answer. */
+/** Maximum blocks in one read request, and the size after which no more are added to the answer. */
 export const STORE_READ_LINKS_MAX = 128;
 export const STORE_READ_BYTES_MAX = 1024 * 1024;
 
 /** Body of `POST /store`, DAG-CBOR: `{ blocks: [{ codec: 'raw'|'dag-cbor', bytes }] }`. */
 export const storedSchema = z.object({ cids: z.array(cidText) });
 
-/** The answer is a DAG-CBOR list in the same order: bytes, or null for what the node does not have at hand. */
+/**
+ * The answer is a DAG-CBOR list in the same order, with null for each block that is not readily available.
+ */
 export const storeReadRequestSchema = z.strictObject({
   cids: z.array(cidText).check(z.minLength(1), z.maxLength(STORE_READ_LINKS_MAX)),
 });
@@ -23,7 +25,7 @@ export const receiptsSchema = z.object({
   receipts: z.array(z.object({ node: hex32, signature: base64Url })),
 });
 
-/** `without`: nodes that are not asked (again), because they have answered, honestly or not. */
+/** `without` lists the nodes to skip because they have already answered, validly or not. */
 export const conversionsRequestSchema = z.strictObject({
   access: hex32,
   without: z.optional(z.array(hex32).check(z.maxLength(64))),
@@ -34,13 +36,15 @@ export const conversionsSchema = z.object({
   refusals: z.array(z.object({ node: hex32, code: z.string() })),
 });
 
-/** Whether readings are wanted soon, because somebody looks at them: the node's word. */
+/** Whether somebody is viewing the record, so that readings should be sent promptly. Not proven. */
 export const watchedSchema = z.object({ watched: z.boolean() });
 
 /** See node/backup/block-request.ts. The answer is a DAG-CBOR list of bytes or null. */
 export const backupBlocksRequestSchema = z.strictObject({ request: boundedBase64Url(1, 16_384) });
 
-/** What was backed up of this node and whether a check found it whole: its operator's word, newest first. */
+/**
+ * This node's backups and their verification results, newest first, as its operator's commands recorded them.
+ */
 export const backupsSchema = z.object({
   backups: z
     .array(
@@ -56,11 +60,16 @@ export const backupsSchema = z.object({
 });
 export type NodeBackup = z.infer<typeof backupsSchema>['backups'][number];
 
-/** On what the ledger lets a node give out its part of a shared key: an open emergency, a finished recovery. */
+/**
+ * The grounds on which a node may release its part of a deposit: an open emergency or a finished recovery.
+ */
 export const RELEASE_GROUNDS = ['emergency', 'recovery'] as const;
 export type ReleaseGround = (typeof RELEASE_GROUNDS)[number];
 
-/** `items`: the records to open, none for the shared bytes alone; `id`: an emergency, or the person who recovers. */
+/**
+ * `id` names the emergency, or the person whose account is being recovered. `items` lists the records to
+ * open, and is empty if only the deposited bytes are wanted.
+ */
 export const releasesRequestSchema = z.strictObject({
   ground: z.enum(RELEASE_GROUNDS),
   id: hex32,
@@ -76,7 +85,7 @@ export const keyAnswersRequestSchema = z.strictObject({
   without: z.optional(z.array(hex32).check(z.maxLength(64))),
 });
 
-/** What the node's own proxy refused, the newest of it: the node's word, not proven. Times of the first and last try. */
+/** The recent refusals of the node's own proxy, with the times of the first and last attempt. Not proven. */
 export const refusalsSchema = z.object({
   refusals: z.array(
     z.object({

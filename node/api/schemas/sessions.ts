@@ -12,19 +12,22 @@ export const sessionRequestSchema = z.strictObject({
   toObject: z.optional(z.boolean()),
 });
 export const sessionSchema = z.object({ token: base64Url, expiresAtMs: integer });
-/** Whose session it is, and 32 bytes under which a browser may keep that account for its next page. */
+/**
+ * The session's owner, and a 32-byte key with which a browser may store the unlocked account across page
+ * loads.
+ */
 export const wrappingKeySchema = z.object({ person: hex32, key: base64Url });
 
 export const sessionsSchema = z.object({
   sessions: z.array(
     z.object({
-      /** Names the session to its owner; opens nothing. */
+      /** Identifies the session to its owner. It is not a credential. */
       id: z.string().check(z.regex(/^[0-9a-f]{32}$/, ABORT)),
       openedAtMs: integer,
       usedAtMs: integer,
-      /** The one that asks. */
+      /** Whether this is the session that made the request. */
       current: z.boolean(),
-      /** Words of a fixed list, out of what the browser said of itself. */
+      /** Names from a fixed list, derived from the User-Agent header. */
       browser: z.string(),
       system: z.string(),
     }),

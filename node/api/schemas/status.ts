@@ -1,19 +1,19 @@
 import * as z from 'zod/mini';
 import { base64Url, hex32, integer } from './fields.ts';
 
-/** How the records are held: numbers of records. */
+/** The state of replication, in numbers of records. */
 const copiesSchema = z.object({
-  /** Records that are to be kept. */
+  /** Records that must be retained. */
   records: integer,
-  /** With fewer copies than there are to be; those that are away or lost are among them. */
+  /** Records with too few copies, including those counted in `away` and `lost`. */
   short: integer,
-  /** Held by no institution in reach, while some are away. */
+  /** Records that no reachable institution holds, while some institutions have not been asked. */
   away: integer,
-  /** Held by nobody: every institution was asked. */
+  /** Records that nobody holds, after every institution was asked. */
   lost: integer,
-  /** Until all copies are there, at the present pace; null while it is not known. */
+  /** Estimated time until all copies exist; null if unknown. */
   secondsLeft: z.nullable(integer),
-  /** Sealed blocks beside records (keyrings, shares of keys) that this node still lacks, counted to 1,000. */
+  /** Attachments (keyrings, key shares) that this node still lacks, counted up to 1,000. */
   attachments: z.optional(integer),
 });
 export type CopyStatus = z.infer<typeof copiesSchema>;
@@ -26,7 +26,7 @@ const basicValidatorSchema = z.object({
   name: z.string(),
   self: z.boolean(),
   connected: z.boolean(),
-  /** Height of the newest signed head statement heard from it, or null. */
+  /** Height in the newest signed head statement received from this validator, or null. */
   height: z.nullable(integer),
 });
 
@@ -51,7 +51,10 @@ export const basicStatusSchema = z.object({
   validators: z.array(basicValidatorSchema),
   mempool: integer,
   startedAtMs: integer,
-  /** Present once two certified blocks of one height were seen: `evidence` proves it to anybody with the genesis. */
+  /**
+   * Present once two certified blocks were seen at one height. Anybody with the genesis can verify
+   * `evidence`.
+   */
   fork: z.optional(z.object({ height: integer, evidence: base64Url })),
 });
 
@@ -61,7 +64,9 @@ export const statusSchema = z.object({
   validators: z.array(
     z.object({
       ...basicValidatorSchema.shape,
-      /** The newest version of the ledger's rules that its node says it knows, and its release; null: it has not said. */
+      /**
+       * The newest rules version that its node supports, and its release; null if it has not reported them.
+       */
       rules: z.optional(z.nullable(integer)),
       release: z.optional(z.nullable(z.string())),
       /** Why a connected member casts no votes: it may have lost earlier ones, or it has stopped reporting its height. */
@@ -88,7 +93,7 @@ export const statusSchema = z.object({
       approvals: z.array(z.object({ term: integer, institution: hex32 })),
     }),
   ),
-  /** How far the others' clocks are ahead of this node's. */
+  /** How far the other members' clocks are ahead of this node's. */
   othersAheadMs: z.optional(integer),
   /** While this node's votes are paused: how far its clock jumped, and what it reads now. */
   clockJump: z.optional(z.object({ byMs: integer, nowMs: integer })),
@@ -100,23 +105,29 @@ export const statusSchema = z.object({
   failingRoutes: z.optional(z.array(z.string())),
   /** People whose urgent mail has failed and is being retried, and those whose address refused one in the last day. */
   urgentMail: z.optional(z.object({ undelivered: integer, bounced: integer })),
-  /** Versions of the ledger's rules: of the next block, the newest that this node knows, and a change to come. */
+  /**
+   * Versions of the ledger rules: in force for the next block, the newest supported here, and a scheduled
+   * change.
+   */
   rules: z.optional(
     z.object({
       inForce: integer,
       known: integer,
       next: z.nullable(z.object({ version: integer, fromHeight: integer })),
-      /** What follows those in force: as decided, else the newest that any member's node knows; null when there is none. */
+      /**
+       * The next version: the one decided, or else the newest that any member supports; null if there is
+       * none.
+       */
       coming: z.nullable(integer),
     }),
   ),
   /** How many network keys have settled, how many wait to be created or re-shared, and which members have yet to confirm. */
   networkKey: z.optional(z.object({ settled: integer, pending: integer, waitingFor: z.array(hex32) })),
-  /** Once this node has counted. */
+  /** Present once this node has counted the copies. */
   copies: z.optional(copiesSchema),
-  /** What was missing on this node's disk when it started, and is not there again. */
+  /** The parts that were missing from this node's disk at start-up and have not been restored yet. */
   lost: z.optional(z.array(z.enum(LOST_PARTS))),
-  /** What a node that began without a ledger still takes from others: parts of the state, then the older blocks. */
+  /** The progress of a snapshot sync: first the state, then the older blocks. */
   joining: z.optional(z.object({ part: z.enum(['state', 'blocks']), done: integer, all: integer })),
   /** Free space, the files found damaged in the last week, and how many of those the node has not replaced. */
   disk: z.optional(z.object({ space: z.enum(['ok', 'low', 'full']), damaged: integer, unrepaired: integer })),
@@ -147,16 +158,17 @@ export const statusSchema = z.object({
   isFetchingAccounts: z.optional(z.boolean()),
   /** Folders that a restore or a repair has set aside, and that are not deleted yet. */
   setAside: z.optional(integer),
-  /** The end of the certificate for TLS, where the node itself serves one. */
+  /** When the TLS certificate expires, if the node serves TLS itself. */
   certificateExpiresAtMs: z.optional(integer),
 });
 /** A node's report on itself and the network. */
 export type NodeStatus = z.infer<typeof statusSchema>;
 
 /**
- * Server-sent events of `GET /events`: `event: block|status|peer`, data as below, and `event: session` with
- * `{"state":"ended"}` when the session that the view was opened with is over: whoever sees it locks; `"closed"` when the
- * account, or the key that opened it, may hold none any more: then nothing of it stays in the window.
+ * The data of a `block` event. `GET /events` sends the server-sent events `block`, `status`, `peer` and
+ * `session`. A `session` event with `{"state":"ended"}` means that the stream's session has ended, and the
+ * page locks. `"closed"` means that the account, or the key that opened it, may no longer hold a session, and
+ * the page clears all of its data.
  */
 export const blockEventSchema = z.object({
   height: integer,
