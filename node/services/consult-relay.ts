@@ -19,7 +19,7 @@ export const CONSULT_LIMITS = {
   responseBytesMax: 64,
   concurrentMax: 8,
 } as const;
-/** Of one writer, at each node: more than anybody types. */
+/** Limit for one writer at each node, well above what a person can type. */
 export const CONSULT_NOTES_PER_HOUR = 120;
 const TIMEOUT_MS = 10_000;
 const SWEEP_MS = 3_600_000;
@@ -30,11 +30,11 @@ export interface ConsultRelayInit extends Pick<HardeningInit, 'nodeId' | 'reques
   /** The newest state. */
   readonly get: Get;
   readonly rows: ConsultRows;
-  /** Once for each note that has come for somebody here. */
+  /** Called once for each new note that arrives for a user of this node. */
   readonly onArrival: (reader: Uint8Array) => void;
 }
 
-/** A note on its way to the other of the two. */
+/** A note in transit to the other party of a grant. */
 export interface RelayedNote {
   readonly writer: Uint8Array;
   readonly grant: Uint8Array;
@@ -43,8 +43,9 @@ export interface RelayedNote {
 }
 
 /**
- * Carries sealed notes between the issuer of a grant and the doctor who was given it, from the home of one to the home of the
- * other. The ledger has no kind for them, and any that it has would stand in the patient's list as something else.
+ * Relays sealed notes between the issuer of a grant and the doctor who received it, from one's home node to
+ * the other's. Notes bypass the ledger: it has no transaction kind for them, and any existing kind would
+ * appear in the patient's access history as something else.
  */
 export class ConsultRelay {
   readonly #init: ConsultRelayInit;
@@ -67,8 +68,9 @@ export class ConsultRelay {
   }
 
   /**
-   * The writer's own copy is kept last: what she reads as sent has arrived.
-   * @throws ServiceError `forbidden`, `quota-reached`, `rate-limited`; `unavailable` when the other's home did not take it
+   * Delivers a note. The writer's copy is stored last, so a note that she sees as sent has been delivered.
+   * @throws ServiceError `forbidden`, `quota-reached`, `rate-limited`; `unavailable` if the recipient's node
+   * did not accept it
    */
   async send(
     { copy, ...posted }: RelayedNote & { readonly copy: Uint8Array },
@@ -80,7 +82,7 @@ export class ConsultRelay {
     this.#requireRoom(posted.writer, parties.grant, own);
     if (equalBytes(parties.reader.home, nodeId)) this.#take(posted, parties);
     else await this.#carry(posted, parties.reader.home, signal);
-    // Other notes of the writer may have come meanwhile.
+    // Check again, because the writer may have sent other notes meanwhile.
     this.#requireRoom(posted.writer, parties.grant, own);
     this.#store.keep(posted.writer, parties.grant, own, clock.now());
   }
@@ -98,7 +100,10 @@ export class ConsultRelay {
     }
   }
 
-  /** After each block; the first after a start sweeps too, for an erasure that a crash came between. */
+  /**
+   * Sweeps hourly and after an erasure. The first block after a start also sweeps, in case a crash
+   * interrupted one.
+   */
   committed(events: readonly Pick<LedgerEvent, 'kind'>[]): void {
     const nowMs = this.#init.clock.now();
     if (nowMs - this.#sweptAtMs < SWEEP_MS && !events.some(({ kind }) => kind === 'person.erase')) return;
@@ -120,8 +125,9 @@ export class ConsultRelay {
   }
 
   /**
-   * Only while the grant runs, so that who takes it back hears no more; and not with researchers, who are not to reach the
-   * people behind their data. `from` speaks for its own people alone.
+   * Authorizes a note. The grant must be active, so that revoking it stops further notes. The delegate must
+   * be a doctor, because researchers must not contact the people behind their data. The node `from` may send
+   * notes only for its own users.
    */
   #admit({ writer, grant: id }: RelayedNote, from: Uint8Array): Parties {
     const { get, clock } = this.#init;

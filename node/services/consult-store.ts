@@ -3,20 +3,20 @@ import { readPerson, type Get, type Grant } from '#consensus/ledger';
 import { ADVICE_NOTES_MAX, ADVICE_THREADS_MAX, type ConsultThread } from '#node/api';
 import type { LedgerStore, PrivateRow } from '#storage';
 
-/** reader | grant -> `Thread`: small, since every open page asks for them again and again. */
+/** reader | grant -> `Thread`. These rows are kept small, because every open page polls them. */
 const THREADS = 'advice-threads';
 /** reader | grant | note -> box */
 const BOXES = 'advice-boxes';
 const ID_BYTES = 32;
 const THREAD_BYTES_MAX = 8 * 1024;
-/** After the day on which the grant was to end. Advice that is to last belongs into the record. */
+/** How long notes are kept after the grant's expiry date. Advice that must last belongs in the record. */
 export const CONSULT_RETENTION_MS = 366 * 86_400_000;
 
 export type ConsultRows = Pick<LedgerStore, 'get' | 'write' | 'range' | 'list' | 'scrub'>;
 
 export interface StoredConsultNote {
   readonly note: Uint8Array;
-  /** The reader wrote it. */
+  /** Whether the reader wrote the note. */
   readonly isOwn: boolean;
   readonly box: Uint8Array;
 }
@@ -27,24 +27,27 @@ interface Thread extends Omit<ConsultThread, 'grant'> {
   readonly untilMs: number;
 }
 
-/** Sealed notes under grants, for the people of this institution: rows of this node alone. */
+/** Stores the sealed consult notes of this institution's users, in the node's private rows. */
 export class ConsultStore {
   readonly #rows: ConsultRows;
-  /** Deleted rows may still lie in the logs of the database. */
+  /** Whether deleted rows may remain in the database's logs. */
   #isUnscrubbed = false;
 
   constructor(rows: ConsultRows) {
     this.#rows = rows;
   }
 
-  /** False when its writer has written too many under this grant. */
+  /** False if the note's writer has reached the limit for this grant. */
   hasRoom(reader: Uint8Array, grant: Uint8Array, { note, isOwn }: Omit<StoredConsultNote, 'box'>): boolean {
     const notes = this.#thread(concatBytes(reader, grant))?.notes ?? [];
     const isKnown = notes.some((one) => equalBytes(one.note, note));
     return isKnown || notes.filter((one) => one.isOwn === isOwn).length < ADVICE_NOTES_MAX;
   }
 
-  /** Durable when it returns. What was said stays said: a note that is there is not written over. @returns whether it is new */
+  /**
+   * Stores a note durably. An existing note is never overwritten.
+   * @returns whether the note is new
+   */
   keep(reader: Uint8Array, grant: Grant, { note, isOwn, box }: StoredConsultNote, nowMs: number): boolean {
     const key = concatBytes(reader, grant.id);
     const { notes = [], unread = 0 } = this.#thread(key) ?? {};
@@ -73,7 +76,7 @@ export class ConsultStore {
       .map(({ grant, patient, isIssuer, unread }) => ({ grant, patient, isIssuer, unread }));
   }
 
-  /** They count as read from now on. */
+  /** Returns a thread's notes and marks them as read. */
   read(reader: Uint8Array, grant: Uint8Array): StoredConsultNote[] {
     const key = concatBytes(reader, grant);
     const thread = this.#thread(key);
@@ -85,7 +88,7 @@ export class ConsultStore {
     });
   }
 
-  /** Deletes what is too old, and what is about a patient who left for good. */
+  /** Deletes expired threads and those about erased patients. */
   sweep(get: Get, nowMs: number): void {
     const gone = [...this.#rows.list(THREADS)].flatMap(([key, value]): PrivateRow[] => {
       const { patient, untilMs, notes } = threadOf(value);
@@ -105,5 +108,5 @@ export class ConsultStore {
   }
 }
 
-/** Written by this node alone. */
+/** Only this node writes these rows, so they are not validated. */
 const threadOf = (value: Uint8Array): Thread => decode(value, THREAD_BYTES_MAX) as unknown as Thread;

@@ -21,10 +21,12 @@ import { encodeUnlockQuery } from '../proxy/unlocker.ts';
 import { ServiceError, type CollectedConversions } from './service-types.ts';
 import type { Network } from '../network/network.ts';
 
-/** Once a threshold has answered, the others have this long to add theirs, so that a liar can be replaced. */
+/**
+ * How long to wait for more answers after the threshold is reached, so that an invalid one can be replaced.
+ */
 const STRAGGLERS_MS = 250;
 const PROXY_TIMEOUT_MS = 10_000;
-/** Nobody waits for what the node looks at for itself. */
+/** Delay before the node's own spot check, so that the client does not wait for it. */
 const AFTERWARDS_MS = 100;
 
 export interface ConversionCollectorInit {
@@ -33,13 +35,14 @@ export interface ConversionCollectorInit {
   state(): LedgerState;
   request: Network['request'];
   setTimeout(fn: () => void, ms: number): () => void;
-  /** Told of the signed answers that passed through, once the client has them. */
+  /** Called with the signed answers that were relayed, after they were returned to the client. */
   converted?(answers: readonly Uint8Array[]): void;
 }
 
 /**
- * Asks every proxy of a grant for its conversions, this node included, all at once. Ends when all have spoken, or
- * shortly after a threshold has, together with those that answered before (`without`); the client judges and combines.
+ * Asks all of a grant's proxies, including this node, for their conversions concurrently. It returns when all
+ * have replied, or shortly after a threshold has, counting the earlier answers from `without`. The client
+ * verifies and combines the answers.
  *
  * @throws ServiceError `not-found` unless the access is committed and belongs to the requester
  */
@@ -58,8 +61,8 @@ export async function collectConversions(
 }
 
 /**
- * Asks every holder of a part of a shared key for its release, this node included; else as `collectConversions`. What
- * comes back is sealed to the one whom the ledger names, so that asking for somebody else gains nothing.
+ * Asks every holder of a deposit, including this node, for its release; otherwise like `collectConversions`.
+ * The answers are sealed to the person whom the ledger names, so asking on another's behalf gains nothing.
  *
  * @throws ServiceError `not-found` unless the emergency or recovery is the requester's own
  */
@@ -141,7 +144,7 @@ async function askHolders(
   return { answers, refusals };
 }
 
-/** Resolves when all settled, or STRAGGLERS_MS after `enough` first held. */
+/** Resolves when all promises have settled, or `STRAGGLERS_MS` after `enough` first returns true. */
 async function settled(
   asked: Promise<void>[],
   enough: () => boolean,

@@ -65,7 +65,7 @@ import type { Replication } from '../replication/replication.ts';
 export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request' | 'state'> {
   identityKey: IdentityKeyStatement;
   signHost: NodeServices['signHost'];
-  /** What the node signs its own transactions with. */
+  /** The keys and chain id with which the node signs its own transactions. */
   signer: Parameters<typeof signMailReport>[0];
   backups: () => BackupLogEntry[];
   oracle: IdentityOracle;
@@ -91,13 +91,13 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   reportDamage: NodeServices['reportDamage'];
   peerBackup: Pick<PeerBackup, 'keep'>;
   status(): NodeStatus;
-  /** False when so few validators are in reach that nothing can commit. */
+  /** False if too few validators are reachable to commit a block. */
   quorumInReach(): boolean;
   subscribe(listener: (event: ServiceEvent) => void): () => void;
   replication: Pick<Replication, 'collectReceipts' | 'spread'>;
 }
 
-/** The services of a running node, over its parts. */
+/** Builds the services of a running node from its components. */
 export function createNodeServices(init: NodeServicesInit): NodeServices {
   const { application, network, store } = init;
   const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
@@ -187,7 +187,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
   };
 }
 
-/** Whether no other member answers. A cut line shows here well before its connections time out. */
+/** Whether no other member answers. This detects a network outage well before the connections time out. */
 const isCutOff = ({ validators }: NodeStatus): boolean =>
   validators.every(({ self, connected, silence }) => self || !connected || silence === 'unresponsive');
 
@@ -211,7 +211,7 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
     putBlocks: async (blocks, person) => {
       const addressed = blocks.map(({ codec, bytes }) => ({ cid: addressOf(codec, bytes), bytes }));
       await admitBlocks(init, addressed, person);
-      // All at once: the store makes durable together what comes together.
+      // Written concurrently, so that the blocks share one disk sync.
       await Promise.all(addressed.map(({ cid, bytes }) => keep(network, cid, bytes)));
       return addressed.map(({ cid }) => cid);
     },
@@ -270,7 +270,9 @@ async function tagsIn(
   return found;
 }
 
-/** Ids of every institution that ever belonged, in order of share index, and of the proposals that admitted some. */
+/**
+ * Ids of all past and present institutions, in order of share index, and of the proposals that admitted them.
+ */
 export function listInstitutionIds(get: (key: Uint8Array) => Uint8Array | undefined): {
   institutions: Uint8Array[];
   admissions: Uint8Array[];
@@ -286,7 +288,7 @@ export function listInstitutionIds(get: (key: Uint8Array) => Uint8Array | undefi
   return { institutions: all('institutions'), admissions };
 }
 
-/** In native code: a block of a megabyte must not hold up the agreement. */
+/** Hashes in native code, so that a 1 MB block does not delay consensus. */
 const addressOf = (codec: 'raw' | 'dag-cbor', bytes: Uint8Array): CID =>
   linkOfDigest(codec, new Uint8Array(createHash('sha256').update(bytes).digest()));
 
@@ -304,7 +306,7 @@ async function admitBlocks(
   if (!pendingUploads.stage(blocks, person)) throw new ServiceError('quota-reached');
 }
 
-/** @throws ServiceError `storage-full`, and `forbidden` for what was erased: it does not come back */
+/** @throws ServiceError `storage-full`, or `forbidden` for an erased block, which cannot be uploaded again */
 async function keep(network: Network, cid: CID, bytes: Uint8Array): Promise<void> {
   try {
     await network.blocks.put(cid, bytes);
@@ -334,7 +336,7 @@ async function submit(
   signal: AbortSignal,
 ): Promise<{ hash: Uint8Array; height: number }> {
   const { hash, transaction: sent } = decoded(init, transaction);
-  // Its nonce is used up if it is in a block: only then it is looked for.
+  // A committed transaction has a spent nonce, so the lookup is needed only then.
   const isSpent = sent.nonce < readNonce(readsOf(init.application.state), sent.sender);
   const committed = isSpent ? init.store.findTransaction(hash) : undefined;
   if (committed !== undefined) return { hash, height: committed.height };
@@ -344,7 +346,7 @@ async function submit(
     throw new ServiceError('no-quorum', { transaction: toHex(hash) });
   const attachments = attachmentsOf(sent);
   if (attachments.length > 0) await replicateAttachments(init, attachments, signal);
-  // The wait begins before the transaction is in, or a quick block would be missed.
+  // Start watching before submitting, or a quick commit could be missed.
   const { settlement, giveUp } = init.application.mempool.watch(hash, signal);
   const admission = init.relay.submit(transaction);
   if (admission.kind !== 'new' && admission.kind !== 'known') {
@@ -353,7 +355,7 @@ async function submit(
     if (admission.kind === 'full') throw new ServiceError('mempool-full');
     throw new ServiceError('malformed', { part: 'transaction' });
   }
-  // Not `AbortSignal.timeout`: that goes off for each, long after its block.
+  // `AbortSignal.timeout` cannot be cancelled, and would fire for every transaction long after its commit.
   const cancel = init.setTimeout(giveUp, init.submitTimeoutMs);
   const outcome = await settlement;
   cancel();
@@ -363,7 +365,9 @@ async function submit(
   return { hash, height: outcome.height };
 }
 
-/** What the transaction links is on f+1 nodes before it goes out: a committed grant must not hang on one disk. */
+/**
+ * Stores a transaction's attachments on f+1 nodes first, so that a committed grant never depends on one disk.
+ */
 async function replicateAttachments(
   init: NodeServicesInit,
   attachments: readonly CID[],
@@ -377,7 +381,8 @@ async function replicateAttachments(
 }
 
 function refused({ backfill }: NodeServicesInit, refusal: Refusal): ServiceError {
-  // It may be in a block that is not here yet: who is told that his nonce is used signs the same again.
+  // The transaction may be in a block that is not backfilled yet. After `nonce-used`, the client would send
+  // it twice.
   if (refusal.code === 'nonce-used' && backfill.progress !== undefined)
     return new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
   return new ServiceError('refused-by-ledger', { refusal: refusal.code, ...refusal.facts });

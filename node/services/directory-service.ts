@@ -23,7 +23,7 @@ export const DIRECTORY_LIMITS = {
   concurrentMax: 16,
 };
 const TIMEOUT_MS = 3_000;
-/** A block reaches the others moments earlier or later. */
+/** How long to wait for the next block, which reaches different nodes at slightly different times. */
 const WAIT_MS = 2_000;
 const POLL_MS = 25;
 
@@ -37,7 +37,7 @@ export interface DirectoryServiceInit {
   request: Network['request'];
 }
 
-/** Lists that as many validators have signed as certify a block. */
+/** A version of the lists that a quorum of validators has signed. */
 interface Signed extends DirectoryVersion {
   readonly header: Uint8Array;
   readonly certificate: Uint8Array;
@@ -45,8 +45,8 @@ interface Signed extends DirectoryVersion {
 }
 
 /**
- * Gives out the lists of the directory with what proves that nothing is left out: the other validators sign the root of all
- * lists, and learn nothing of which one somebody reads.
+ * Serves the directory's lists with proofs that they are complete. The other validators sign the root of all
+ * lists, so they do not learn which list is being read.
  */
 export class DirectoryService {
   readonly #init: DirectoryServiceInit;
@@ -56,7 +56,7 @@ export class DirectoryService {
     this.#init = init;
   }
 
-  /** Answers a member: this node's signature for a height, or nothing when it has no lists of it. */
+  /** Answers a member with this node's signature for a height, or with no bytes if it lacks that version. */
   async answer(question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const { clock, lists } = this.#init;
     const height = decode(question, DIRECTORY_MESSAGE_BYTES_MAX);
@@ -71,7 +71,7 @@ export class DirectoryService {
     }
   }
 
-  /** @throws ServiceError `unavailable` while there are no lists, or too few nodes have the same */
+  /** @throws ServiceError `unavailable` while the lists are being built, or if too few nodes confirm them */
   async read(question: DirectoryQuery): Promise<DirectoryResult> {
     const { lists } = this.#init;
     const fresh = question.lists.filter(({ before }) => before === undefined).map(({ list }) => list);
@@ -86,7 +86,7 @@ export class DirectoryService {
     };
   }
 
-  /** Asks the others once for each block. */
+  /** The newest signed version. Signatures are collected once for each block. */
   async #newest(): Promise<Signed> {
     const { lists, certifiedHead } = this.#init;
     const version = lists.newest();
@@ -122,7 +122,7 @@ export class DirectoryService {
     await Promise.all(
       validators.map(async ({ id, publicKey }) => {
         const isSelf = equalBytes(id, keys.id);
-        // Away, of an older release, or with other lists: the others do as well.
+        // A member may be offline, run an older release or have different lists. Any quorum is enough.
         const signature = isSelf
           ? this.#sign(version)
           : await request(id, DIRECTORY_PROTOCOL, encode(version.height), options).catch(
@@ -144,7 +144,7 @@ export class DirectoryService {
   }
 }
 
-/** How many lines a list has; 0 for one that does not exist. */
+/** The number of entries in a list; 0 if it does not exist. */
 function countOf(signed: Signed | undefined, list: Uint8Array): number {
   const end = signed?.ends.get(list);
   return end === undefined ? 0 : decodeListHead(end).count;

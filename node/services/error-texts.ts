@@ -1,6 +1,6 @@
 import { SERVICE_ERROR_CODES, type ServiceErrorCode } from './service-types.ts';
 
-/** Refusals of the HTTP layer itself, before or beside a service. */
+/** Errors that the HTTP layer raises itself, rather than a service. */
 export const HTTP_ERROR_CODES = [
   'host-refused',
   'origin-refused',
@@ -17,17 +17,17 @@ export const HTTP_ERROR_CODES = [
 ] as const;
 export type HttpErrorCode = (typeof HTTP_ERROR_CODES)[number];
 
-/** Every code that can stand in `error.code` of an answer of the API. */
+/** Every possible `error.code` in an API response. */
 export const API_ERROR_CODES = [...SERVICE_ERROR_CODES, ...HTTP_ERROR_CODES] as const;
 export type ApiErrorCode = ServiceErrorCode | HttpErrorCode;
 
-/** What a person reads when something was refused or failed. Never holds facts of the request. */
+/** The user-facing text of an error. It never contains data from the request. */
 export interface ErrorText {
   /** The HTTP status of the answer. */
   readonly status: number;
   /** What happened. */
   readonly message: string;
-  /** What is safe in spite of it. */
+  /** What is still safe despite the error. */
   readonly safe: string;
   /** What the person can do. */
   readonly action: string;

@@ -1,6 +1,6 @@
 const HOUR_MS = 3_600_000;
 
-/** So much for each name in an hour that begins with its first use. */
+/** A limit for each name in a fixed one-hour window, which starts with the name's first use. */
 export class HourlyRateLimit {
   readonly #most: number;
   readonly #clock: { now(): number };
@@ -11,7 +11,7 @@ export class HourlyRateLimit {
     this.#clock = clock;
   }
 
-  /** False when that would be too much; nothing is counted then. */
+  /** Counts `count` uses. Returns false, counting nothing, if that would exceed the limit. */
   take(name: string, count: number): boolean {
     const nowMs = this.#clock.now();
     const known = this.#hours.get(name);
@@ -23,7 +23,7 @@ export class HourlyRateLimit {
     return true;
   }
 
-  /** When the name's present hour ends. */
+  /** When the name's current window ends. */
   endsAtMs(name: string): number {
     return (this.#hours.get(name)?.sinceMs ?? this.#clock.now()) + HOUR_MS;
   }

@@ -25,11 +25,11 @@ export interface IdentityCollectorInit {
 }
 
 /**
- * Puts one question to every institution, this one included. What they answer is not judged here: the client has the
- * published keys and checks each proof.
+ * Sends one query to every institution, including this one. The answers are not verified here: the client
+ * checks each proof against the published keys.
  *
- * @throws ServiceError `forbidden` unless an administrator of this institution asks about an applicant or patient here, or a
- * doctor or auditor of it for herself
+ * @throws ServiceError `forbidden` unless an administrator of this institution asks about one of its
+ * applicants or patients, or one of its doctors, auditors or staff searches under her own id
  */
 export async function collectIdentities(
   init: IdentityCollectorInit,
@@ -65,7 +65,7 @@ export async function collectIdentities(
   return result;
 }
 
-/** What an administrator publishes for this node: its key for identities, signed by its validator key. */
+/** This node's identity key, signed with its validator key, for an administrator to publish. */
 export function identityKeyStatement(init: {
   backend: Backend;
   chainId: Uint8Array;

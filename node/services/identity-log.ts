@@ -37,7 +37,7 @@ export class IdentityLog {
     this.#init = init;
   }
 
-  /** On disk before the search is answered. */
+  /** Logs the search durably, before it is answered. */
   noteEmergencySearch(doctor: Uint8Array): void {
     const lastMs = this.#init.clock.now();
     const { count = 0, emergencies = 0 } = this.#searchesOn(doctor, lastMs) ?? {};

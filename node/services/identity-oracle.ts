@@ -12,7 +12,9 @@ export const IDENTITY_LIMITS = {
   responseBytesMax: IDENTITY_MESSAGE_BYTES_MAX,
   concurrentMax: 8,
 };
-/** Evaluations for one application, for good: three checks of two inputs. A guess more takes a registration more. */
+/**
+ * Lifetime limit for one application: three checks of two inputs. Further guesses need another registration.
+ */
 export const IDENTITY_EVALUATIONS_MAX = 6;
 /** Evaluations in a day for one person's searches, for a doctor's emergency searches, and for an institution's corrections. */
 export const IDENTITY_SEARCHES_PER_DAY = 20;
@@ -22,7 +24,7 @@ export const IDENTITY_EVALUATIONS_PER_HOUR = 240;
 /** Namespace of the private rows in the ledger database. */
 const ROW_NAMESPACE = 'identity-evaluations';
 
-/** Why an institution does not evaluate. Sent to the asking node as the code alone. */
+/** Reasons why an institution refuses to evaluate a query. */
 export const IDENTITY_REFUSAL_CODES = ['malformed', 'applicant-unknown', 'limit-reached'] as const;
 export type IdentityRefusalCode = (typeof IDENTITY_REFUSAL_CODES)[number];
 
@@ -42,7 +44,7 @@ export interface IdentityOracleInit extends IdentityLogInit {
   identityKeys: IdentityKeys;
 }
 
-/** What is asked: for whom, and blinded inputs (32 bytes each). */
+/** A query: the person whom it is charged to, and the blinded inputs (32 bytes each). */
 export interface IdentityQuery {
   /** A patient who applies at or belongs to the asking institution, or a doctor or auditor there who looks for a patient. */
   readonly applicant: Uint8Array;
@@ -51,16 +53,17 @@ export interface IdentityQuery {
   readonly purpose?: IdentityPurpose | undefined;
 }
 
-/** A durable count of evaluations, in the row `key`. A restart forgives nothing. */
+/** A count of evaluations, stored in the row `key` so that a restart does not reset it. */
 interface Allowance {
   readonly name: Exclude<IdentityLimit['name'], 'institution'>;
   readonly key: Uint8Array;
 }
 
 /**
- * An institution's side of the oblivious PRF (SCHEME 9). It sees random points. Every evaluation counts against a small
- * allowance, so nobody gets through a list of names. An enrolment, correction or emergency request gives its evaluation back
- * when it is committed: routine work is then not rationed, and every further guess leaves a trace on the ledger.
+ * An institution's side of the oblivious PRF (SCHEME 9). It sees only random points. Every evaluation counts
+ * against a small allowance, so nobody can test a list of names. An enrolment, correction or emergency
+ * request refunds its evaluation when it is committed. Routine work is therefore not rationed, and every
+ * further guess leaves a trace on the ledger.
  */
 export class IdentityOracle {
   readonly log: IdentityLog;
@@ -73,7 +76,7 @@ export class IdentityOracle {
     this.#hours = new HourlyRateLimit(IDENTITY_EVALUATIONS_PER_HOUR, init.clock);
   }
 
-  /** Canonical bytes of a question. */
+  /** Encodes a query canonically. */
   static request({ applicant, blinded, purpose }: IdentityQuery): Uint8Array {
     return encode({ applicant, blinded: [...blinded], ...(purpose && { purpose }) });
   }
@@ -158,9 +161,9 @@ const emergencyAllowance = (doctor: Uint8Array): Allowance => ({
 });
 
 /**
- * The allowances that a question may draw on, in order, and the purpose under which it counts for the hour. Corrections share
- * one daily allowance of the institution: with one for each patient, a hospital would hold a stock of guesses that grows with
- * its size and leaves no trace on the ledger.
+ * The allowances that a query may draw on, in order, and the purpose for its hourly limit. Corrections share
+ * one daily allowance of the institution: with one for each patient, a hospital would hold a stock of guesses
+ * that grows with its size and leaves no trace on the ledger.
  */
 function allowancesFor(
   get: Get,
@@ -186,7 +189,9 @@ function allowancesFor(
   };
 }
 
-/** What a committed transaction gives back. Each evaluated input becomes two identifiers, one for each witness. */
+/**
+ * The refund for a committed transaction. Each evaluated input becomes two identifiers, one for each witness.
+ */
 function refundFor(
   get: Get,
   { kind, body, sender }: Transaction,
@@ -213,14 +218,16 @@ export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint
   );
 }
 
-/** Who may look for a patient: a doctor or receptionist who has her before him, or an auditor to whom she turned. */
+/**
+ * Whether a person may search for patients: she must be an active doctor, auditor or member of staff there.
+ */
 export function maySearchPatientsAt(get: Get, person: Uint8Array, institution: Uint8Array): boolean {
   const found = readPerson(get, person);
   const isSeeker = found?.role === 'doctor' || found?.role === 'staff' || found?.role === 'auditor';
   return isSeeker && found.status === 'active' && equalBytes(found.home, institution);
 }
 
-/** What an institution sent back; the client checks the proof. */
+/** Decodes an institution's reply. The client checks the proof. */
 export function decodeIdentityReply(
   reply: Uint8Array,
 ): IdentityEvaluation | { refused: string; limit?: IdentityLimit } {

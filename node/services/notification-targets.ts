@@ -24,15 +24,19 @@ import {
 } from '#consensus/ledger';
 
 /**
- * What a committed transaction is to people, as far as the ledger says it: an emergency access, something that waits for
- * their word, something new to read. `alert`: a step towards taking over or erasing an account, or a use of the card of
- * a patient who has none, to which they can object.
- * `gone`: their account here has ended. `urgent-value`: this patient may have a new open notice.
+ * A notification that a committed transaction causes, and its recipients. The kinds are:
+ * - `emergency`: an emergency access.
+ * - `request`: something awaits their decision.
+ * - `news`: there is something new to read.
+ * - `alert`: a step to which they can object, such as one towards taking over or erasing an account, or a use
+ *   of the card of a patient without an account.
+ * - `gone`: their account at this institution has ended.
+ * - `urgent-value`: this patient may have a new open notice.
  */
 export interface NotificationTarget {
   readonly kind: 'emergency' | 'alert' | 'request' | 'news' | 'gone' | 'urgent-value';
   readonly people: readonly Uint8Array[];
-  /** And the administrators of this node's institution. */
+  /** Whether to notify the administrators of this node's institution too. */
   readonly isForOffice?: boolean;
 }
 
@@ -42,7 +46,7 @@ interface NotificationTargetsInit {
   readonly decode: (wire: Uint8Array) => DecodedTransaction;
 }
 
-/** Whom an encoded block concerns, in order. */
+/** The notifications that an encoded block causes. */
 export function notificationTargets(block: Uint8Array, init: NotificationTargetsInit): NotificationTarget[] {
   const { header, transactions } = decodeBlock(block);
   const decoded = transactions.map((wire) => init.decode(wire));
@@ -60,7 +64,7 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
       : (targetsForCare(transaction, hash, circle) ?? targetsForTransaction(transaction, hash, circle));
     if (found === undefined) return [];
     const others = new Map(found.people.map((id) => [toHex(id), id]));
-    // Nobody is told of what she did herself.
+    // People are not notified of their own actions.
     if (found.kind !== 'gone') others.delete(toHex(sender));
     const people = [...others.values()];
     return people.length > 0 || found.isForOffice === true ? [{ ...found, people }] : [];
@@ -90,7 +94,7 @@ function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get)
   }
 }
 
-/** Who stands around somebody at a time. */
+/** Helpers that look up the people connected to a person at a given time. */
 function circleOf({ nodeId, get }: NotificationTargetsInit, moment: Moment) {
   const { timeMs } = moment;
   const objectors = (person: Uint8Array) => objectorsOf(get, person, timeMs);
@@ -200,7 +204,7 @@ function targetsForTransaction(
     case 'person.register':
       return { kind: 'request', people: [], isForOffice: isHere(body.home) };
     case 'record.anchor': {
-      // A wearable writes all day.
+      // A wearable writes all day, so its records cause no notification.
       if (person(sender)?.role === 'device') return undefined;
       const isHerOwn = equalBytes(sender, body.patient);
       return { kind: 'news', people: isHerOwn ? doctors(body.patient) : withGuardians(body.patient) };

@@ -1,4 +1,4 @@
-/** What a node can know of a patient's urgent values, and how it says that it has mailed her doctors. */
+/** Reads a patient's open urgent notices, and reports on the ledger that her doctors were emailed. */
 import { equalBytes, type Backend, type NodeKeys } from '#crypto';
 import {
   readGuardians,
@@ -16,14 +16,14 @@ const EXPIRY_HEIGHTS = 200;
 
 /** The notices of one patient that nobody has acknowledged. */
 export interface OpenAlert {
-  /** Blocks of the oldest and the newest of them. */
+  /** Heights of the oldest and the newest notice. */
   readonly firstHeight: number;
   readonly lastHeight: number;
   /** Block time of the oldest. */
   readonly sinceMs: number;
   /** The responders who belong to this node's institution. */
   readonly doctors: readonly Uint8Array[];
-  /** The patient and her guardians, wherever they belong. */
+  /** The patient and her guardians, at any institution. */
   readonly family: readonly Uint8Array[];
   /** Who wrote the newest urgent record. */
   readonly writer: Uint8Array | undefined;

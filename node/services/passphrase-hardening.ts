@@ -30,14 +30,17 @@ export const HARDENING_LIMITS = {
   concurrentMax: 16,
 };
 /**
- * Evaluations for the accounts of one institution in an hour: more than its staff and patients sign in, and some 90
- * million guesses in a year, where the page takes no passphrase that is found in 10 thousand million.
+ * Maximum evaluations for one institution's accounts in an hour. That is more than its users need, and allows
+ * about 90 million guesses a year. The pages reject any passphrase that 10 billion guesses would find.
  */
 export const HARDENINGS_PER_HOUR = 10_000;
-/** Institutions that a sign-in asks first: those that belong longest, since most accounts know them. */
+/**
+ * Number of institutions that a sign-in asks first. The oldest members are chosen, since most accounts use
+ * them.
+ */
 const ASKED_FIRST = 3;
 const TIMEOUT_MS = 3_000;
-/** Others are waited for so long once one has answered. */
+/** How long to wait for further answers after the first. */
 const GRACE_MS = 200;
 
 interface PassphraseHardenerInit {
@@ -49,7 +52,10 @@ interface PassphraseHardenerInit {
   readonly clock: { now(): number };
 }
 
-/** An institution's part in the passphrases of others (SCHEME 7). It sees random points, and how many there are. */
+/**
+ * Evaluates blinded passphrases for other institutions (SCHEME 7). It learns only random points and their
+ * number.
+ */
 export class PassphraseHardener {
   readonly #init: PassphraseHardenerInit;
   readonly #limit: HourlyRateLimit;
@@ -96,15 +102,16 @@ export function signHostStatement(
 
 export interface HardeningInit {
   readonly nodeId: Uint8Array;
-  /** Members, those that belong longest first. */
+  /** The members, oldest first. */
   institutions(): readonly Uint8Array[];
   request: Network['request'];
   setTimeout(run: () => void, ms: number): () => void;
 }
 
 /**
- * Puts a blinded point to other institutions: to all for a new passphrase, so that any of them is enough later; to a few
- * for a sign-in, and to the rest when none of these is in reach. Who asked judges the answers.
+ * Sends a blinded point to other institutions. A new passphrase goes to all of them, so that any one is
+ * enough later. A sign-in goes to a few, and to the rest only if none of those answers. The client verifies
+ * the answers.
  */
 export async function collectHardenings(
   init: HardeningInit,
@@ -121,7 +128,7 @@ export async function collectHardenings(
   return first.length > 0 ? first : await askAll(init, others.slice(ASKED_FIRST), blinded, signal, GRACE_MS);
 }
 
-/** What came when all have answered or failed, or `graceMs` after the first answer. */
+/** Collects answers until all nodes have answered or failed, or until `graceMs` after the first answer. */
 async function askAll(
   { request, setTimeout }: HardeningInit,
   nodes: readonly Uint8Array[],
@@ -141,7 +148,7 @@ async function askAll(
       );
       cancel ??= setTimeout(() => waited.resolve(), graceMs);
     } catch {
-      // Away, of an older release, or at its limit: others do as well.
+      // The node is offline, runs an older release or has reached its limit. Any other answer is enough.
     }
   });
   await Promise.race([Promise.all(asked), waited.promise]);

@@ -21,9 +21,9 @@ import type { SelfSealer } from '../backup/self-sealed-box.ts';
 import type { ReplicaReceipt } from '../replication/receipt-collection.ts';
 
 /**
- * What a node offers to its dashboard and API. The dashboard knows nothing else of the node.
+ * The interface that a node offers to its dashboard and API. The dashboard has no other access to the node.
  *
- * Failures are `ServiceError`s with a documented code (docs/ERRORS.md); the API turns them into answers.
+ * Failures are `ServiceError`s with a documented code (docs/ERRORS.md), which the API turns into responses.
  */
 export interface NodeServices {
   readonly nodeId: Uint8Array;
@@ -42,52 +42,57 @@ export interface NodeServices {
     options: { signal: AbortSignal },
   ): Promise<{ hash: Uint8Array; height: number }>;
   /**
-   * The sender and kind of a transaction, decoded but not verified, and the link of the profile that a registration
-   * names; throws ServiceError when malformed.
+   * Decodes a transaction without verifying it, and returns its sender, its kind and a registration's profile
+   * link.
+   * @throws ServiceError `malformed`
    */
   describe(transaction: Uint8Array): { sender: Uint8Array; kind: string; profile?: string };
   /** Values and absences of state keys, proven against a certified header. */
   read(keys: Uint8Array[]): CertifiedHead & { proof: Uint8Array };
-  /** Every institution that ever belonged, the proposals that admitted some, and what proves both. */
+  /** All past and present institutions, the proposals that admitted them, and a proof of both. */
   institutions(): CertifiedHead & { proof: Uint8Array; institutions: Uint8Array[]; admissions: Uint8Array[] };
   /**
-   * Anchors of a patient's records, see `RecordLog.read`.
-   * @throws ServiceError `not-found` when there are none; `unavailable` while this node still goes through old blocks
+   * The anchors of a patient's records; see `RecordLog.read`.
+   * @throws ServiceError `not-found` if there are none; `unavailable` while the log is catching up
    */
   log(patient: Uint8Array, lanes: readonly LaneRange[]): Uint8Array[];
   /**
-   * Which of these search tags of 16 bytes a patient's records have, see `TagIndex.find`.
-   * @throws ServiceError `not-found`, as `log`
+   * Looks up 16-byte search tags in a patient's records; see `TagIndex.find`.
+   * @throws ServiceError `not-found` if the log is unavailable
    */
   tags(patient: Uint8Array, tags: Uint8Array, options: { signal: AbortSignal }): Promise<Uint8Array>;
   /** Whether anybody is viewing the record of the patient for whom a device writes; see `ViewerPresence`. */
   isWatched(device: Uint8Array, options: { signal: AbortSignal }): Promise<boolean>;
   /**
-   * The newest lines of some lists of the directory, or those before a position, with what proves that none is left out.
-   * @throws ServiceError `unavailable` while this node makes the lists, or too few others have the same
+   * Reads the newest entries of directory lists, or those before a position, with a proof that none is
+   * missing.
+   * @throws ServiceError `unavailable` while the lists are being built, or if too few nodes confirm them
    */
   directory(question: DirectoryQuery): Promise<DirectoryResult>;
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
-  /** Whom a committed block concerns; nobody when this node does not have it. */
+  /** The notifications that a committed block causes; none if this node lacks the block. */
   notificationTargets(height: number): NotificationTarget[];
   /** A patient's urgent records that nobody has acknowledged, if she agreed to notices of them. */
   openAlert(patient: Uint8Array): OpenAlert | undefined;
-  /** Says on the ledger that these doctors were sent an e-mail about them. @throws ServiceError as `submit` does */
+  /**
+   * Records on the ledger that these doctors were emailed about the patient's urgent records.
+   * @throws ServiceError as `submit` does
+   */
   reportAlertMail(
     mail: { patient: Uint8Array; doctors: Uint8Array[] },
     options: { signal: AbortSignal },
   ): Promise<void>;
-  /** Who an id is at the newest height: a person, or an enrolled device. */
+  /** The person or enrolled device with this id, at the newest height. */
   account(id: Uint8Array): LedgerAccount | undefined;
-  /** The person to whom a recovery gave the keys of this hash (`personIdOf`). */
+  /** The person whose recovered or replaced keys have this hash (`personIdOf`). */
   recoveredAccount(keys: Uint8Array): Uint8Array | undefined;
   /**
-   * Stores blocks durably; `person` answers for them until a committed transaction names them.
-   * @throws ServiceError `storage-full`, `quota-reached`, `forbidden` for what was erased
+   * Stores blocks durably. They count against `person`'s quota until a committed transaction links them.
+   * @throws ServiceError `storage-full`, `quota-reached`, or `forbidden` for an erased block
    */
   putBlocks(blocks: { codec: 'raw' | 'dag-cbor'; bytes: Uint8Array }[], person?: Uint8Array): Promise<CID[]>;
   getBlock(cid: CID, options: { signal: AbortSignal }): Promise<Uint8Array>;
-  /** Undefined when it does not lie here, or is damaged. */
+  /** Reads a local block; undefined if it is missing or damaged. */
   getBlockHere(cid: CID): Promise<Uint8Array | undefined>;
   /** Fetches one batch of small blocks from other members, as far as they answer, so that `getBlockHere` finds them. */
   prefetchBlocks(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
@@ -97,14 +102,16 @@ export interface NodeServices {
     args: { patient: Uint8Array; headers: CID[] },
     options: { signal: AbortSignal },
   ): Promise<ReplicaReceipt[]>;
-  /** Asks the grant's proxies, but for those of `without`, to convert the items of a committed access request. */
+  /**
+   * Asks the grant's proxies, except those in `without`, to convert the items of a committed access request.
+   */
   conversions(
     args: { access: Uint8Array; requester: Uint8Array; without: readonly Uint8Array[] },
     options: { signal: AbortSignal },
   ): Promise<CollectedConversions>;
-  /** This node's key for identities, as an administrator publishes it. */
+  /** This node's identity key, for an administrator to publish. */
   identityKey(): IdentityKeyStatement;
-  /** Puts blinded identities of an open application to every institution. */
+  /** Asks every institution to evaluate blinded identities. */
   identities(
     args: {
       applicant: Uint8Array;
@@ -115,14 +122,14 @@ export interface NodeServices {
     options: { signal: AbortSignal },
   ): Promise<IdentityAnswers>;
   readonly identityLog: Pick<IdentityLog, 'emergencySearches' | 'untagged'>;
-  /** Puts a blinded point of 32 bytes to other institutions, whose part an account's passphrase takes. */
+  /** Asks other institutions to evaluate a blinded passphrase (a 32-byte point). */
   hardenings(
     args: { blinded: Uint8Array; isNew: boolean },
     options: { signal: AbortSignal },
   ): Promise<HardeningAnswer[]>;
   /** Signs that this node answers under a host name. The caller must have checked that it does. */
   signHost(host: string): Uint8Array;
-  /** Asks the institutions for their parts of a shared key, sealed to the requester, but for those of `without`. */
+  /** Asks the holders of a deposit, except those in `without`, for their parts, sealed to the requester. */
   releases(
     args: { request: ReleaseRequest; requester: Uint8Array; without: readonly Uint8Array[] },
     options: { signal: AbortSignal },
@@ -132,14 +139,14 @@ export interface NodeServices {
     args: { request: Uint8Array; requester: Uint8Array; without: readonly Uint8Array[] },
     options: { signal: AbortSignal },
   ): Promise<CollectedConversions>;
-  /** What this node's own proxy refused: all for an auditor, else what is about the reader. */
+  /** This node's proxy refusals: all of them for an auditor, and otherwise those that concern the reader. */
   refusals(reader: { id: Uint8Array; role: string }): RecordedRefusal[];
-  /** What was backed up of this node. @throws ServiceError `forbidden` unless an administrator of its institution asks */
+  /** This node's backups. @throws ServiceError `forbidden` unless an administrator of its institution asks */
   backups(reader: { id: Uint8Array; role: string; home: Uint8Array }): BackupLogEntry[];
   readonly arrivals: Pick<ArrivalRelay, 'post' | 'read'>;
-  /** Sealed notes between the two people of a grant. */
+  /** Sealed notes between the issuer and the delegate of a grant. */
   readonly consults: Pick<ConsultRelay, 'threads' | 'read' | 'send'>;
-  /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */
+  /** Seals and opens data that only this node may read. `context` identifies where the box is stored. */
   readonly selfSealer: SelfSealer;
   readonly clients: {
     signedIn(signIn: { rules: number; account: LedgerAccount; address: string | undefined }): void;
@@ -153,15 +160,17 @@ export interface NodeServices {
 }
 
 /**
- * What an institution has that the ledger does not know and nobody else has: the wrapped keys of its people. In pages 0 to
- * 255, each with a revision that grows with every change.
+ * Data that exists only at this institution and not on the ledger: its users' wrapped keys. It is divided
+ * into pages 0 to 255, each with a revision that increases with every change.
  */
 export interface PeerBackupSource {
   revisionOf(page: number): number;
   read(page: number): Uint8Array;
-  /** Takes over what others kept; what was written here after `revision` stays. */
+  /** Merges a page that other members kept. Local changes made after `revision` are preserved. */
   merge(page: number, revision: number, bytes: Uint8Array): void;
-  /** Makes changes count from now on. Until then, a source that was lost could pass for a new one. */
+  /**
+   * Starts counting changes as revisions. Before this call, a lost source could be mistaken for a new one.
+   */
   settle(): void;
 }
 
@@ -171,20 +180,23 @@ export interface CertifiedHead {
 }
 
 export interface DirectoryQuery {
-  /** Lists of 32 bytes, see `directoryListKeys`; `before`: the position of the first line that is known already. */
+  /**
+   * `list` is a 32-byte key from `directoryListKeys`. `before` is the position of the oldest entry already
+   * known.
+   */
   lists: readonly { list: Uint8Array; before?: number | undefined }[];
-  /** At most so many of each. */
+  /** Maximum entries for each list. */
   lines: number;
 }
 
 export interface DirectoryResult {
-  /** How far the lists go whose newest lines were asked for; absent when there was none. */
+  /** Proves the heads of the lists whose newest entries were requested; absent if there are no such lists. */
   ends?: CertifiedHead & {
     root: Uint8Array;
     signatures: readonly { node: Uint8Array; signature: Uint8Array }[];
     proof: Uint8Array;
   };
-  /** Of each the hash over the lines before, and the lines in order. */
+  /** For each list, the hash of the earlier entries, and the requested entries in order. */
   lists: { before: Uint8Array; lines: Uint8Array[] }[];
 }
 
@@ -209,7 +221,10 @@ export interface IdentityKeyStatement {
   signature: Uint8Array;
 }
 
-/** The point evaluated, with the institution's key signed by its validator key over chain, node and key. */
+/**
+ * The evaluated point, and the institution's public key with its validator's signature over chain, node and
+ * key.
+ */
 export interface HardeningAnswer {
   node: Uint8Array;
   evaluated: Uint8Array;
@@ -227,7 +242,7 @@ export type ServiceEvent =
   | { kind: 'block'; block: BlockEvent }
   | { kind: 'status'; status: NodeStatus }
   | { kind: 'peer'; node: Uint8Array; state: 'up' | 'down' }
-  /** A note under a grant has come for somebody of this institution: no block says so. */
+  /** A consult note has arrived for a user of this institution. Notes do not appear in blocks. */
   | { kind: 'advice'; reader: Uint8Array };
 
 /** Every code a service can refuse with; each has its text in node/services/error-texts.ts. */

@@ -30,11 +30,14 @@ export interface TlsCertificate {
   readonly cert: string;
   readonly key: string;
   readonly expiresAtMs: number;
-  /** Whether browsers take it for this host, as far as the name goes. */
+  /** Whether the certificate's names match this host. Trust and expiry are not checked. */
   covers(host: string): boolean;
 }
 
-/** What TLS 1.2 may agree on, here and at a proxy: authenticated ciphers with forward secrecy. Those of TLS 1.3 all are. */
+/**
+ * The TLS 1.2 ciphers allowed here and at a reverse proxy: authenticated encryption with forward secrecy. All
+ * TLS 1.3 ciphers qualify.
+ */
 export const TLS_1_2_CIPHERS = [
   'ECDHE-ECDSA-AES128-GCM-SHA256',
   'ECDHE-RSA-AES128-GCM-SHA256',
@@ -44,7 +47,7 @@ export const TLS_1_2_CIPHERS = [
   'ECDHE-RSA-CHACHA20-POLY1305',
 ].join(':');
 
-/** Whoever renews by a program does so a month before the end: with less left, something is wrong with it. */
+/** Automatic renewal happens a month before expiry, so less time than this suggests that it is failing. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 export type CertificateValidity = 'good' | 'ending' | 'expired';
@@ -54,7 +57,10 @@ export function certificateValidity(expiresAtMs: number, nowMs: number): Certifi
   return expiresAtMs - nowMs < EXPIRY_WARNING_MS ? 'ending' : 'good';
 }
 
-/** @throws CertificateError for files that are not there, no PEM, or no pair; an expired certificate is read */
+/**
+ * Reads a certificate and its key. An expired certificate is accepted.
+ * @throws CertificateError if a file is unreadable or not PEM, or the key does not match
+ */
 export function readCertificate(files: CertificateFiles): TlsCertificate {
   const [cert, key] = [textOf(files.certificate), textOf(files.key)];
   const first = parsed(files.certificate, () => new X509Certificate(cert));

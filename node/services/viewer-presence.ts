@@ -1,15 +1,15 @@
 import { stateKeys, type LedgerEvent } from '#consensus/ledger';
 import type { Clock } from '../runtime/clock.ts';
 
-/** So long after a look the next readings are wanted soon: a page that stays open looks again and again. */
+/** How long a record counts as viewed after a read. An open page keeps reading, which renews it. */
 const PRESENCE_TTL_MS = 10 * 60_000;
-/** A question waits so long for a look, and so many do; beyond that they are answered at once, and come again. */
+/** How long a poll waits for a viewer, and how many polls may wait. Further ones are answered at once. */
 const WAIT_MS = 25_000;
 const WAITING_MAX = 1_024;
-/** Who has not asked for so long is forgotten. */
+/** A patient is forgotten when no gateway has polled for this long. */
 const ASKED_MS = 60 * 60_000;
 
-/** What leaves a line in the ledger when somebody reads a patient's record, at whichever institution. */
+/** The transaction kinds that record a read of a patient's record, at any institution. */
 const READING: ReadonlySet<string> = new Set([
   'access.request',
   'access.search',
@@ -24,12 +24,13 @@ interface Watched {
 }
 
 /**
- * Whether somebody looks at the record of a patient, for the gateways that write for her. A node sees that anyway: by a
- * key that clients ask for (`stateKeys.look`), and by lines of the ledger. It is kept in memory, and nobody learns who it was.
+ * Tells gateways whether somebody is viewing their patient's record. A node can see this anyway, from a state
+ * key that clients request (`stateKeys.look`) and from the ledger. The state is kept in memory, and does not
+ * include who the viewer is.
  */
 export class ViewerPresence {
   readonly #clock: Clock;
-  /** By `nameOf` of the key, who asked last at the end. */
+  /** Keyed by `nameOf` the state key, least recently polled first. */
   readonly #watched = new Map<number, Watched>();
   #waiting = 0;
 
@@ -37,7 +38,7 @@ export class ViewerPresence {
     this.#clock = clock;
   }
 
-  /** Keys of the state that somebody reads. */
+  /** Called with the state keys that a client reads. */
   read(keys: readonly Uint8Array[]): void {
     for (const key of keys) this.#look(key);
   }
@@ -55,7 +56,10 @@ export class ViewerPresence {
     for (const wake of watched.waiting.splice(0)) wake();
   }
 
-  /** Waits a while for a look when there was none lately. True for who asks for the first time: nobody knows. */
+  /**
+   * Waits briefly for a viewer if there was none recently. The first poll returns true, since nothing is
+   * known yet.
+   */
   async isViewed(patient: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const watched = this.#watchedOf(patient);
     const isNow = (): boolean => this.#clock.now() - watched.lookedMs < PRESENCE_TTL_MS;
@@ -87,6 +91,6 @@ export class ViewerPresence {
   }
 }
 
-/** Keys are hashes: 6 bytes tell them apart, and every read of the state is compared. */
+/** Shortens a key for a quick lookup on every state read. Keys are hashes, so 6 bytes tell them apart. */
 const nameOf = (key: Uint8Array): number =>
   Buffer.from(key.buffer, key.byteOffset, key.length).readUIntBE(0, 6);
