@@ -9,9 +9,9 @@ const NONE = new Uint8Array(0);
 const RETRY_MS = 2_000;
 const RETRY_MS_MAX = 60_000;
 const FETCH_TIMEOUT_MS = 10_000;
-/** Rounds work on at most this many, so that a long absence does not become a flood. */
+/** Maximum attachments in one round, so that catching up after a long outage does not flood the peers. */
 const ROUND_MAX = 64;
-/** An answer from far away takes its time: others are asked for meanwhile. */
+/** Concurrent fetches, to hide the latency of distant peers. */
 const CONCURRENCY = 8;
 const COUNTED_MAX = 1_000;
 
@@ -20,21 +20,21 @@ export interface AttachmentFetcherInit {
   clock: Clock;
   logger: Logger;
   has(cid: CID): Promise<boolean>;
-  /** What was erased meanwhile is not wanted any more. */
+  /** Erased blocks are no longer fetched. */
   isErased(cid: CID): boolean;
   /** Fetches a block from any member and stores it durably. */
   fetch(cid: CID, signal: AbortSignal): Promise<void>;
 }
 
 /**
- * Brings every sealed block that a committed transaction links onto this node, and does not forget one: what is
- * wanted is a durable row until the block is here, so a node that was away catches up on them as well.
+ * Fetches every sealed block that a committed transaction links. Each wanted block has a durable row until it
+ * arrives, so none is forgotten and a node that was offline catches up.
  */
 export class AttachmentFetcher {
   readonly #init: AttachmentFetcherInit;
   readonly #task: BackgroundTask;
   #delayMs = RETRY_MS;
-  /** Where the next round begins: what nobody has must not hold up the rest. */
+  /** Where the next round starts, so that unavailable blocks do not hold up the rest. */
   #from: Uint8Array = NONE;
 
   constructor(init: AttachmentFetcherInit) {
@@ -50,7 +50,10 @@ export class AttachmentFetcher {
     await this.#task.stop();
   }
 
-  /** Called with the attachments of a committed block, before it counts as gone through; again after a crash. */
+  /**
+   * Queues a committed block's attachments before that block counts as processed. A crash may repeat the
+   * call.
+   */
   want(cids: readonly CID[]): void {
     if (cids.length === 0) return;
     this.#init.store.writeSoon(cids.map((cid) => [ROW_NAMESPACE, utf8(cid.toString()), NONE]));
@@ -58,7 +61,7 @@ export class AttachmentFetcher {
     this.#schedule(0);
   }
 
-  /** How many blocks are still to come; from `COUNTED_MAX` on it counts no further. */
+  /** The number of blocks still to fetch, up to `COUNTED_MAX`. */
   missing(): number {
     return this.#init.store.range(ROW_NAMESPACE, NONE, COUNTED_MAX).length;
   }
@@ -80,7 +83,7 @@ export class AttachmentFetcher {
     };
     await Promise.all(Array.from({ length: CONCURRENCY }, worker));
     if (this.#task.isStopped) return;
-    // Lost with a power cut, the row is looked at again and the block found here.
+    // If a power cut loses this write, the next round finds that the block is already stored.
     if (brought.length > 0) store.writeSoon(brought.map((key) => [ROW_NAMESPACE, key, null]));
     if (isWhole && wanted.length === 0) return;
     const isStuck = brought.length === 0 && isEnd;

@@ -19,7 +19,7 @@ import { bodyBlocks } from './record-dag.ts';
 import { BandwidthLimiter } from './repair-jobs.ts';
 
 const ROUND_MS = 1_000;
-/** All records that are not here are checked this often, which replaces copies that the disk has lost. */
+/** Missing records are checked this often, which replaces copies that the disk has lost. */
 const SWEEP_MS = 3_600_000;
 const RETRY_MS = 30_000;
 /** When more records have failed than one round retries, a sweep finds the rest. */
@@ -49,7 +49,7 @@ export interface ChartFetcherInit {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly get: Get;
-  /** False while no member is in reach, or this node may not know of every erasure. */
+  /** False while no member is reachable, or this node may not know of every erasure. */
   isReady(): boolean;
   /** See `ReplicaRepair.absent`. */
   absent(from: number, limit: number): { ids: Uint8Array[]; next: number };
@@ -209,7 +209,7 @@ export class ChartFetcher {
     return [...wanted.values()];
   }
 
-  /** One record that fails holds up no other. */
+  /** Fetches the wanted records. A failure of one does not delay the others. */
   async #fetchAll(ids: readonly Uint8Array[], budget: BandwidthLimiter): Promise<void> {
     const step = createTimeSlicer(this.#init.clock);
     const failures: unknown[] = [];

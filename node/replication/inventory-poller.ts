@@ -5,11 +5,14 @@ import { decodeInventorySection, decodeInventorySummary, type RepairRequest } fr
 import { PeerInventory } from './peer-inventory.ts';
 import type { RetainedRecord } from './record-numbering.ts';
 
-/** node -> u32 seconds for which this node, while it ran, has missed its word. */
+/** node -> u32 seconds of this node's uptime since the member last reported its inventory. */
 const MISSED = 'copies-missed';
-/** Shorter absences are not written down, and longer ones no more often. */
+/** Absences are saved only once they last this long, and then at most this often. */
 const MISSED_STEP_MS = 60_000;
-/** A member of an earlier release is asked for so many records at a time, and anew after this time. */
+/**
+ * Records in each query to a member of an earlier release, and the interval after which the queries start
+ * over.
+ */
 const HEADERS_AT_ONCE = 2048;
 const ASKED_ANEW_MS = 10 * 60_000;
 /** How many records beyond this node's own are tracked for a member. It bounds the memory that a false summary can take. */
@@ -20,21 +23,24 @@ export interface InventoryPollerInit {
   readonly now: () => number;
   readonly members: () => readonly Uint8Array[];
   readonly record: (number: number) => RetainedRecord | undefined;
-  /** One request of the copies protocol. */
+  /** Sends one request of the repair protocol. */
   readonly ask: (node: Uint8Array, request: RepairRequest, signal: AbortSignal) => Promise<Uint8Array>;
-  /** Which of these blocks a member lacks, by the protocol of earlier releases. */
+  /** Asks a member which of these blocks it lacks, with the protocol of earlier releases. */
   readonly lacking: (node: Uint8Array, cids: readonly CID[], signal: AbortSignal) => Promise<readonly CID[]>;
 }
 
 interface Watched {
   readonly copies: PeerInventory;
-  /** Seconds on the disk. */
+  /** The length of the absence, as last saved. */
   missedSeconds: number;
-  /** When a member of an earlier release was begun to be asked; undefined for one that speaks for itself. */
+  /**
+   * When the current pass over a member of an earlier release began; undefined if it reports its own
+   * inventory.
+   */
   askedFromMs: number | undefined;
 }
 
-/** Keeps up with what the other members say that they hold, and for how long one has not said it. */
+/** Tracks the inventories that the other members report, and how long each has gone without reporting. */
 export class InventoryPoller {
   readonly #init: InventoryPollerInit;
   readonly #watched = new Map<string, Watched>();
@@ -43,17 +49,19 @@ export class InventoryPoller {
     this.#init = init;
   }
 
-  /** Every member but this one, as it is known now. */
+  /** The known inventory of every other member. */
   all(): PeerInventory[] {
     return this.#init.members().map((id) => this.#of(id).copies);
   }
 
-  /** Whether a member can be asked for proofs: earlier releases can not. */
+  /** Whether a member supports proofs of possession. Earlier releases do not. */
   speaks({ id }: PeerInventory): boolean {
     return this.#of(id).askedFromMs === undefined;
   }
 
-  /** @param expected how many records a member that is up to date has looked at */
+  /**
+   * Updates a member's inventory. @param expected the number of records that an up-to-date member has checked
+   */
   async follow(member: PeerInventory, expected: number, signal: AbortSignal): Promise<void> {
     const watched = this.#of(member.id);
     try {
@@ -73,7 +81,7 @@ export class InventoryPoller {
     }
   }
 
-  /** Writes down how long each has been missed, so that a restart does not begin to count anew. */
+  /** Saves how long each member has been absent, so that a restart does not reset the count. */
   note(): void {
     const rows = [...this.#watched.values()].flatMap((watched) => {
       const missedMs = this.#init.now() - watched.copies.confirmedAtMs;
@@ -97,7 +105,9 @@ export class InventoryPoller {
     return watched;
   }
 
-  /** A record counts as held by such a member when its header is: it stores headers with all that they name. */
+  /**
+   * Queries a member of an earlier release by header, since it stores a header only with the record's body.
+   */
   async #lookInto(watched: Watched, expected: number, signal: AbortSignal): Promise<void> {
     const nowMs = this.#init.now();
     const { copies } = watched;

@@ -4,14 +4,14 @@ import { absentIfUnreadable, type LedgerStore, type PrivateRow } from '#storage'
 import type { RecordNumbering } from './record-numbering.ts';
 import { RecordBitmap, sectionCount } from './record-bitmap.ts';
 
-/** section -> bits of `held`, then of `gone`, as they were written down last. */
+/** section -> the bits of `held`, then of `gone`, as last saved. */
 const SEEN = 'copies-seen';
-/** There as long as the node is stopped: how many records had been looked at, and how many of them were gone. */
+/** The numbers of checked and of erased records. The row under `KEY` exists only after a clean stop. */
 const STOPPED = 'copies-seen-through';
 const KEY = utf8('all');
-/** The same counts, which stay while it runs. */
+/** The same counts, in a row that also exists while the node runs. */
 const NOTED = utf8('noted');
-/** Of what was held then: a twentieth that was lost since shows in these but for one time in thousands. */
+/** Records that are sampled at start-up to detect that the disk has lost data. */
 const SAMPLES = 256;
 const NONE = new Uint8Array(0);
 
@@ -19,42 +19,44 @@ export interface LocalInventoryInit {
   readonly rows: Pick<LedgerStore, 'get' | 'write'>;
   readonly numbering: Pick<RecordNumbering, 'count' | 'advance' | 'record' | 'numberOf'>;
   readonly has: (cid: CID) => Promise<boolean>;
-  /** Every block of a record, header first; undefined when header or list of its body is not here, or damaged. */
+  /**
+   * All blocks of a record, header first; undefined if the header or its block list is missing or damaged.
+   */
   readonly blocksOf: (header: CID) => Promise<readonly CID[] | undefined>;
 }
 
 /**
- * Which records lie here whole, as the disk says. Looking at all of them takes minutes for a million, so a node writes
- * down what it knows. After a crash, or when the disk has lost some, it looks again, and says meanwhile what it knew: else the
- * others would give it up and copy all that it has.
+ * Tracks which records are stored completely on this disk. Checking a million records takes minutes, so the
+ * result is saved. After a crash or a loss of data, the node checks again and meanwhile reports what it had
+ * saved. Otherwise the other members would treat all its copies as lost and replace them.
  */
 export class LocalInventory {
   readonly held = new RecordBitmap();
-  /** Erased, or of patients who left: nobody is to hold them. */
+  /** Records that were erased, or whose patient was. Nobody should hold them. */
   readonly gone = new RecordBitmap();
   readonly #init: LocalInventoryInit;
   #through = 0;
   #gone = 0;
-  /** Records that are to be looked at once more. */
+  /** The range of records to check again. */
   #again = { from: 0, to: 0 };
-  /** Hashes of the sections as the rows have them. */
+  /** Hashes of the sections as last saved. */
   #written: Uint8Array[] = [];
 
   constructor(init: LocalInventoryInit) {
     this.#init = init;
   }
 
-  /** Records looked at so far, from 0 on. */
+  /** Number of records checked so far, starting from record 0. */
   get through(): number {
     return this.#through;
   }
 
-  /** Records looked at that are to be kept. */
+  /** Number of checked records that must be retained. */
   get living(): number {
     return this.#through - this.#gone;
   }
 
-  /** Writes down what has changed, for the next start. */
+  /** Saves the changed sections for the next start. */
   keep(isStopping: boolean): void {
     const hashes = Array.from({ length: sectionCount(this.#through) }, (_, i) => this.#hashOf(i));
     const sections = hashes.flatMap((hash, i): PrivateRow[] => {
@@ -72,13 +74,13 @@ export class LocalInventory {
     return concatBytes(this.held.hashOf(section), this.gone.hashOf(section));
   }
 
-  /** Takes over what was written down, if the disk is still like that. */
+  /** Loads the saved inventory, unless a random sample shows that the disk no longer matches it. */
   async recall(): Promise<void> {
     const { rows, numbering } = this.#init;
     const stopped = rows.get(STOPPED, KEY);
     const counts = stopped ?? rows.get(STOPPED, NOTED);
     if (counts === undefined) return;
-    // After a crash it is not to be found.
+    // Delete the marker now, so that it is absent after a crash.
     if (stopped !== undefined) rows.write([[STOPPED, KEY, null]]);
     const view = new DataView(counts.buffer, counts.byteOffset);
     const through = view.getUint32(0);
@@ -98,7 +100,7 @@ export class LocalInventory {
     }
   }
 
-  /** Looks at the next records until `isOver`. Gives whether there are others. */
+  /** Checks records until `isOver`. Returns true if more remain. */
   async examine(isOver: () => boolean): Promise<boolean> {
     const { numbering } = this.#init;
     while (this.#through < numbering.count) {
@@ -114,12 +116,12 @@ export class LocalInventory {
     return false;
   }
 
-  /** The disk may have lost more than one record. */
+  /** Schedules a check of every record, because the disk may have lost several. */
   markSuspect(): void {
     this.#again = { from: 0, to: this.#through };
   }
 
-  /** The disk is not the one that was written down. */
+  /** Starts again from record 0, because the disk does not match the saved inventory. */
   #forget(): void {
     this.#again = { from: 0, to: 0 };
     this.#through = 0;
@@ -127,14 +129,14 @@ export class LocalInventory {
     this.gone.clear();
   }
 
-  /** Looks on the disk for one record. Gives whether it is here. */
+  /** Checks one record on disk. Returns whether it is stored completely. */
   async look(number: number): Promise<boolean> {
     const record = this.#init.numbering.record(number);
     if (record === undefined) {
       this.erased(number);
       return false;
     }
-    // A bucket that is away says nothing about what it holds.
+    // An unreachable bucket says nothing about its contents, so keep the previous answer.
     const isHere = (await this.#isWhole(record.header).catch(absentIfUnreadable)) ?? this.held.has(number);
     this.held.set(number, isHere);
     return isHere;

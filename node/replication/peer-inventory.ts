@@ -2,12 +2,12 @@ import { toHex } from '#crypto';
 import { maskBefore, RecordBitmap, sectionCount } from './record-bitmap.ts';
 import { SECTION_DIGEST_BYTES, type InventorySummary } from './repair-messages.ts';
 
-/** Proofs that are remembered, and how many of them may fail before nothing of a member counts. */
+/** Number of recent proofs to remember, and how many may fail before none of the member's copies counts. */
 const PROOFS_KEPT = 16;
 const FAILED_MAX = 4;
 const REFUTED_MAX = 10_000;
 
-/** What one other member holds, as it says, and how far its word is good. */
+/** The records that another member claims to hold, and how far those claims can be trusted. */
 export class PeerInventory {
   readonly id: Uint8Array;
   readonly #held = new RecordBitmap();
@@ -16,12 +16,14 @@ export class PeerInventory {
   #marks: string[] = [];
   #proofs: boolean[] = [];
   #isDoubted = false;
-  /** Records that it says to hold and could not prove. */
+  /** Records that the member claims but failed to prove. */
   readonly #refuted = new Set<number>();
   readonly #refutedBits = new RecordBitmap();
-  /** When it last said all that it holds; before that, when this node began to listen. */
+  /** When the member last reported a complete inventory; initially, when this node began to track it. */
   #confirmedAtMs: number;
-  /** Full, or not willing for another reason: not asked to take copies before this time. */
+  /**
+   * The member is sent no copies before this time, because its disk is full or it refused for another reason.
+   */
   unwillingUntilMs = 0;
 
   constructor(id: Uint8Array, confirmedAtMs: number) {
@@ -37,18 +39,18 @@ export class PeerInventory {
     return this.#confirmedAtMs;
   }
 
-  /** True when proofs fail so often that its word is worth nothing. */
+  /** True if so many proofs have failed that the member's claims are ignored. */
   get isDoubted(): boolean {
     return this.#isDoubted;
   }
 
-  /** Sections that differ from what is known here. */
+  /** The sections that differ from this node's copy of the inventory. */
   changed(summary: InventorySummary): number[] {
     const sections = Array.from({ length: sectionCount(summary.through) }, (_, i) => i);
     return sections.filter((i) => markOf(summary, i) !== this.#marks[i]);
   }
 
-  /** `expected`: how many records a member that is up to date has looked at. */
+  /** Applies a summary. `expected` is the number of records that an up-to-date member has checked. */
   take({ through }: InventorySummary, expected: number, nowMs: number): void {
     this.#marks.splice(sectionCount(through));
     this.#through = through;
@@ -60,7 +62,7 @@ export class PeerInventory {
     this.#held.replace(index, bits);
   }
 
-  /** What a member of an earlier release was found to hold, of the records from `through` on. */
+  /** Records which of the records from `through` on a member of an earlier release holds. */
   looked(held: readonly boolean[], expected: number, nowMs: number): void {
     for (const isHeld of held) {
       this.#held.set(this.#through, isHeld);
@@ -71,22 +73,22 @@ export class PeerInventory {
 
   #told(expected: number, nowMs: number): void {
     if (this.#through >= expected) this.#confirmedAtMs = nowMs;
-    // It says so itself now, and may get them again.
+    // The member now admits that it lacks these records, so it may be sent them again.
     for (const number of this.#refuted) if (!this.claims(number)) this.#refute(number, false);
   }
 
-  /** It went away, and may come back with another disk. */
+  /** Resets the inventory, so that it is fetched again from the start. */
   forget(): void {
     this.#through = 0;
     this.#marks = [];
   }
 
-  /** It has signed for a record: this node saw the receipt. */
+  /** Marks a record as held, after this node has seen the member's receipt for it. */
   signed(number: number): void {
     this.#held.set(number, true);
   }
 
-  /** Whether it could prove to have a record that it says to hold. */
+  /** Records the result of a proof of possession. */
   proved(number: number, isGood: boolean): void {
     this.#proofs = [...this.#proofs, isGood].slice(-PROOFS_KEPT);
     this.#isDoubted = this.#proofs.filter((one) => !one).length > FAILED_MAX;
@@ -99,12 +101,15 @@ export class PeerInventory {
     else this.#refuted.delete(number);
   }
 
-  /** A record that it could not prove to have when it was asked last. */
+  /** A record whose last proof failed, if any. */
   get refuted(): number | undefined {
     return this.#refuted.values().next().value;
   }
 
-  /** Whether it says that it holds a record; who says so in vain is not asked to take a copy. */
+  /**
+   * Whether the member claims to hold a record. It is sent no copy of such a record, even if the claim is
+   * false.
+   */
   claims(number: number): boolean {
     return number < this.#through && this.#held.has(number);
   }
@@ -113,15 +118,16 @@ export class PeerInventory {
     return this.claims(number) && !this.isDoubted && !this.#refuted.has(number);
   }
 
-  /** As `holds`, of the word of records that begins at `from`. */
+  /** Like `holds`, for the word of records that starts at `from`. */
   holding(from: number): number {
     if (this.#isDoubted) return 0;
     return this.#held.word(from) & maskBefore(this.#through, from) & ~this.#refutedBits.word(from);
   }
 
   /**
-   * Of such a word, the copies that are to be counted: of a member that is away, or has just begun to look at its disk, what
-   * it had. `awayMs`: after so long without its word nothing of that counts.
+   * The copies to count in the word that starts at `from`. A member that is briefly away, or has not checked
+   * these records yet, gets the benefit of the doubt. After `awayMs` without a complete report, none of its
+   * copies counts.
    */
   counted(from: number, nowMs: number, awayMs: number): number {
     const isGood = nowMs - this.#confirmedAtMs < awayMs && !this.#isDoubted;

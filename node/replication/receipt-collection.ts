@@ -6,7 +6,7 @@ import { errorName, type Logger } from '../runtime/logger.ts';
 
 export interface ReplicaReceipt {
   readonly node: NodeId;
-  /** 64 bytes, of the node's validator key over the stored hash. */
+  /** The node's 64-byte signature over the stored hash, made with its validator key. */
   readonly signature: Uint8Array;
 }
 
@@ -14,13 +14,13 @@ export interface ReplicaReceipt {
 export const STRAGGLER_MS = 2_000;
 
 export interface ReceiptCollectionInit {
-  /** Best first. */
+  /** Possible holders, in order of preference. */
   readonly candidates: readonly NodeId[];
-  /** Holders worked with at a time, and receipts after which no more are waited for. */
+  /** Target number of receipts, which also limits the requests in flight. */
   readonly wanted: number;
   /** Minimum number of receipts. */
   readonly needed: number;
-  /** Gets one verified receipt; rejects when the node cannot give it. */
+  /** Gets one verified receipt. Rejects if the node cannot provide it. */
   readonly ask: (node: NodeId) => Promise<ReplicaReceipt>;
   /** How long stragglers are waited for once `needed` have signed. */
   readonly stragglerMs: number;
@@ -29,8 +29,9 @@ export interface ReceiptCollectionInit {
 }
 
 /**
- * Works with `wanted` candidates at a time; one that fails is replaced by the next.
- * @throws NetworkError `not-enough-holders` when the candidates run out below `needed` | `aborted` | `timeout`
+ * Collects receipts from `wanted` candidates at a time, replacing each that fails with the next.
+ * @throws NetworkError `not-enough-holders` when the candidates run out below `needed` | `aborted` |
+ * `timeout`
  */
 export async function collectReplicaReceipts(init: ReceiptCollectionInit): Promise<ReplicaReceipt[]> {
   const { needed, signal, wanted } = init;

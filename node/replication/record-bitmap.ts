@@ -1,16 +1,16 @@
 import { sha256 } from '#crypto';
 
-/** Records of one section: what nodes tell each other at a time, 8 KiB of bits. */
+/** Records in a section, the unit in which nodes exchange inventories: 8 KiB of bits. */
 export const SECTION_RECORDS = 65_536;
 const SECTION_BYTES = SECTION_RECORDS / 8;
-/** Records that are looked at together: the bits of one number, the first record lowest. */
+/** Records in a word, a 32-bit number with the first record in its lowest bit. */
 export const WORD_RECORDS = 32;
 const EMPTY = new Uint8Array(SECTION_BYTES);
 
-/** A set of records by their numbers, one bit each: a million are 125 KB. */
+/** A set of record numbers, with one bit for each. A million records take 125 KB. */
 export class RecordBitmap {
   readonly #sections: (Uint8Array | undefined)[] = [];
-  /** Of sections that have not changed since. */
+  /** Cached hashes of the sections. A write removes its section's entry. */
   readonly #hashes = new Map<number, Uint8Array>();
 
   has(number: number): boolean {
@@ -18,7 +18,7 @@ export class RecordBitmap {
     return (byte & (1 << (number & 7))) !== 0;
   }
 
-  /** The word of records that begins at `from`, a multiple of its length. */
+  /** The word that starts at `from`, which must be a multiple of `WORD_RECORDS`. */
   word(from: number): number {
     const bits = this.#sections[sectionIndex(from)];
     if (bits === undefined) return 0;
@@ -36,7 +36,7 @@ export class RecordBitmap {
     bits[at] = isIn ? byte | mask : byte & ~mask;
   }
 
-  /** The bits of a section, lowest number first in each byte. Not to be written. */
+  /** A section's bits, with the lowest number first in each byte. Do not modify them. */
   section(index: number): Uint8Array {
     return this.#sections[index] ?? EMPTY;
   }
@@ -47,7 +47,7 @@ export class RecordBitmap {
     return hash;
   }
 
-  /** Takes a section over; what `bits` lacks at its end is not in the set. */
+  /** Replaces a section. If `bits` is too short, the remaining records are not in the set. */
   replace(index: number, bits: Uint8Array): void {
     const own = this.#writable(index);
     own.fill(0);
@@ -66,7 +66,7 @@ export class RecordBitmap {
   }
 }
 
-/** Of the word that begins at `from`, the records before `end`. */
+/** A mask of the records before `end`, in the word that starts at `from`. */
 export function maskBefore(end: number, from: number): number {
   if (end - from >= WORD_RECORDS) return -1;
   return end <= from ? 0 : ~(-1 << (end - from));
@@ -76,7 +76,7 @@ export function sectionIndex(number: number): number {
   return Math.floor(number / SECTION_RECORDS);
 }
 
-/** Sections that `count` records take. */
+/** The number of sections needed for `count` records. */
 export function sectionCount(count: number): number {
   return Math.ceil(count / SECTION_RECORDS);
 }

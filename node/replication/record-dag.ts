@@ -14,22 +14,22 @@ import {
 import { BLOCK_BYTES_MAX } from '#storage';
 import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
 
-/** Links in one body root: 1 GiB in blocks of 960 KiB are 1,093. */
+/** Maximum links in a body root. A body of 1 GiB has 1,093 blocks of 960 KiB. */
 export const BODY_LINKS_MAX = 2048;
 
-/** What a record header block says of itself. */
+/** The record id and body links in a record header. */
 export interface RecordHeaderSummary {
   readonly recordId: Uint8Array;
   readonly links: readonly CID[];
 }
 
 /**
- * Record id and body links of a record header block that belongs to `patient`. Throws when the bytes are no header or
- * name somebody else, which counts as a missing record: nobody may collect receipts for another person's.
+ * Parses a record header of `patient`. It throws if the bytes are not a header or name another patient, so
+ * that nobody can collect receipts for another person's record.
  */
 export type RecordHeaderParser = (header: Uint8Array, patient: Uint8Array) => RecordHeaderSummary;
 
-/** `RecordHeaderParser` for the record headers of SCHEME 4. The signature is the ledger's and the reader's to check. */
+/** Parses the record headers of SCHEME 4. Checking the signature is left to the ledger and the reader. */
 export const summarizeRecordHeader: RecordHeaderParser = (header, patient) => {
   const { patient: named, recordId, bodyCid } = decodeRecordHeader(header);
   if (!equalBytes(named, patient)) throw new NetworkError('refused');
@@ -39,18 +39,18 @@ export const summarizeRecordHeader: RecordHeaderParser = (header, patient) => {
 export interface RecordDag {
   /** Every block reached, headers first; each CID once. */
   readonly present: ReadonlyMap<string, CID>;
-  /** Blocks that `read` did not give. */
+  /** Blocks that `read` did not return. */
   readonly missing: readonly CID[];
-  /** The headers that `read` gave, in order, with the record that each names. */
+  /** The headers that `read` returned, in order, with their record ids. */
   readonly records: readonly { readonly recordId: Uint8Array; readonly header: CID }[];
 }
 
 /**
- * Walks records from their headers: header, body root, leaves. A raw root is the whole body; a dag-cbor root is a list
- * of raw links. Leaves are read too, since only reading shows that a block is whole.
+ * Walks records from their headers through the body root to the leaves. A raw root is the whole body; a
+ * dag-cbor root is a list of raw links. Leaves are read too, since only reading shows that a block is intact.
  *
- * @param read gives the verified bytes of a block, or undefined when it cannot
- * @throws NetworkError `malformed` when a block is no header of `patient` or no body root
+ * @param read returns the verified bytes of a block, or undefined if it cannot
+ * @throws NetworkError `malformed` if a block is not a header of `patient` or not a body root
  */
 export async function walkRecords(
   headers: readonly CID[],
@@ -82,8 +82,9 @@ export async function walkRecords(
 }
 
 /**
- * Every body block that a record header names, root first, as far as it can be told from what `read` gives.
- * @returns undefined when the header or a list of its body is not there, or is none
+ * Lists the body blocks that a record header links, root first.
+ * @returns undefined if `read` lacks the header or the body's block list, and no blocks if either is
+ * malformed
  */
 export async function bodyBlocks(
   header: CID,
@@ -97,7 +98,7 @@ export async function bodyBlocks(
     const root = await read(bodyCid);
     return root === undefined ? undefined : [bodyCid, ...bodyLinks(root)];
   } catch (error) {
-    // Not a header, or not a list: nobody can open it, so nothing hangs on it.
+    // Nobody can open a record with a malformed header or list, so no blocks depend on it.
     if (error instanceof CryptoError) return [];
     throw error;
   }

@@ -13,9 +13,9 @@ import type { LedgerStore, PrivateRow } from '#storage';
 
 /** number -> record id. */
 const NUMBERED = 'record-numbers';
-/** record id -> number, of what a device may replace: it is in the state no more when it goes. */
+/** record id -> number, for provisional records, which are no longer in the state once they are replaced. */
 const PROVISIONAL = 'record-numbers-provisional';
-/** The height up to which the chain was gone through, and how many records there were. */
+/** The last height processed, and the number of records up to it. */
 const PROGRESS = 'record-numbers-through';
 const CHAIN = utf8('chain');
 
@@ -28,15 +28,15 @@ export interface RecordNumberingInit {
   readonly isErased: (digest: Uint8Array) => boolean;
 }
 
-/** A record that is to be kept. */
+/** A record that must be retained. */
 export interface RetainedRecord {
   readonly patient: Uint8Array;
   readonly header: CID;
 }
 
 /**
- * Numbers the records in the order of the chain, which is the same at every node: so nodes can tell each other what
- * they hold by one bit a record.
+ * Numbers the records in chain order, which is the same on every node. Nodes can therefore report what they
+ * hold with one bit for each record.
  */
 export class RecordNumbering {
   readonly #init: RecordNumberingInit;
@@ -58,7 +58,9 @@ export class RecordNumbering {
     return this.#count;
   }
 
-  /** Goes through at most `blocksMax` blocks more. Gives whether there are others; those that are not here yet do not count. */
+  /**
+   * Processes up to `blocksMax` more blocks. Returns true if it made progress and is still behind the head.
+   */
   advance(blocksMax: number): boolean {
     const { store, height } = this.#init;
     const end = Math.min(height(), this.#through + blocksMax);
@@ -75,14 +77,14 @@ export class RecordNumbering {
       }
     }
     if (last === this.#through) return false;
-    // Lost with a power cut, the progress is lost as well, and the numbers come out the same.
+    // If a power cut loses these rows, it also loses the progress, and the same numbers are assigned again.
     store.writeSoon([...rows, [PROGRESS, CHAIN, concatBytes(uint32(last), uint32(count))]]);
     this.#through = last;
     this.#count = count;
     return last < height();
   }
 
-  /** Goes on for a moment, and says nothing of a fault: the next `advance` meets it again. */
+  /** Advances for one time slice. Errors are ignored, because the next `advance` meets them again. */
   follow(): void {
     const isOver = startTimeSlice();
     try {
@@ -92,7 +94,7 @@ export class RecordNumbering {
     }
   }
 
-  /** The record with this number, or undefined when it was erased or its patient has left. */
+  /** The record with this number; undefined if it or its patient was erased. */
   record(number: number): RetainedRecord | undefined {
     const { store, state, isErased } = this.#init;
     const id = store.get(NUMBERED, uint32(number));
@@ -103,7 +105,7 @@ export class RecordNumbering {
     return readPerson(readsOf(state()), patient)?.status === 'revoked' ? undefined : { patient, header };
   }
 
-  /** The number of a record, found by its height: numbers grow with it. */
+  /** Finds a record's number by binary search on its height, since numbers increase with height. */
   numberOf(id: Uint8Array): number | undefined {
     const height = readRecord(this.#get, id)?.height;
     if (height === undefined) return this.#replaced(id);
@@ -121,7 +123,7 @@ export class RecordNumbering {
     return undefined;
   }
 
-  /** Asked for once, when it goes. */
+  /** The number of a replaced provisional record. It is needed only once, so its row is deleted. */
   #replaced(id: Uint8Array): number | undefined {
     const { store } = this.#init;
     const row = store.get(PROVISIONAL, id);
@@ -137,7 +139,7 @@ export class RecordNumbering {
   }
 
   #heightOf(number: number): number {
-    // What a device has replaced since is not in the state: the next that is there was anchored no earlier.
+    // A replaced record is not in the state, so use the height of the next record that is.
     for (let at = number; at < this.#count; at += 1) {
       const height = readRecord(this.#get, this.idOf(at))?.height;
       if (height !== undefined) return height;

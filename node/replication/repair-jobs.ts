@@ -5,13 +5,16 @@ import type { UnderReplicatedRecord } from './replica-census.ts';
 import type { PeerInventory } from './peer-inventory.ts';
 import type { RetainedRecord } from './record-numbering.ts';
 
-/** What one node sends to make copies, in bytes a second. */
+/** Maximum rate at which a node sends copies, in bytes a second. */
 export const REPAIR_BYTES_PER_SECOND = 8 * 1024 * 1024;
-/** What goes to a holder at a time: the headers of one receipt, and so much of bodies that it is read back in time. */
+/**
+ * Limits of one job: the headers that fit one receipt, and as many body bytes as the holder can read back in
+ * time.
+ */
 const HEADERS_MAX = 64;
 const BYTES_MAX = 16 * 1024 * 1024;
 
-/** Records of one patient that one member is to take. */
+/** Records of one patient to copy to one member. */
 export interface RepairJob {
   readonly to: PeerInventory;
   readonly patient: Uint8Array;
@@ -20,9 +23,10 @@ export interface RepairJob {
 }
 
 /**
- * Who takes a copy of what: the first of those who hold none, in the order of placement, as when a record is stored.
- * @param candidates members in reach that are willing
- * @param bytesOf length of a record's body; undefined when its header is not here
+ * Assigns each missing copy to the first member in placement order that lacks the record, as for a new
+ * record.
+ * @param candidates reachable members that accept copies
+ * @param bytesOf size of a record's body; undefined if its header is not stored here
  */
 export async function planRepairJobs(
   work: readonly UnderReplicatedRecord[],
@@ -55,7 +59,9 @@ export async function planRepairJobs(
   return jobs;
 }
 
-/** How much was sent, and how long to wait so that it is not too fast. */
+/**
+ * Counts the bytes sent. `spend` returns the pause, in milliseconds, that keeps them within the rate limit.
+ */
 export class BandwidthLimiter {
   readonly #clock: Clock;
   readonly #fromMs: number;

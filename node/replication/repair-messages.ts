@@ -11,13 +11,13 @@ import {
 import { decodeOrMalformed, kindOf, NetworkError } from '../network/network-error.ts';
 import { SECTION_RECORDS } from './record-bitmap.ts';
 
-/** What nodes ask each other about the records that they hold. */
+/** The protocol with which nodes exchange inventories and proofs of possession. */
 export const REPAIR_PROTOCOL = '/phr/copies/1.0.0';
 const REPAIR_REQUEST_BYTES_MAX = 256;
 /** Record numbers have 32 bits. The summary of that many records takes 512 KiB. */
 const RECORDS_MAX = 2 ** 32;
 export const SECTIONS_MAX = RECORDS_MAX / SECTION_RECORDS;
-/** Bytes of the mark by which a section is known to be as it was. */
+/** Size of the digest that shows whether a section has changed. */
 export const SECTION_DIGEST_BYTES = 8;
 export const REPAIR_RESPONSE_BYTES_MAX = SECTIONS_MAX * SECTION_DIGEST_BYTES + 256;
 export const REPAIR_LIMITS = {
@@ -27,13 +27,13 @@ export const REPAIR_LIMITS = {
 };
 
 export type RepairRequest =
-  /** How far did you look, and what are your sections like? */
+  /** Asks how many records the peer has checked, and for the digest of each section. */
   | { readonly kind: 'summary' }
   | { readonly kind: 'section'; readonly section: number }
-  /** Prove that this block of the record lies with you now. */
+  /** Asks the peer to prove that it has this block of the record now. */
   | { readonly kind: 'prove'; readonly record: number; readonly cid: CID; readonly nonce: Uint8Array };
 
-/** `through`: records looked at, from 0 on; `marks`: one for each section. */
+/** `through` is the number of records checked, and `marks` has a digest for each section. */
 export interface InventorySummary {
   readonly through: number;
   readonly marks: Uint8Array;
@@ -45,7 +45,7 @@ export function encodeRepairMessage(
   return encode(value);
 }
 
-/** Empty when the block is not there. */
+/** The proof is empty if the node does not have the block. */
 export interface PossessionProof {
   readonly proof: Uint8Array;
 }

@@ -3,20 +3,24 @@ import type { PeerInventory } from './peer-inventory.ts';
 import type { LocalInventory } from './local-inventory.ts';
 import { maskBefore, WORD_RECORDS } from './record-bitmap.ts';
 
-/** Records whose copies one node makes before all are counted again. */
+/** Maximum records that a node repairs before it counts again. */
 const WORK_MAX = 1024;
-/** Neighbours in the chain are mostly of one patient and go together: one holder sees to so many of them. */
+/**
+ * Consecutive records assigned to the same holder. They mostly belong to one patient, and so share a request.
+ */
 const RUN = 64;
-/** After this time another of the holders sees to a record: one that does not only delays. */
+/** Responsibility for a record rotates this often, so a holder that does nothing only delays the repair. */
 const TURN_MS = 60_000;
 
-/** How the records are held, in numbers of records. */
+/** The state of replication, in numbers of records. */
 export interface ReplicaCounts {
-  /** With fewer copies than there are to be. */
+  /** Records with too few copies. */
   readonly short: number;
-  /** Of these: held by no institution in reach, while some are away. */
+  /**
+   * Of those, the records that no reachable institution holds, while some institutions have not been asked.
+   */
   readonly away: number;
-  /** Of these: held by nobody, and every institution was asked. */
+  /** Of those, the records that nobody holds, after every institution was asked. */
   readonly lost: number;
 }
 
@@ -36,7 +40,7 @@ export interface ReplicaCensusInit {
   readonly nowMs: number;
 }
 
-/** Counts copies, section after section, and finds what this node has to copy. */
+/** Counts copies section by section, and finds the records that this node must copy. */
 export class ReplicaCensus {
   readonly work: UnderReplicatedRecord[] = [];
   readonly #init: ReplicaCensusInit;
@@ -54,10 +58,12 @@ export class ReplicaCensus {
     return { short: this.#short, away: this.#away, lost: this.#lost };
   }
 
-  /** A word of records at a time, so that a hundred million take a moment. `first` is where a word begins. */
+  /**
+   * Counts a word of records at a time, which is fast even for a hundred million. `first` must start a word.
+   */
   count(first: number, to: number): void {
     const { own, others, copies, nowMs, awayMs } = this.#init;
-    // The records of a word with more than so many copies.
+    // `moreThan[i]` has a bit for each record in the word that has more than i copies.
     const moreThan = new Int32Array(copies);
     for (let from = first; from < to; from += WORD_RECORDS) {
       const held = own.held.word(from);
@@ -75,7 +81,7 @@ export class ReplicaCensus {
     }
   }
 
-  /** Each record falls to one of its holders in reach, by turns. */
+  /** Queues a record if it is this node's turn among the reachable holders. */
   #consider(number: number, lacks: number): void {
     const { self, nowMs } = this.#init;
     const holders = [self, ...this.#near.filter((one) => one.holds(number)).map(({ id }) => id)];
@@ -95,13 +101,13 @@ export class ReplicaCensus {
   }
 }
 
-/** One copy more of each record in `word`. */
+/** Adds one copy of each record in `word`. */
 function add(moreThan: Int32Array, word: number): void {
   for (let i = moreThan.length - 1; i >= 0; i -= 1)
     moreThan[i] = (moreThan[i] ?? 0) | (i === 0 ? word : word & (moreThan[i - 1] ?? 0));
 }
 
-/** How many records a word has (Warren, Hacker's Delight, 5-1). */
+/** Counts the set bits (Warren, Hacker's Delight, 5-1). */
 function countOf(word: number): number {
   const pairs = word - ((word >>> 1) & 0x55555555);
   const fours = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);

@@ -12,14 +12,17 @@ import {
   type ReplicaResponse,
 } from './replica-messages.ts';
 
-/** Blocks that are looked at before others have their turn: the system has most in memory, so nothing else waits between two. */
+/**
+ * Blocks checked before yielding to the event loop. Most are in the page cache, so reading them does not
+ * yield.
+ */
 const BLOCKS_AT_ONCE = 16;
 
 export interface ReplicaHolderInit {
   readonly chainId: Uint8Array;
   readonly network: Pick<Network, 'blocks'>;
   readonly parseHeader: RecordHeaderParser;
-  /** 32 bytes that name chain, patient and the records with their headers; what a receipt is signed over. */
+  /** The 32-byte hash of the chain, the patient, and the records with their headers. A receipt signs it. */
   readonly storedHashOf: (
     chainId: Uint8Array,
     patient: Uint8Array,
@@ -27,23 +30,26 @@ export interface ReplicaHolderInit {
   ) => Uint8Array;
   /** Signs a stored hash with this node's validator key, 64 bytes. */
   readonly signReceipt: (storedHash: Uint8Array) => Uint8Array;
-  /** Default: nothing is refused, and nothing is ever deleted behind the back of a receipt. */
+  /** By default, no block is refused and none is ever deleted. */
   readonly pendingBlocks?: PendingBlockPolicy;
 }
 
-/** What becomes of blocks that no committed transaction names yet. */
+/** The policy for blocks that no committed transaction links yet. */
 export interface PendingBlockPolicy {
-  /** Called before another member's blocks are stored. @throws whatever refuses them */
+  /** Called before another member's blocks are stored. It throws to refuse them. */
   take(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>;
   /** Called with every block of the records before a receipt is signed; durable on return. */
   promise(cids: readonly CID[]): Promise<void>;
   /** Called after that, with the records whose receipt was signed. */
   signed(records: RecordDag['records']): void;
-  /** Nothing is deleted while `run` looks what is here. */
+  /** Suspends deletion while `run` checks which blocks are stored. */
   undisturbed<T>(run: () => Promise<T>): Promise<T>;
 }
 
-/** The holder's side of replication: it keeps what members send and signs only for what it has read back whole. */
+/**
+ * The holder's side of replication. It stores what members send, and signs only for what it has read back
+ * intact.
+ */
 export class ReplicaHolder {
   readonly #init: ReplicaHolderInit;
   #looks = 0;
@@ -70,8 +76,8 @@ export class ReplicaHolder {
   }
 
   /**
-   * A receipt for the records, or the blocks that are missing or damaged here.
-   * @throws NetworkError `malformed` when a block is no record header of `patient` or no body root
+   * Returns a receipt for the records, or the blocks that are missing or damaged here.
+   * @throws NetworkError `malformed` if a block is not a record header of `patient` or not a body root
    */
   async receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
     const { pendingBlocks } = this.#init;
@@ -93,7 +99,7 @@ export class ReplicaHolder {
 
   async #store(blocks: readonly ReplicaBlock[]): Promise<void> {
     await this.#init.pendingBlocks?.take(blocks);
-    // The store hashes every block against its CID and returns after the disk has it.
+    // The store verifies every block against its CID, and returns once it is on disk.
     await this.#init.network.blocks.putMany(blocks);
   }
 

@@ -12,7 +12,7 @@ import { BLOCK_BYTES_MAX } from '#storage';
 import { decodeOrMalformed, kindOf, NetworkError } from '../network/network-error.ts';
 
 export const REPLICA_PROTOCOL = '/phr/replica/1.0.0';
-/** Block bytes in one `store` request; a larger batch goes in several. */
+/** Maximum block bytes in one `store` request. A larger batch is split. */
 export const REPLICA_STORE_BYTES_MAX = 6 << 20;
 export const REPLICA_STORE_BLOCKS_MAX = 256;
 export const REPLICA_LINKS_MAX = 16_384;

@@ -20,45 +20,48 @@ import { LocalInventory } from './local-inventory.ts';
 import type { RecordNumbering } from './record-numbering.ts';
 import { SECTION_RECORDS, sectionCount } from './record-bitmap.ts';
 
-/** A member that has not said for so long what it holds is replaced as a holder. */
+/** A member that has not reported its inventory for this long is replaced as a holder. */
 export const HOLDER_TIMEOUT_MS = 10 * 60_000;
 const ROUND_MS = 10_000;
-/** Younger records count as held: their last copies are on the way, and the others have not told of them yet. */
+/** Younger records are not counted, since their last copies may be in transit or not reported yet. */
 const YOUNG_MS = 15_000;
-/** After a block: copies that were under way when it was made arrive meanwhile. */
+/** Delay after a block, during which the copies that were in transit arrive. */
 const SETTLE_MS = 2_000;
-/** The more records, the longer until they are counted again: so that takes a fortieth of the time at most. */
+/**
+ * Scales the delay between counts with the number of records, so that counting takes at most 2.5% of the
+ * time.
+ */
 const RECORDS_PER_MS = 10_000;
-/** How old what is known of the disk may be after a crash. */
+/** How often the local inventory is saved, which bounds its age after a crash. */
 const KEPT_MS = 10 * 60_000;
 const ASK_TIMEOUT_MS = 20_000;
 const JOB_CONCURRENCY = 4;
 const REFUSAL_BACKOFF_MS = 30_000;
 const FULL_MS = 10 * 60_000;
-/** Draws for a record that both hold. */
+/** Maximum random draws to find a record that both nodes hold. */
 const DRAWS_MAX = 64;
-/** The pace of repair is that of the last counts. */
+/** Number of recent counts from which the rate of repair is estimated. */
 const PACE_COUNTS = 12;
 
 export interface ReplicaRepairInit extends Omit<InventoryPollerInit, 'now' | 'record' | 'members'> {
   readonly self: Uint8Array;
-  /** All institutions that decide now, this one among them. */
+  /** All current members, including this node. */
   readonly members: () => readonly Uint8Array[];
   readonly connected: () => readonly Uint8Array[];
   readonly numbering: Pick<RecordNumbering, 'count' | 'advance' | 'follow' | 'record' | 'numberOf' | 'idOf'>;
   readonly rows: Pick<LedgerStore, 'get' | 'write' | 'writeSoon'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** True once this node knows what was erased while it was away: before that it gives nothing out. */
+  /** True once this node knows what was erased while it was offline. Until then it sends no copies. */
   readonly isReady: () => boolean;
   readonly has: (cid: CID) => Promise<boolean>;
-  /** A block of this disk, hashed; undefined when it is not here or damaged. */
+  /** Reads and verifies a local block; undefined if it is missing or damaged. */
   readonly read: (cid: CID) => Promise<Uint8Array | undefined>;
   /** Whether the block is in the bucket, whose packs are verified whole. */
   readonly isOffloaded?: (cid: CID) => Promise<boolean>;
   readonly blocksOf: (header: CID) => Promise<readonly CID[] | undefined>;
   readonly bodyBytesOf: (header: CID) => Promise<number | undefined>;
-  /** Brings records to a member until it has signed for them. Gives the bytes sent. */
+  /** Sends records to a member until it signs a receipt for them. Returns the bytes sent. */
   readonly copy: (
     node: Uint8Array,
     records: { patient: Uint8Array; headers: readonly CID[] },
@@ -67,9 +70,9 @@ export interface ReplicaRepairInit extends Omit<InventoryPollerInit, 'now' | 're
 }
 
 /**
- * Sees to it that every record has its number of copies. Nodes tell each other what they hold; whoever holds a record of
- * which too few copies are left brings it to the next member, and asks the others now and then to prove what they say.
- * What the others hold is not remembered, only for how long one was missed: after a restart they are asked again.
+ * Keeps enough copies of every record. Nodes exchange inventories, and a holder of an under-replicated record
+ * sends it to the next member. Nodes also challenge each other from time to time to prove their claims. The
+ * other members' inventories are fetched again after a restart; only the length of each absence is saved.
  */
 export class ReplicaRepair {
   readonly #init: ReplicaRepairInit;
@@ -81,7 +84,7 @@ export class ReplicaRepair {
   #dueMs = Number.POSITIVE_INFINITY;
   #keptAtMs: number;
   #status: CopyStatus | undefined;
-  /** How many records had been looked at when. */
+  /** Recent samples of the number of records checked. */
   readonly #looks: { readonly atMs: number; readonly through: number }[] = [];
   #counts: { readonly atMs: number; readonly left: number }[] = [];
 
@@ -98,7 +101,7 @@ export class ReplicaRepair {
     });
   }
 
-  /** Undefined until everything was counted once. */
+  /** Undefined until the first count is complete. */
   get status(): CopyStatus | undefined {
     return this.#status;
   }
@@ -115,13 +118,16 @@ export class ReplicaRepair {
     this.#own.keep(true);
   }
 
-  /** Numbers the records of new blocks while these are in memory, and looks for them a little later. */
+  /** Numbers the records of new blocks while those are in memory, and schedules a round to check them. */
   committed(): void {
     if (!this.#stopping.signal.aborted) this.#init.numbering.follow();
     this.wake(Math.max(SETTLE_MS, this.#own.through / RECORDS_PER_MS));
   }
 
-  /** Something was committed, or somebody came or went. */
+  /**
+   * Schedules a round, unless one is due sooner. Call it after a commit, or when a peer connects or
+   * disconnects.
+   */
   wake(delayMs = SETTLE_MS): void {
     const { clock } = this.#init;
     const dueMs = clock.now() + delayMs;
@@ -134,19 +140,22 @@ export class ReplicaRepair {
     }, delayMs);
   }
 
-  /** Takes stock again, after many blocks were lost or found at once. */
+  /** Checks the whole inventory again, after many blocks were lost or found at once. */
   recheck(): void {
     this.#own.markSuspect();
     this.wake(0);
   }
 
-  /** This node has just signed for a record. */
+  /** Updates the inventory after a record's blocks were stored here. */
   async stored(id: Uint8Array): Promise<void> {
     const number = this.#init.numbering.numberOf(id);
     if (number !== undefined && number < this.#own.through) await this.#own.look(number);
   }
 
-  /** The ids of up to `limit` records that are not on this disk, from the number `from` on, and the number to go on with. */
+  /**
+   * The ids of up to `limit` records that are not on this disk, starting at number `from`, and where to
+   * continue.
+   */
   absent(from: number, limit: number): { ids: Uint8Array[]; next: number } {
     const { gone, held, through } = this.#own;
     const ids: Uint8Array[] = [];
@@ -156,15 +165,15 @@ export class ReplicaRepair {
     return { ids, next };
   }
 
-  /** A record was erased, or replaced by its device. */
+  /** Updates the inventory after a record was erased, or replaced by its device. */
   released(id: Uint8Array): void {
     const number = this.#init.numbering.numberOf(id);
     if (number !== undefined && number < this.#own.through) this.#own.erased(number);
   }
 
   /**
-   * Reads a record that lies here, every byte: one that turns out damaged or gone is brought by others again.
-   * @returns bytes read; undefined behind the last record
+   * Reads a local record in full. If it is damaged or missing, the other members will send it again.
+   * @returns the bytes read; undefined after the last record
    */
   async reread(number: number): Promise<number | undefined> {
     const { numbering, blocksOf, read, isOffloaded, logger } = this.#init;
@@ -176,7 +185,7 @@ export class ReplicaRepair {
     // An offloaded block counts as one byte, so that the scrub keeps its pace.
     for (const cid of blocks ?? [])
       bytes += (await isOffloaded?.(cid)) ? 1 : ((await read(cid))?.length ?? 0);
-    // What was damaged is set aside by now, so that a look finds out.
+    // Reading has quarantined any damaged block, so this check finds it missing.
     if (!(await this.#own.look(number)) && numbering.record(number) !== undefined) {
       logger.warn({ record: number }, 'own-copy-missing');
       this.wake(0);
@@ -202,7 +211,7 @@ export class ReplicaRepair {
         const block = isKept ? await this.#init.read(request.cid) : undefined;
         if (isKept && block === undefined && this.#own.held.has(request.record)) {
           this.#init.logger.warn({ record: request.record }, 'own-copy-missing');
-          // Where one is missing others may be: all are looked at again.
+          // If one record is missing, others may be too, so check them all again.
           this.#own.markSuspect();
           this.wake(0);
         }
@@ -242,7 +251,7 @@ export class ReplicaRepair {
     this.#own.keep(false);
   }
 
-  /** Numbers what was committed and looks whether it is here. Gives whether something is left to be looked at. */
+  /** Numbers new records and checks whether they are stored here. Returns true if more remain. */
   async #lookAround(): Promise<boolean> {
     const { numbering, clock } = this.#init;
     const untilMs = clock.now() + ROUND_MS;
@@ -257,7 +266,7 @@ export class ReplicaRepair {
     }
   }
 
-  /** Other members in reach. */
+  /** The other members that are reachable. */
   #near(): PeerInventory[] {
     const connected = new Set(this.#init.connected().map(toHex));
     return this.#watch.all().filter(({ id }) => connected.has(toHex(id)));
@@ -296,7 +305,7 @@ export class ReplicaRepair {
     return census.work;
   }
 
-  /** How many records there were some time ago; all of them when this node has just looked for the first time. */
+  /** The number of records at least `YOUNG_MS` ago, or at the first count if that was more recent. */
   #settled(): number {
     const { through } = this.#own;
     const nowMs = this.#init.clock.now();
@@ -307,7 +316,7 @@ export class ReplicaRepair {
     return Math.min(through, this.#looks[0]?.through ?? through);
   }
 
-  /** Gives whether copies were made. */
+  /** Sends the missing copies. Returns true if any were made. */
   async #copy(work: ReplicaCensus['work']): Promise<boolean> {
     const { numbering, bodyBytesOf, clock, logger } = this.#init;
     if (work.length === 0) return false;
@@ -342,14 +351,17 @@ export class ReplicaRepair {
       if (this.#stopping.signal.aborted) return undefined;
       const code = error instanceof NetworkError ? (error.remoteCode ?? error.code) : errorCode(error);
       logger.warn({ peer: toHex(to.id), code }, 'copy-waits');
-      // A block that this node lacks after all is no fault of the other's.
+      // If this node turns out to lack a block, the recipient is not at fault.
       if (code === 'block-unavailable') for (const { number } of records) await this.#own.look(number);
       else to.unwillingUntilMs = clock.now() + (code === 'disk-full' ? FULL_MS : REFUSAL_BACKOFF_MS);
       return undefined;
     }
   }
 
-  /** Asks a member to prove one block that it says to hold: over a nonce, so that it has to have the bytes now. */
+  /**
+   * Asks a member to prove that it has one of the blocks that it claims. The nonce rules out a precomputed
+   * answer.
+   */
   async #challenge(member: PeerInventory): Promise<void> {
     const { numbering, blocksOf, read, ask, logger } = this.#init;
     if (!this.#watch.speaks(member)) return;
@@ -363,7 +375,7 @@ export class ReplicaRepair {
     try {
       const answer = await ask(member.id, { kind: 'prove', record: number, cid, nonce }, this.#patience());
       const isGood = equalBytes(decodePossessionProof(answer), proofOf(nonce, member.id, block));
-      // Erased while it was asked for: nobody has to have it.
+      // The record was erased during the request, so the member need not have it.
       if (!isGood && numbering.record(number) === undefined) return;
       member.proved(number, isGood);
       if (!isGood) logger.warn({ peer: toHex(member.id), record: number }, 'copy-not-proved');
@@ -372,7 +384,10 @@ export class ReplicaRepair {
     }
   }
 
-  /** A record that this node holds and the member says to hold. */
+  /**
+   * Picks a record to challenge: one whose proof failed before, or a random one that both nodes claim to
+   * hold.
+   */
   #draw(member: PeerInventory): number | undefined {
     const { refuted } = member;
     if (refuted !== undefined && randomInt(2) === 0) return refuted;
@@ -388,7 +403,7 @@ export class ReplicaRepair {
     return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(ASK_TIMEOUT_MS)]);
   }
 
-  /** Lets others have the processor, or the line. */
+  /** Pauses to free the processor or the network. Throws if the node is stopping. */
   async #pause(ms: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.#init.clock.setTimeout(resolve, ms);
@@ -407,7 +422,7 @@ function proofOf(nonce: Uint8Array, holder: Uint8Array, block: Uint8Array): Uint
   return hash(DOMAIN.holding, nonce, holder, block);
 }
 
-/** By the pace of the last counts; null while nothing gets less. */
+/** Estimates the remaining time from the recent counts; null if the backlog is not shrinking. */
 function secondsLeft(counts: readonly { readonly atMs: number; readonly left: number }[]): number | null {
   const [first, last] = [counts[0], counts.at(-1)];
   if (first === undefined || last === undefined || last.left === 0) return 0;

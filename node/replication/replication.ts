@@ -23,21 +23,21 @@ import {
 import { collectReplicaReceipts, STRAGGLER_MS, type ReplicaReceipt } from './receipt-collection.ts';
 import type { Logger } from '../runtime/logger.ts';
 
-/** Copies of a record in a net of `nodes` members: three, or f+1 where that is more, but never more than there are. */
+/** Copies of a record in a network of `nodes` members: the larger of three and f+1, but at most `nodes`. */
 export function replicaCount(nodes: number): number {
   return Math.min(nodes, Math.max(3, faultBound(nodes) + 1));
 }
 
-/** Receipts without which nothing is acknowledged: f+1, so that one of the signers is honest. */
+/** Receipts required to acknowledge a record: f+1, so that at least one signer is honest. */
 export function receiptsNeeded(nodes: number): number {
   return faultBound(nodes) + 1;
 }
 
-/** What a holder may take for one request, and for all the requests of one batch of records. */
+/** Timeouts for one request to a holder, and for all the requests of one batch of records. */
 const HOLDER_REQUEST_MS_MAX = 30_000;
 const HOLDER_MS_MAX = 600_000;
 const CONCURRENT_MAX = 32;
-/** A holder whose copy turns out damaged is given the missing blocks this many times. */
+/** Maximum times that missing or damaged blocks are sent to a holder. */
 const STORE_ROUNDS_MAX = 3;
 
 /** New records up to this size go to a holder without asking first what it has. */
@@ -48,20 +48,20 @@ interface ReplicationJob {
   readonly headers: readonly CID[];
   readonly cids: readonly CID[];
   readonly storedHash: Uint8Array;
-  /** All blocks, if they go in the first request. */
+  /** All blocks, if they fit in the first request. */
   readonly blocks?: readonly ReplicaBlock[] | undefined;
 }
 
 export interface ReplicationInit extends ReplicaHolderInit {
   readonly network: Network;
   readonly self: NodeId;
-  /** Ids of all members, self included. */
+  /** Ids of all members, including this node. */
   readonly nodes: () => readonly NodeId[];
-  /** Whether `signature` is that node's over the stored hash; a holder whose receipt is bad is replaced. */
+  /** Verifies a node's signature over the stored hash. A holder with an invalid receipt is replaced. */
   readonly verifyReceipt: (node: NodeId, storedHash: Uint8Array, signature: Uint8Array) => boolean;
   /** How long holders are waited for once `receiptsNeeded` have signed; default 2 s. */
   readonly stragglerMs?: number;
-  /** Hears how each attempt to store records at another member ends. */
+  /** Called with the outcome of each attempt to store blocks at a member. */
   readonly onOutcome?: (node: NodeId, error?: unknown) => void;
   readonly logger: Logger;
 }
@@ -83,14 +83,15 @@ export class Replication {
   }
 
   /**
-   * Brings the records to their holders and collects what these sign.
+   * Sends the records to their holders and collects the receipts.
    *
-   * Holders are the first `replicaCount` nodes of the placement of the stored hash, this node among them when placed;
-   * one that fails is replaced by the next. Once `receiptsNeeded` have signed, stragglers get two seconds more and then
-   * finish in the background.
+   * The holders are the first `replicaCount` nodes in the placement of the stored hash, which may include
+   * this node. A holder that fails is replaced by the next. Once `receiptsNeeded` have signed, stragglers get
+   * `stragglerMs` more and then finish in the background.
    *
-   * @returns between `receiptsNeeded` and `replicaCount` verified receipts, each of another node
-   * @throws NetworkError `not-enough-holders` (facts `given`, `needed`) | `block-unavailable` | `malformed` | `aborted`
+   * @returns between `receiptsNeeded` and `replicaCount` verified receipts from distinct nodes
+   * @throws NetworkError `not-enough-holders` (facts `given`, `needed`) | `block-unavailable` | `malformed` |
+   * `aborted`
    */
   async collectReceipts(
     args: { patient: Uint8Array; headers: readonly CID[] },
@@ -109,7 +110,8 @@ export class Replication {
       signal: options.signal,
       logger: this.#init.logger,
       ask: async (node) => {
-        // Not tied to the caller: a copy under way is finished even when the caller has enough receipts or gave up.
+        // A separate signal, so that a copy in progress finishes even if the caller has enough receipts or
+        // aborts.
         const own = AbortSignal.timeout(HOLDER_MS_MAX);
         const job = { patient, headers, cids, storedHash, blocks };
         return (await this.#observed(node, this.#receiptOf(node, job, own))).receipt;
@@ -118,10 +120,11 @@ export class Replication {
   }
 
   /**
-   * Brings records to one member, until it has signed that it holds them. What lacks here is fetched.
+   * Sends records to one member until it signs a receipt. Blocks that this node lacks are fetched first.
    *
-   * @returns bytes of the blocks that it lacked
-   * @throws NetworkError `receipt-refused` | `block-unavailable` | `malformed` | `aborted`, and those of a request
+   * @returns the bytes sent
+   * @throws NetworkError `receipt-refused` | `block-unavailable` | `malformed` | `aborted`, or a request's
+   * error
    */
   async copy(
     node: NodeId,
@@ -134,12 +137,14 @@ export class Replication {
     return (await this.#receiptOf(node, { patient, headers, cids, storedHash }, signal)).sent;
   }
 
-  /** Asks a member to store no blocks, which it refuses if it could not store any. @throws NetworkError as a request */
+  /**
+   * Sends an empty `store` request, which a member refuses if it cannot store blocks. @throws NetworkError
+   */
   async probe(node: NodeId, signal: AbortSignal): Promise<void> {
     await this.#ask(node, { kind: 'store', blocks: [] }, signal);
   }
 
-  /** Which of these blocks a member lacks. @throws NetworkError as a request */
+  /** Asks a member which of these blocks it lacks. @throws NetworkError */
   async lacking(
     node: NodeId,
     cids: readonly CID[],
@@ -150,10 +155,11 @@ export class Replication {
   }
 
   /**
-   * Brings small sealed blocks that a transaction links to every member in reach, before the transaction goes out:
-   * what the ledger names must not hang on one disk.
+   * Sends a transaction's attachments to every reachable member before the transaction is submitted, so that
+   * nothing that the ledger links depends on a single disk.
    *
-   * @returns when `receiptsNeeded` nodes hold all of them, this one included; the others finish in the background
+   * @returns when `receiptsNeeded` nodes, including this one, hold them all; the rest finish in the
+   * background
    * @throws NetworkError `not-enough-holders` | `block-unavailable` | `aborted`
    */
   async spread(cids: readonly CID[], { signal }: { signal: AbortSignal }): Promise<void> {
@@ -165,7 +171,7 @@ export class Replication {
     const ours = new Set(cids.map(String));
     const needed = receiptsNeeded(this.#init.nodes().length) - 1;
     await enough(network.connected(), needed, signal, async (node) => {
-      // Not tied to the caller: a copy under way is finished even when the caller has gone on.
+      // A separate signal, so that a copy in progress finishes even after the caller has returned.
       const own = AbortSignal.timeout(HOLDER_MS_MAX);
       try {
         const answer = await this.#ask(node, { kind: 'have', cids }, own);
@@ -192,7 +198,7 @@ export class Replication {
     }
   }
 
-  /** Placement order, with nodes that are out of reach at the end: they are tried last, not waited for. */
+  /** The nodes in placement order, with unreachable ones last so that they cause no delay. */
   #candidates(storedHash: Uint8Array, nodes: readonly NodeId[]): NodeId[] {
     const { network, self } = this.#init;
     const near = new Set([self, ...network.connected()].map(toHex));
@@ -203,7 +209,7 @@ export class Replication {
     ];
   }
 
-  /** Every block of the records, present here afterwards: what is missing or damaged is fetched. */
+  /** Lists every block of the records, fetching any that is missing or damaged here. */
   async #gatherBlocks(
     patient: Uint8Array,
     headers: readonly CID[],
@@ -266,8 +272,8 @@ export class Replication {
   }
 
   /**
-   * Sends the blocks that the holder lacks, of those that belong to the records: it cannot ask for others this way.
-   * Gives their bytes.
+   * Sends the blocks that the holder lacks, and returns their size. Only blocks in `ours` are sent, so a
+   * holder cannot use this to obtain others.
    */
   async #push(
     node: NodeId,
@@ -307,7 +313,10 @@ export class Replication {
   }
 }
 
-/** Works on all at once and resolves when `needed` succeeded. @throws NetworkError `not-enough-holders` | `aborted` */
+/**
+ * Runs `work` for all nodes concurrently, and resolves when `needed` have succeeded.
+ * @throws NetworkError `not-enough-holders` | `aborted`
+ */
 async function enough(
   nodes: readonly NodeId[],
   needed: number,

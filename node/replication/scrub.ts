@@ -4,17 +4,17 @@ import type { Clock } from '../runtime/clock.ts';
 import type { LedgerStore } from '#storage';
 import { BackgroundTask } from '../runtime/background-task.ts';
 
-/** What is read at most, in bytes a second, so that people do not feel it. */
+/** Maximum read rate, in bytes a second, low enough not to slow down users' requests. */
 export const SCRUB_BYTES_PER_SECOND = 2 * 1024 * 1024;
 /** A small block costs the disk as much as one of this size. */
 const BLOCK_COST_BYTES = 64 * 1024;
 const STEP_BLOCKS = 16;
-/** Rows that are looked at in one go when the node starts. */
+/** Rows checked in one step of the start-up pass. */
 const LOOK_ROWS = 256;
-/** Between one time through everything and the next. */
+/** Pause between complete passes. */
 const REST_MS = 10 * 60_000;
 const RETRY_MS = 60_000;
-/** The position is written down no more often: a disk at rest should not be written to. */
+/** Minimum interval between saves of the position, to avoid constant writes to an otherwise idle disk. */
 const NOTED_MS = 60_000;
 
 const ROW_NAMESPACE = 'scrub';
@@ -27,13 +27,13 @@ export interface ScrubInit {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly has: (cid: CID) => Promise<boolean>;
-  /** A block of this disk, hashed; undefined when it is not here, or damaged and so set aside. */
+  /** Reads and verifies a local block; undefined if it is missing, or damaged and now quarantined. */
   readonly read: (cid: CID) => Promise<Uint8Array | undefined>;
   /** Whether the block is in the bucket, whose packs are verified whole. */
   readonly isOffloaded?: (cid: CID) => Promise<boolean>;
   /** See `BlockReferences.attachments`. */
   readonly attachments: (from: Uint8Array, rows: number) => { cids: CID[]; next: Uint8Array | undefined };
-  /** Has attachments fetched from others. */
+  /** Queues attachments to be fetched from other members. */
   readonly want: (cids: readonly CID[]) => void;
   /** See `ReplicaRepair.reread`. */
   readonly reread: (number: number) => Promise<number | undefined>;
@@ -46,7 +46,7 @@ export interface ScrubInit {
 export class Scrub {
   readonly #init: ScrubInit;
   readonly #task: BackgroundTask;
-  /** Part and place; empty at the beginning. */
+  /** A `PART` byte followed by the position within that part; empty at the start of a pass. */
   #position: Uint8Array;
   #notedAtMs = 0;
 
