@@ -114,6 +114,7 @@ function Answer(props: {
           ))}
         </ul>
       )}
+      {answer.limit === null ? null : <LimitText limit={answer.limit} />}
       {answer.unchecked.length === 0 ? null : (
         <p>{t('doctor.find.unchecked', { names: listText(answer.unchecked) })}</p>
       )}

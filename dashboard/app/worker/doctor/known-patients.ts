@@ -1,5 +1,11 @@
 import { toHex } from '#crypto';
-import { mapConcurrently, receivedShares, type IdentityLimit, type PhrClient } from '#client/sdk';
+import {
+  ClientError,
+  mapConcurrently,
+  receivedShares,
+  type IdentityLimit,
+  type PhrClient,
+} from '#client/sdk';
 import { institutionDisplayName, institutionNames, isPresentPatient, listedName } from '../directory.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
@@ -90,7 +96,9 @@ export async function findPatient(
   const identity = { familyName: input.family, givenNames: input.given, birthDate: input.birthDate };
   const emergency = input.isEmergency === true;
   const { matches, unchecked, limit = null } = await client.identities.find(identity, { signal, emergency });
-  const found = await mapConcurrently(matches, async ({ person: id }) => {
+  const own = limit === null ? [] : await findInRosters(client, input, signal);
+  const ids = new Map([...matches.map(({ person }) => person), ...own].map((id) => [toHex(id), id]));
+  const found = await mapConcurrently([...ids.values()], async (id) => {
     const person = await client.people.find(id, { signal });
     const isThere = isPresentPatient(person);
     return isThere ? [{ id: toHex(id), home: institutionDisplayName(client, person.home) }] : [];
@@ -99,6 +107,30 @@ export async function findPatient(
   const name = listedName(input);
   for (const { id } of found.flat()) searched(client).set(id, { name, born: input.birthDate });
   return { found: found.flat(), unchecked: institutionNames(client, institutions), limit };
+}
+
+/** The limit on guessing is for strangers, so a search that it refuses still finds the patients of her own teams. */
+async function findInRosters(
+  client: PhrClient,
+  { family, given, birthDate }: { family: string; given: string; birthDate: string },
+  signal: AbortSignal,
+): Promise<Uint8Array[]> {
+  const isSame = (a: string, b: string): boolean =>
+    a.trim().localeCompare(b.trim(), 'en', { sensitivity: 'base' }) === 0;
+  const rosters = await mapConcurrently(await client.teams.mine({ signal }), ({ id }) =>
+    client.roster.list(id, { signal }).catch((error: unknown) => {
+      // Rules before version 5 have no roster.
+      if (error instanceof ClientError && ['input-invalid', 'no-access'].includes(error.code))
+        return undefined;
+      throw error;
+    }),
+  );
+  return rosters
+    .flatMap((roster) => roster?.entries ?? [])
+    .filter(
+      (entry) => entry.birthDate === birthDate && isSame(entry.family, family) && isSame(entry.given, given),
+    )
+    .map(({ patient }) => patient);
 }
 
 /** Names of patients, whether they are her own, something of them is shared with her, or she has looked for them. */

@@ -46,12 +46,14 @@ it('names the limit, gives an enrolment’s check back, and keeps an audited all
   const { identifiers } = await gp.identities.check(gp.keys.id, identityOf(NILS));
   const untilMs = Math.ceil(network.timeMs / DAY_MS) * DAY_MS;
   const limit = { name: 'searches', max: IDENTITY_SEARCHES_PER_DAY, untilMs };
-  expect(await findPatient(doctor, ERNA)).toMatchObject({ found: [], limit });
+  expect(await findPatient(doctor, NILS)).toMatchObject({ found: [], limit });
   expect(await findDuplicates(doctor, NILS)).toMatchObject({ failure: 'limit', limit });
 
   await gp.cards.enrol({ profile: NILS, team: practice, emergency: false, identifiers });
   expect(await findPatient(doctor, NILS)).toMatchObject({ found: [{}], limit: null });
-  expect(await findPatient(doctor, NILS)).toMatchObject({ found: [], limit });
+  // He is her own patient now, and found in spite of the limit.
+  expect(await findPatient(doctor, NILS)).toMatchObject({ found: [{}], limit });
+  expect(await findPatient(doctor, { ...NILS, given: 'Nil' })).toMatchObject({ found: [], limit });
 
   const found = { found: [{ id: toHex(patient) }], unchecked: [], limit: null };
   expect(await findPatient(doctor, { ...ERNA, isEmergency: true })).toMatchObject(found);
