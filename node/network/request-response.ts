@@ -5,6 +5,7 @@ import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { HandleOptions, NodeId, ProtocolId, RequestHandler, RequestOptions } from './network.ts';
 import { errorName } from '../runtime/logger.ts';
+import { RequestQueue } from './request-queue.ts';
 
 /** First byte of an answer: what follows is the answer itself, or the code of an error. */
 const STATUS = { ok: 0, failed: 1, busy: 2 } as const;
@@ -16,6 +17,8 @@ interface Served {
   readonly handler: RequestHandler;
   readonly options: HandleOptions;
   readonly limiter: RequestLimiter;
+  /** Of this node's own requests. Peers serve the protocol under the same limit, and would refuse more as `busy`. */
+  readonly queue: RequestQueue;
 }
 
 /** Requests and answers, one stream each, with caps on size, time and number. */
@@ -41,7 +44,8 @@ export class RequestResponse {
 
   handle(protocol: ProtocolId, handler: RequestHandler, options: HandleOptions): void {
     if (this.#served.has(protocol)) throw new NetworkError('protocol-taken', { facts: { protocol } });
-    const served = { protocol, handler, options, limiter: new RequestLimiter(options.concurrentMax) };
+    const limiter = new RequestLimiter(options.concurrentMax);
+    const served = { protocol, handler, options, limiter, queue: new RequestQueue(limiter.maxOfPeer) };
     this.#served.set(protocol, served);
     if (this.#libp2p === undefined) return;
     this.#register(this.#libp2p, served).catch((error: unknown) => {
@@ -55,17 +59,15 @@ export class RequestResponse {
     bytes: Uint8Array,
     options: RequestOptions,
   ): Promise<Uint8Array> {
-    if (this.#libp2p === undefined) throw new NetworkError('not-started');
+    const libp2p = this.#libp2p;
+    if (libp2p === undefined) throw new NetworkError('not-started');
     const member = this.#init.membership.ofNode(to);
     if (member === undefined) throw new NetworkError('unknown-peer');
     const deadline = this.#deadline(options.timeoutMs, options.signal);
+    const send = () =>
+      this.#exchange(libp2p, member, { protocol, bytes, bytesMax: options.bytesMax }, deadline.signal);
     try {
-      return await this.#exchange(
-        this.#libp2p,
-        member,
-        { protocol, bytes, bytesMax: options.bytesMax },
-        deadline.signal,
-      );
+      return await (this.#served.get(protocol)?.queue.run(member.key, deadline.signal, send) ?? send());
     } finally {
       deadline.clear();
     }
@@ -210,19 +212,19 @@ function codeOf(error: unknown): string {
 /** Counts requests under way: a bound for all peers together, and half of it (at least one) for any single peer. */
 class RequestLimiter {
   readonly #max: number;
-  readonly #maxOfPeer: number;
+  readonly maxOfPeer: number;
   readonly #ofPeer = new Map<string, number>();
   #taken = 0;
 
   constructor(max: number) {
     this.#max = max;
-    this.#maxOfPeer = Math.max(1, Math.ceil(max / 2));
+    this.maxOfPeer = Math.max(1, Math.ceil(max / 2));
   }
 
   /** A release function, or undefined when the bound is reached. */
   take(peer: string): (() => void) | undefined {
     const ofPeer = this.#ofPeer.get(peer) ?? 0;
-    if (this.#taken >= this.#max || ofPeer >= this.#maxOfPeer) return undefined;
+    if (this.#taken >= this.#max || ofPeer >= this.maxOfPeer) return undefined;
     this.#taken += 1;
     this.#ofPeer.set(peer, ofPeer + 1);
     return () => {

@@ -188,3 +188,35 @@ describe('requests', () => {
     ).toMatchObject({ code: 'not-started' });
   });
 });
+
+it('holds back its own requests beyond what a peer serves at once, and drops those that are given up', async () => {
+  const gate = Promise.withResolvers<void>();
+  const served: string[] = [];
+  const mesh = await Mesh.start(2, undefined, (network) => {
+    const handler = async (_from: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> => {
+      served.push(textOf(bytes));
+      await gate.promise;
+      return bytes;
+    };
+    network.handle('/phr/slow/1.0.0', handler, { requestBytesMax: 10, concurrentMax: 2 });
+  });
+  try {
+    const ask = (word: string, signal = new AbortController().signal) =>
+      mesh.node(1).network.request(mesh.node(0).id, '/phr/slow/1.0.0', text(word), { bytesMax: 10, signal });
+    const giveUp = new AbortController();
+    const [first, dropped, ...others] = [
+      ask('a'),
+      captureRejection(ask('b', giveUp.signal)),
+      ask('c'),
+      ask('d'),
+    ];
+    await untilTrue(() => served.length === 1);
+    giveUp.abort();
+    expect(await dropped).toMatchObject({ code: 'aborted' });
+    gate.resolve();
+    expect(await Promise.all([first, ...others])).toEqual(['a', 'c', 'd'].map(text));
+    expect(served).toEqual(['a', 'c', 'd']);
+  } finally {
+    await mesh.stop();
+  }
+});

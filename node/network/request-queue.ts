@@ -1,0 +1,44 @@
+import { abortCause } from './frame-stream.ts';
+
+/** Keeps this node's requests of one protocol within what each peer serves at once. Further ones wait, oldest first. */
+export class RequestQueue {
+  readonly #max: number;
+  readonly #peers = new Map<string, { running: number; waiting: Set<() => void> }>();
+
+  constructor(maxOfPeer: number) {
+    this.#max = maxOfPeer;
+  }
+
+  /** @throws NetworkError `aborted` | `timeout` if the signal fires while the request waits, and whatever `send` throws */
+  async run<T>(peer: string, signal: AbortSignal, send: () => Promise<T>): Promise<T> {
+    if (signal.aborted) throw abortCause(signal);
+    const line = this.#peers.get(peer) ?? { running: 0, waiting: new Set() };
+    this.#peers.set(peer, line);
+    if (line.running < this.#max) line.running += 1;
+    else await turnIn(line.waiting, signal);
+    try {
+      return await send();
+    } finally {
+      // The slot passes straight to the next request, so that no newcomer overtakes it.
+      const [next] = line.waiting;
+      if (next !== undefined) next();
+      else if (--line.running === 0) this.#peers.delete(peer);
+    }
+  }
+}
+
+function turnIn(waiting: Set<() => void>, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const start = (): void => {
+      waiting.delete(start);
+      signal.removeEventListener('abort', leave);
+      resolve();
+    };
+    const leave = (): void => {
+      waiting.delete(start);
+      reject(abortCause(signal));
+    };
+    waiting.add(start);
+    signal.addEventListener('abort', leave, { once: true });
+  });
+}
