@@ -99,6 +99,7 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
 
 /** Builds the services of a running node from its components. */
 export function createNodeServices(init: NodeServicesInit): NodeServices {
+  const lacksVotes = voteShortage(init);
   const { application, network, store } = init;
   const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
   let genesis: Genesis | undefined;
@@ -126,7 +127,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       const profile = kind === 'person.register' ? body.profile : null;
       return profile === null ? { sender, kind } : { sender, kind, profile: String(profile) };
     },
-    submit: (transaction, { signal }) => submit(init, transaction, signal),
+    submit: (transaction, { signal }) => submit(init, lacksVotes, transaction, signal),
     read: (keys) => {
       presence.read(keys);
       return readProven(application, keys);
@@ -159,6 +160,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     reportAlertMail: async (mail, { signal }) => {
       await submit(
         init,
+        lacksVotes,
         signMailReport(init.signer, { get, height: application.head().height }, mail),
         signal,
       );
@@ -191,7 +193,19 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
 const isCutOff = ({ validators }: NodeStatus): boolean =>
   validators.every(({ self, connected, silence }) => self || !connected || silence === 'unresponsive');
 
-const lacksVotes = ({ quorum, voting = quorum }: NodeStatus): boolean => voting < quorum;
+/** Building a status costs more than admitting a transaction, so a sufficient count of votes is trusted for this long. */
+const VOTES_TRUSTED_MS = 250;
+
+/** Returns a test for whether too few members vote. */
+function voteShortage(init: NodeServicesInit): () => boolean {
+  let enoughAtMs = Number.NEGATIVE_INFINITY;
+  return () => {
+    if (Math.abs(init.now() - enoughAtMs) < VOTES_TRUSTED_MS) return false;
+    const { quorum, voting = quorum } = init.status();
+    if (voting >= quorum) enoughAtMs = init.now();
+    return voting < quorum;
+  };
+}
 
 type StoreCalls = Pick<
   NodeServices,
@@ -332,6 +346,7 @@ function decoded({ application }: NodeServicesInit, wire: Uint8Array): DecodedTr
 
 async function submit(
   init: NodeServicesInit,
+  lacksVotes: () => boolean,
   transaction: Uint8Array,
   signal: AbortSignal,
 ): Promise<{ hash: Uint8Array; height: number }> {
@@ -341,7 +356,7 @@ async function submit(
   const committed = isSpent ? init.store.findTransaction(hash) : undefined;
   if (committed !== undefined) return { hash, height: committed.height };
   // A reader waits for this answer before a chart opens, and can queue the report instead.
-  const isFutileReport = sent.kind === 'access.report' && lacksVotes(init.status());
+  const isFutileReport = sent.kind === 'access.report' && lacksVotes();
   if (isFutileReport || !init.quorumInReach())
     throw new ServiceError('no-quorum', { transaction: toHex(hash) });
   const attachments = attachmentsOf(sent);
