@@ -10,6 +10,7 @@ const SOON_BYTES_MAX = 1024 * 1024;
 /** Rows that go to their places with each one that is written, so that this ends long before the log is full again. */
 const PLACED_WITH_EACH = 4;
 const PLACED_MIN = 32;
+const ABSENT_NAMES_MAX = 16_384;
 /** Of a log that is full again before its old part is gone: else each turn would be longer than the one before. */
 const DROPPED_WITH_EACH = 4;
 /** What `settle` does at a time: some tenths of a second. */
@@ -36,6 +37,8 @@ export class PrivateRows {
   readonly #fresh = new SortedMap<string | null>();
   /** What the caller's transaction has changed there, as it was. */
   readonly #former = new Map<string, string | null | undefined>();
+  /** Names that the table `private` was found not to have. Every read of a block asks whether it was erased. */
+  readonly #absent = new Set<string>();
   #logBytes = 0;
   #moving: Moving | undefined;
   /** Found already, and written with whatever is written next; by name. */
@@ -61,10 +64,17 @@ export class PrivateRows {
   }
 
   get(namespace: string, key: Uint8Array): Uint8Array | undefined {
-    const fresh = this.#fresh.get(nameOf(namespace, key));
+    const name = nameOf(namespace, key);
+    const fresh = this.#fresh.get(name);
     if (fresh !== undefined) return fresh === null ? undefined : bytesOf(fresh);
+    if (this.#absent.has(name)) return undefined;
     const row = this.#prepare('SELECT * FROM private WHERE room = ? AND key = ?').get(namespace, key);
-    return row && this.#entryOf(row)[1];
+    if (row !== undefined) return this.#entryOf(row)[1];
+    // What is absent within a transaction may be back after its rollback.
+    if (this.#database.isTransaction) return undefined;
+    if (this.#absent.size >= ABSENT_NAMES_MAX) this.#absent.clear();
+    this.#absent.add(name);
+    return undefined;
   }
 
   #entryOf(row: Row): [key: Uint8Array, value: Uint8Array] {
@@ -213,6 +223,7 @@ export class PrivateRows {
           'INSERT INTO private VALUES (?, ?, ?, ?)',
           ...withChecksum(namespace, key, bytesOf(value)),
         );
+      this.#absent.delete(name);
       this.#change(name, undefined);
     }
     this.#run('UPDATE row_counts SET private = private + ?', added);

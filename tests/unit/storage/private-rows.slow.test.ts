@@ -193,3 +193,12 @@ it('opens what the first release wrote, whole', () => {
   expect(briefly(store.list('room'))).toEqual(['dd 1 170']);
   store.close();
 });
+
+it('finds a row that was absent when it was first asked for, after it has gone to its place', async () => {
+  const store = open(scratchDirectory());
+  expect(store.get('a', keyOf(1))).toBeUndefined();
+  store.put('a', keyOf(1), Uint8Array.of(7));
+  await scrub(store);
+  expect(store.get('a', keyOf(1))).toEqual(Uint8Array.of(7));
+  store.close();
+});
