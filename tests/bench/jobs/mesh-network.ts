@@ -1,4 +1,4 @@
-/** A temporary devnet of four nodes that run the built package. */
+/** A temporary devnet of four nodes that run the built package, or `PHR_DEVNET_ENTRY`. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,18 +23,26 @@ export interface MeshNetwork extends System {
   readonly plan: DevnetPlan;
   readonly genesis: Uint8Array;
   readonly rttMs: number;
+  /** By the node's name. */
+  readonly pids: ReadonlyMap<string, number>;
 }
 
 export async function startMesh(
   cleanup: AsyncDisposableStack,
   rttMs: number,
   profiles: string | undefined,
+  api: { trustedNetworks?: string[] } = {},
 ): Promise<MeshNetwork> {
   const dataDir = mkdtempSync(join(tmpdir(), 'phr-bench-jobs-'));
   cleanup.defer(() => rmSync(dataDir, { recursive: true, force: true }));
   const plan = planDevnet({ seed: 'jobs', nodes: 4, basePort: await findFreeBasePort(4, 27_000) });
   const names = plan.nodes.map(({ name }) => name);
   await prepareDevnet(dataDir, plan);
+  for (const name of names) {
+    const { config } = nodeFiles(dataDir, name);
+    const settings = JSON.parse(readFileSync(config, 'utf8')) as { api: object };
+    writeFileSync(config, JSON.stringify({ ...settings, api: { ...settings.api, ...api } }));
+  }
   if (rttMs > 0) {
     const routes = plan.nodes.map(({ name, peerPort }) => {
       const { config } = nodeFiles(dataDir, name);
@@ -50,15 +58,15 @@ export async function startMesh(
     process.env['PHR_DEVNET_NODE_OPTIONS'] = preloadOption(profiles);
   }
   cleanup.defer(async () => void (await stopNodes(dataDir)));
-  const pids = new Map(
-    names.map((name) => [name, startDevnetNode(dataDir, name, join(ROOT, 'lib/node/main.js')).pid]),
-  );
+  const entry = process.env['PHR_DEVNET_ENTRY'] ?? join(ROOT, 'lib/node/main.js');
+  const pids = new Map(names.map((name) => [name, startDevnetNode(dataDir, name, entry).pid]));
   await waitReady(dataDir, names, { signal: new AbortController().signal });
   return {
     name: 'PHR Mesh',
     plan,
     genesis: new Uint8Array(readFileSync(genesisFile(dataDir))),
     rttMs,
+    pids,
     traffic: new Traffic(),
     cpuMs: () => devnetCpuSeconds(dataDir) * 1000,
     disk: () => diskUsage(names.map((name) => nodeFiles(dataDir, name).data)),

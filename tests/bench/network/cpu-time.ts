@@ -4,12 +4,15 @@ import { readDevnetState } from '../../../scripts/devnet/state-file.ts';
 /** Linux counts the time of processes in hundredths of a second, whatever its kernel was built with. */
 const TICKS_PER_SECOND = 100;
 
-/** Seconds of processor time that the nodes of a devnet have used so far, all threads of them. */
+/** Seconds of processor time that a process has used so far, on all its threads. */
+export function cpuSeconds(pid: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const [, user, system] = /\) (?:\S+ ){11}(\d+) (\d+)/.exec(stat) ?? [];
+  return (Number(user) + Number(system)) / TICKS_PER_SECOND;
+}
+
+/** The same for all nodes of a devnet together. */
 export function devnetCpuSeconds(dataDir: string): number {
-  const ticks = [...(readDevnetState(dataDir)?.processes.values() ?? [])].map(({ pid }) => {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const [, user, system] = /\) (?:\S+ ){11}(\d+) (\d+)/.exec(stat) ?? [];
-    return Number(user) + Number(system);
-  });
-  return ticks.reduce((sum, of) => sum + of, 0) / TICKS_PER_SECOND;
+  const processes = [...(readDevnetState(dataDir)?.processes.values() ?? [])];
+  return processes.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
 }

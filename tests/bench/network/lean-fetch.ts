@@ -1,27 +1,33 @@
 import { Agent, request } from 'node:http';
 
-const agent = new Agent({ keepAlive: true });
-
 /**
  * `fetch` as far as a client of a node needs it, over the runtime's HTTP/1.1 with kept connections: the runtime's own `fetch` takes
  * three times as much of the processor that the nodes are measured on. etcd is asked in the same way, see `EtcdCluster`.
  */
-export const leanFetch: typeof fetch = (input, init = {}) =>
-  new Promise((resolve, reject) => {
-    const body = Buffer.from((init.body ?? '') as string | Uint8Array<ArrayBuffer>);
-    const headers = { ...(init.headers as Record<string, string>), 'content-length': body.length };
-    const sent = request(input as string, { agent, method: init.method, headers }, (answer) => {
-      const chunks: Buffer[] = [];
-      answer.on('data', (chunk: Buffer) => void chunks.push(chunk));
-      answer.once('end', () => {
-        const status = answer.statusCode ?? 0;
-        const values = [Buffer.concat(chunks)].values();
-        const read = () => Promise.resolve(values.next());
-        const response = { ok: status >= 200 && status < 300, status, body: { getReader: () => ({ read }) } };
-        resolve(response as unknown as Response);
+export const leanFetchOver =
+  (agent: Agent): typeof fetch =>
+  (input, init = {}) =>
+    new Promise((resolve, reject) => {
+      const body = Buffer.from((init.body ?? '') as string | Uint8Array<ArrayBuffer>);
+      const headers = { ...(init.headers as Record<string, string>), 'content-length': body.length };
+      const sent = request(input as string, { agent, method: init.method, headers }, (answer) => {
+        const chunks: Buffer[] = [];
+        answer.on('data', (chunk: Buffer) => void chunks.push(chunk));
+        answer.once('end', () => {
+          const status = answer.statusCode ?? 0;
+          const values = [Buffer.concat(chunks)].values();
+          const read = () => Promise.resolve(values.next());
+          const response = {
+            ok: status >= 200 && status < 300,
+            status,
+            body: { getReader: () => ({ read }) },
+          };
+          resolve(response as unknown as Response);
+        });
+        answer.once('error', reject);
       });
-      answer.once('error', reject);
+      sent.once('error', reject);
+      sent.end(body);
     });
-    sent.once('error', reject);
-    sent.end(body);
-  });
+
+export const leanFetch = leanFetchOver(new Agent({ keepAlive: true }));

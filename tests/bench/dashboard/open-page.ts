@@ -1,0 +1,119 @@
+/** A clinician's open home page without the browser: its own connections, its event stream, and the worker's real handlers. */
+import { Agent, get } from 'node:http';
+import type { PersonKeys } from '#crypto';
+import { createClient, type PhrClient } from '#client/sdk';
+import type { ConnectionInit } from '../../../client/sdk/connection.ts';
+import type { Worklist } from '../../../dashboard/app/worker/alerts/worklist.ts';
+import { COMMON_HANDLERS, loadStaffHandlers } from '../../../dashboard/app/worker/calls.ts';
+import { leanFetchOver } from '../network/lean-fetch.ts';
+import { benchWorkerContext } from './worker-context.ts';
+
+const HANDLERS = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
+/** As in dashboard/app/state/watch-tasks.ts. */
+const CALM_MS = 2_000;
+/** What a browser opens to one server, less the one for the stream. */
+const CONNECTIONS_MAX = 5;
+
+/** What all pages together did. */
+export const totals = { refreshes: 0, requests: 0, failures: new Map<string, number>() };
+
+export class OpenPage {
+  readonly client: PhrClient;
+  /** When the worklist first showed an urgent value, by patient. */
+  readonly alertedAtMs = new Map<string, number>();
+  readonly #baseUrl: string;
+  readonly #role: 'doctor' | 'staff';
+  #authorization = '';
+  #timer: NodeJS.Timeout | undefined;
+  #worklist: Promise<void> | undefined;
+  #isAskedAgain = false;
+  #closeStream: (() => void) | undefined;
+
+  constructor(
+    node: Pick<ConnectionInit, 'backend' | 'baseUrl' | 'genesis' | 'nodeId'>,
+    keys: PersonKeys,
+    role: 'doctor' | 'staff',
+  ) {
+    this.#baseUrl = node.baseUrl;
+    this.#role = role;
+    // With a timeout, the agent closes an idle connection before the server does.
+    const send = leanFetchOver(new Agent({ keepAlive: true, maxSockets: CONNECTIONS_MAX, timeout: 60_000 }));
+    this.client = createClient({
+      ...node,
+      keys,
+      fetch: (input, init) => {
+        totals.requests += 1;
+        const headers = init?.headers as Record<string, string | undefined> | undefined;
+        this.#authorization = headers?.['authorization'] ?? this.#authorization;
+        return send(input, init);
+      },
+    });
+  }
+
+  /** Opens the event stream, and refreshes after blocks from then on. Call it once the client has a session. */
+  follow(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const headers = { authorization: this.#authorization };
+      const request = get(`${this.#baseUrl}/api/v1/events`, { agent: false, headers }, (stream) => {
+        if (stream.statusCode !== 200)
+          return reject(new Error(`the stream was refused: ${stream.statusCode}`));
+        stream.on('data', (chunk: Buffer) => {
+          if (chunk.includes('event: session')) countFailure('session ended');
+          if (chunk.includes('event: block')) this.#timer ??= setTimeout(() => void this.refresh(), CALM_MS);
+        });
+        stream.on('close', () => this.#closeStream && countFailure('stream closed'));
+        resolve();
+      });
+      request.on('error', reject);
+      this.#closeStream = () => request.destroy();
+    });
+  }
+
+  close(): void {
+    const closeStream = this.#closeStream;
+    this.#closeStream = undefined;
+    closeStream?.();
+    clearTimeout(this.#timer);
+  }
+
+  /** What `refreshAll` in watch-tasks.ts does. */
+  async refresh(): Promise<void> {
+    this.#timer = undefined;
+    await Promise.all([
+      this.#refreshWorklist(),
+      this.#role === 'doctor' && this.#call('doctor.waiting'),
+      this.#call('account.alert-kinds'),
+    ]);
+    totals.refreshes += 1;
+  }
+
+  #refreshWorklist(): Promise<void> {
+    this.#isAskedAgain = true;
+    const show = (list: unknown): void => {
+      for (const { patient, alerts } of (list as Worklist | undefined)?.charts ?? [])
+        if (alerts.length > 0 && !this.alertedAtMs.has(patient))
+          this.alertedAtMs.set(patient, performance.now());
+    };
+    return (this.#worklist ??= (async () => {
+      while (this.#isAskedAgain) {
+        this.#isAskedAgain = false;
+        show(await this.#call('alerts.worklist', show));
+      }
+      this.#worklist = undefined;
+    })());
+  }
+
+  async #call(name: string, part = (_output: unknown): void => undefined): Promise<unknown> {
+    try {
+      const handler = HANDLERS.get(name);
+      if (handler === undefined) throw new Error('no such handler');
+      return await handler({ ...benchWorkerContext(this.client, this.#role), part }, undefined as never);
+    } catch (error) {
+      return countFailure(`${name}: ${String(error)}`);
+    }
+  }
+}
+
+function countFailure(what: string): undefined {
+  totals.failures.set(what, (totals.failures.get(what) ?? 0) + 1);
+}
