@@ -2,14 +2,14 @@ import { decodeBlock, type Block } from '#consensus';
 import type { LedgerStore } from '#storage';
 import { HeightRingBuffer } from './height-ring-buffer.ts';
 
-/** Whoever goes through the chain is hardly ever further behind, but while a node catches up. */
+/** Readers of the chain rarely lag further than this, except while the node catches up. */
 const BLOCKS_KEPT_MAX = 16;
 
 type Stored = NonNullable<ReturnType<LedgerStore['blockAt']>>;
 
 const decoded = new WeakMap<Uint8Array, Block>();
 
-/** `decodeBlock`, at no cost for the very bytes that `RecentBlockCache` gave. */
+/** Like `decodeBlock`, but free for a byte array that `RecentBlockCache` returned. */
 export const decodeBlockCached = (bytes: Uint8Array): Block => decoded.get(bytes) ?? decodeBlock(bytes);
 
 /**
@@ -24,13 +24,13 @@ export class RecentBlockCache {
     this.#store = store;
   }
 
-  /** `stored` has the block in its canonical bytes. Gives the block that makes room for it. */
+  /** Caches a block with its canonical bytes in `stored`. Returns the evicted block, if any. */
   keep(block: Block, stored: Stored): Block | undefined {
     decoded.set(stored.block, block);
     const oldest = this.#newest.put(block.header.height, stored);
     if (oldest === undefined) return undefined;
     const gone = decoded.get(oldest.block);
-    // What a weak map holds outlives its key by a collection.
+    // Delete the entry now, because a WeakMap's value outlives its key by one garbage collection.
     decoded.delete(oldest.block);
     return gone;
   }
@@ -40,13 +40,13 @@ export class RecentBlockCache {
   }
 }
 
-/** What those who go through the chain ask of a store. */
+/** The store methods that readers of the chain need. */
 export type ChainReaderStore = Pick<
   LedgerStore,
   'blockAt' | 'get' | 'list' | 'range' | 'write' | 'writeSoon' | 'delete' | 'scrub'
 >;
 
-/** The rows of a store with blocks from elsewhere. */
+/** A view of `store` that reads blocks through `blockAt`. */
 export function withBlockSource(store: LedgerStore, blockAt: LedgerStore['blockAt']): ChainReaderStore {
   return {
     blockAt,

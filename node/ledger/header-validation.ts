@@ -9,7 +9,7 @@ import {
 } from '#consensus';
 import { headerVersionAt, validatorsAt, validatorsHashAt, type Get } from '#consensus/ledger';
 
-/** What a block stands on: the state after the head, and the head. */
+/** The context in which a block is validated: the head and the state after it. */
 interface Place {
   readonly backend: Backend;
   readonly chainId: Uint8Array;
@@ -18,12 +18,12 @@ interface Place {
     readonly height: number;
     readonly hash: Uint8Array;
     readonly time: number;
-    /** The one that it was committed with here. */
+    /** The certificate with which this node committed the head. */
     readonly certificate: CommitCertificate | null;
   };
 }
 
-/** What is wrong with a block on the head, whatever its transactions do; undefined when nothing is. */
+/** Validates a block on the head without executing its transactions. Returns an error code, or undefined. */
 export function findHeaderError(block: Block, place: Place): string | undefined {
   const { header, transactions, evidence } = block;
   const { chainId, get, head } = place;
@@ -41,7 +41,7 @@ export function findHeaderError(block: Block, place: Place): string | undefined 
   return findLastCommitError(block, place);
 }
 
-/** The certificate of the parent that the proposer took in: it must be one, of exactly the parent. */
+/** Checks that the block's `lastCommit` is a valid certificate of its parent. */
 function findLastCommitError(
   { header, lastCommit }: Block,
   { backend, chainId, get, head }: Place,

@@ -1,7 +1,8 @@
 /**
- * A value for each of the last few heights. Not a map: V8 links the table that a map has outgrown, or was cleared of, to its
- * next one, with all that was in it. Once one such table is old, everything that passes through the map outlives the young
- * collections. For the same reason, maps that are emptied with each block are made anew.
+ * Holds a value for each of the last few heights. It avoids a Map, because V8 links a map's outgrown or
+ * cleared table, with all its contents, to the next table. Once one such table is in the old generation,
+ * everything that passes through the map survives the young collections. For the same reason, maps that are
+ * emptied with each block are replaced instead.
  */
 export class HeightRingBuffer<T> {
   readonly #slots: ({ readonly height: number; readonly value: T } | undefined)[];
@@ -15,7 +16,7 @@ export class HeightRingBuffer<T> {
     return slot?.height === height ? slot.value : undefined;
   }
 
-  /** Gives the value that makes room for it. */
+  /** Stores a value, and returns the one that it evicts. */
   put(height: number, value: T): T | undefined {
     const place = height % this.#slots.length;
     const former = this.#slots[place];

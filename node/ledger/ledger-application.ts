@@ -58,20 +58,20 @@ import { readValidatorSetChanges } from './validator-set-changes.ts';
 import { StartRefused } from '../runtime/start-refused.ts';
 import { StateStore } from './state-store.ts';
 
-/** What a block may carry of transactions, so that a proposal fits a frame with room for its justification. */
+/** Maximum bytes of transactions in a block, so that a proposal and its justification fit in one frame. */
 export const PROPOSAL_BYTES_MAX = 1024 * 1024;
 /** A block's time may run this far ahead of the validator's own clock. */
 export const CLOCK_AHEAD_MS_MAX = 500;
 /** An idle network makes a block this often, so that a certified head is never old. */
 export const IDLE_BLOCK_INTERVAL_MS = 60_000;
-/** The last so many blocks before a change of the validators are made at once. */
+/** This many blocks before a change of validators or rules are produced without waiting for work. */
 export const CHANGE_NEAR_HEIGHTS = 8;
 const OVERLAYS_MAX = 16;
 
 export interface CommittedBlock {
   block: Block;
   certificate: CommitCertificate;
-  /** None of a block of long ago that was not executed here. */
+  /** Empty for an old block that was applied from a state diff instead of being executed. */
   events: readonly LedgerEvent[];
 }
 
@@ -82,15 +82,19 @@ export interface LedgerApplicationInit {
   store: LedgerStore;
   now(): number;
   logger: Logger;
-  /** The newest rules that a member's node, this one included, says it knows; undefined while it has said nothing. */
+  /**
+   * The newest rules version that a member, including this node, reports; undefined if it has not reported
+   * one.
+   */
   rulesKnownBy(node: Uint8Array): number | undefined;
-  /** In place of `RULES_KNOWN`: so tests play other releases. */
+  /** Overrides `RULES_KNOWN`, so that tests can act as other releases. */
   rulesKnown?: number;
 }
 
 /**
- * The ledger as the consensus driver sees it: builds, checks and commits blocks. Every block is executed in an overlay
- * before it is voted for, and its header carries the state root after it: a difference shows as a refusal, not a fork.
+ * The ledger as the consensus driver sees it: it builds, validates and commits blocks. Every block is
+ * executed in an overlay before the vote, and its header carries the resulting state root. Non-determinism
+ * therefore causes a rejected block instead of a fork.
  */
 export class LedgerApplication {
   readonly mempool: Mempool;
@@ -101,7 +105,7 @@ export class LedgerApplication {
   readonly #decoder = new TransactionDecoder();
   #overlays = new Map<string, Applied>();
   readonly #newest: RecentBlockCache;
-  /** Its header and last commit are good on this head: the very block is not asked again. */
+  /** The last block whose header and last commit passed validation, so that they are not checked again. */
   #judged: Block | undefined;
   readonly #listeners = new Set<(committed: CommittedBlock) => void>();
   readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#state)(key);
@@ -112,7 +116,7 @@ export class LedgerApplication {
   #certificate: CommitCertificate | null = null;
   #hash: Uint8Array;
 
-  /** Loads the newest committed state. @throws StartRefused when the store does not fit its own chain */
+  /** Loads the newest committed state. @throws StartRefused if the store does not match its own chain */
   constructor(init: LedgerApplicationInit) {
     this.#init = init;
     this.#newest = new RecentBlockCache(init.store);
@@ -146,7 +150,7 @@ export class LedgerApplication {
     this.evidence.settle();
   }
 
-  /** `decodeTransaction`, remembering the newest: what a block holds may have come by itself before. */
+  /** A caching `decodeTransaction`, since a block's transactions may already have arrived on their own. */
   readonly decode = (wire: Uint8Array): DecodedTransaction => this.#decoder.decode(wire);
 
   /** As `decode`, for code that walks the chain. */
@@ -174,7 +178,7 @@ export class LedgerApplication {
     this.#listeners.add(listener);
   }
 
-  /** Would the transaction apply on top of the newest block, and may it go into it now? */
+  /** Checks whether a transaction applies on top of the head, and may go into the next block. */
   check(decoded: DecodedTransaction): { ok: true } | Refusal {
     const context = this.#context(this.height + 1);
     const verdict = checkTransaction(this.#init.backend, this.#state, context, decoded);
@@ -190,7 +194,9 @@ export class LedgerApplication {
     return { height: this.height, hash: this.#hash, time, certificate: this.#certificate };
   }
 
-  /** Something waits, the genesis state has no certificate yet, or the head grew old. */
+  /**
+   * Whether a block is needed: for pending work, the first certificate, an imminent change or a heartbeat.
+   */
   hasWork(): boolean {
     return (
       this.mempool.hasReady ||
@@ -215,7 +221,9 @@ export class LedgerApplication {
     return (state && readNetworkRestarts(readsOf(state)).at(-1)?.term) ?? 0;
   }
 
-  /** A new block on the head, from the mempool. What does not apply is refused to its sender. */
+  /**
+   * Builds a block on the head from the mempool. Transactions that do not apply are refused to their senders.
+   */
   build(args: {
     height: number;
     parentHash: Uint8Array;
@@ -225,7 +233,7 @@ export class LedgerApplication {
   }): Block {
     const { chainId, backend } = this.#init;
     const context = { ...this.#context(args.height), timeMs: args.time };
-    // Approvals go first, so that nothing else of their senders takes their nonces.
+    // Approvals go first, so that their senders' other transactions cannot take their nonces.
     const approvals = this.agreedRestart().map(({ decoded }) => decoded);
     const waiting = new Set([
       ...approvals,
@@ -267,8 +275,8 @@ export class LedgerApplication {
   }
 
   /**
-   * Everything that makes a block acceptable on the head, executed in an overlay. A certified block is not judged by
-   * this node's clock: a quorum has done that, and a slow clock must not keep a node from catching up.
+   * Fully validates a block on the head, executing it in an overlay. A certified block's time is not checked:
+   * a quorum has already done that, and a slow clock must not stop a node from catching up.
    */
   validate(block: Block, certified = false): { ok: true } | { ok: false; code: string } {
     const hash = hashHeader(block.header);
@@ -291,8 +299,8 @@ export class LedgerApplication {
   }
 
   /**
-   * Takes what a certified block on the head is said to change: true when that leads to the root in its header. Then the block
-   * is not executed here, by nobody's word but that of its quorum.
+   * Accepts a peer's state changes for a certified block on the head if they lead to the root in its header,
+   * and returns whether they do. The block then need not be executed, and only its quorum is trusted.
    */
   takeChanges({ header }: Block, changes: StateChange[]): boolean {
     const state = this.#state.with(changes);
@@ -301,7 +309,7 @@ export class LedgerApplication {
     return isTrue;
   }
 
-  /** Durable when it returns: block, certificate, state and index in one database transaction. */
+  /** Durably stores the block, certificate, state and index in one database transaction. */
   async commit(block: Block, certificate: CommitCertificate, bytes = encodeBlock(block)): Promise<void> {
     const overlay = this.validate(block, true).ok && this.#overlays.get(toHex(certificate.blockHash));
     if (!overlay) throw new StartRefused('certified-block-does-not-apply');
@@ -309,7 +317,7 @@ export class LedgerApplication {
       const { hash, transaction } = this.decode(wire);
       return { hash, sender: transaction.sender };
     });
-    // The rows of the store are the whole state: with the first block they begin with what the genesis made.
+    // The store's rows must add up to the whole state, so the first block also writes the genesis state.
     const changes =
       this.#header === undefined ? [...this.#state.entries(), ...overlay.changes] : overlay.changes;
     const stored = { block: bytes, certificate: encodeCertificate(certificate) };
@@ -333,16 +341,16 @@ export class LedgerApplication {
     for (const listener of this.#listeners) listener({ block, certificate, events: overlay.events });
   }
 
-  /** The validators of a height, sorted by id: known up to the second height after the head's. */
+  /** The validators of a height, sorted by id. They are known up to two heights above the head. */
   validatorsAt(height: number): ValidatorSet {
     return validatorsAt(this.#get, height);
   }
 
-  /** The changes of the validators so far, as a chain of trust from the genesis needs them, oldest first. */
+  /** The validator changes so far, oldest first, which form a chain of trust from the genesis. */
   changes(): readonly SetChange[] {
     const { last } = readSchedule(this.#get);
     const promised = this.height >= last.fromHeight - 1;
-    // Anybody may ask, and every change is a block to read: read once for each.
+    // Cached, because anybody can request the list and each change costs a block read.
     if (this.#changes?.number !== last.number || this.#changes.promised !== promised) {
       const list = readValidatorSetChanges(this.#init.store, this.#get, this.height);
       this.#changes = { number: last.number, promised, list };
@@ -354,7 +362,7 @@ export class LedgerApplication {
     return this.#newest.at(height);
   }
 
-  /** Would evidence be new on top of the newest block? */
+  /** Checks whether evidence is valid and new on top of the head. */
   checkEvidence(bytes: Uint8Array): ReturnType<typeof checkEvidence> {
     return checkEvidence(this.#init.backend, this.#get, this.#init, bytes);
   }
@@ -373,7 +381,10 @@ export class LedgerApplication {
     return { chainId, genesis, height, timeMs, verified: this.#verified, decode: this.decode, rulesKnown };
   }
 
-  /** A change that was settled comes into force without waiting for other work, once it is only a few blocks away. */
+  /**
+   * Whether a scheduled change of validators or rules is close enough to produce its blocks without other
+   * work.
+   */
   #isChangeNear(): boolean {
     const changes = [readSchedule(this.#get).last, readRuleChange(this.#get)];
     return changes.some(({ fromHeight }) => {
@@ -407,7 +418,7 @@ export class LedgerApplication {
     return this.#stateStore.open(this.#header.stateRoot);
   }
 
-  /** A store that was tampered with, or belongs to another chain, does not start. */
+  /** Refuses to start on a store that was tampered with or belongs to another chain. */
   #checkRestored(): void {
     const { backend, chainId, genesis } = this.#init;
     const [header, certificate] = [this.#header, this.#certificate];

@@ -44,7 +44,7 @@ export class LedgerScrub {
     this.start(Math.max(REST_MS_MIN, REST_FACTOR * (performance.now() - beganMs)));
   }
 
-  /** Returns whether the verification came to its end. */
+  /** Returns whether the verification ran to completion. */
   async #verify(steps: Iterable<string>): Promise<boolean> {
     const { damage, clock, logger } = this.#init;
     try {

@@ -10,16 +10,22 @@ import {
 
 export interface RulesVersionGateInit {
   readonly get: Get;
-  /** Of the newest block. */
+  /** The height of the newest block. */
   height(): number;
   /** The newest version of the ledger's rules that this program knows. */
   readonly known: number;
-  /** The newest that a member's node says it knows, this one included; undefined while it has said nothing. */
+  /**
+   * The newest rules version that a member, including this node, reports; undefined if it has not reported
+   * one.
+   */
   knownBy(node: Uint8Array): number | undefined;
   decode(wire: Uint8Array): DecodedTransaction;
 }
 
-/** Which rules the next block is judged by, whether this program knows them, and when newer ones may be proposed. */
+/**
+ * Tracks which rules apply to the next block, whether this release knows them, and when newer ones may be
+ * proposed.
+ */
 export class RulesVersionGate {
   readonly known: number;
   readonly #init: RulesVersionGateInit;
@@ -29,12 +35,12 @@ export class RulesVersionGate {
     this.#init = init;
   }
 
-  /** Of the next block. */
+  /** The rules version of the next block. */
   get version(): number {
     return rulesAt(this.#init.get, this.#init.height() + 1);
   }
 
-  /** What people are shown: the change that was decided and is still to come, if there is one. */
+  /** The versions for the node's status, including any change that is decided but not yet in force. */
   status(): { inForce: number; known: number; next: { version: number; fromHeight: number } | null } {
     const { get, height } = this.#init;
     const { version, fromHeight } = readRuleChange(get);
@@ -47,13 +53,14 @@ export class RulesVersionGate {
   }
 
   /**
-   * Why a proposal of newer rules may not go into a block yet; undefined for any other transaction. No ledger can see
-   * which programs its members run, so this is no rule of the ledger but what each node asks of a new block, as it asks for
-   * its time.
+   * Refuses a proposal of newer rules while too many members do not support them; undefined for anything
+   * else. The ledger cannot see which releases its members run, so this is a local check on new blocks, like
+   * that of their time.
    *
-   * While version 1 is in force, a member may run the first release, which knows no such proposals: it refuses the block,
-   * and stops at it when the others commit it. So until then everybody has to be ready. Later nodes know the proposal
-   * itself and wait in order when they do not know the rules, so a quorum is enough and nobody can hold up the others.
+   * While version 1 is in force, a member may run the first release, which does not know such proposals. It
+   * would refuse the block, and stop once the others commit it, so every member must be ready. Later releases
+   * know the proposal and wait safely under unknown rules, so a quorum is enough and no member can hold up
+   * the others.
    */
   unready({ transaction }: DecodedTransaction): Refusal | undefined {
     if (transaction.kind !== 'rules.propose') return undefined;
@@ -67,13 +74,13 @@ export class RulesVersionGate {
     return { ok: false, code: 'rules-not-ready', facts: { version, institutions } };
   }
 
-  /** True for a new block with a proposal that comes too early. */
+  /** Whether a new block contains a proposal of rules that comes too early. */
   isEarly(transactions: readonly Uint8Array[]): boolean {
     return transactions.some((wire) => {
       try {
         return this.unready(this.#init.decode(wire)) !== undefined;
       } catch {
-        // What is malformed is refused when it is executed.
+        // A malformed transaction is refused when the block is executed.
         return false;
       }
     });

@@ -3,23 +3,33 @@ import { StoredStates, type LedgerState, type StateChange } from '#consensus/led
 import { StorageError, type LedgerStore, type StatePages, type StateRow } from '#storage';
 import type { Logger } from '../runtime/logger.ts';
 
-/** A state of so many bytes lies in memory as a whole, and takes eight times as much there. */
+/** A state up to this size is held entirely in memory, where it takes eight times as much. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
-/** How much may have changed since the state was stored: it is held in memory, and found anew from the blocks at a start. */
+/**
+ * Maximum changes since the state was last stored. They stay in memory, and are replayed from the blocks at
+ * start-up.
+ */
 const CHANGED_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * What a changed key counts for beside its value: in memory, with the page that it came from; of a state that is held, so much that
- * a start finds all of them anew within a second or two.
+ * The cost of a changed key besides its value. `READ_KEY_BYTES` covers the page that it keeps in memory.
+ * `HELD_KEY_BYTES`, for a state that is held in memory, is set so that start-up replays all changes in a
+ * second or two.
  */
 const READ_KEY_BYTES = 6 * 1024;
 const HELD_KEY_BYTES = 1024;
-/** From this weight of a state on, keys no longer share the pages above theirs: each tenfold adds as much again to a key. */
+/**
+ * Above this state weight, keys stop sharing their upper pages: each tenfold growth adds `READ_KEY_BYTES` to
+ * a key.
+ */
 const SHARING_WEIGHT_MAX = 100_000_000;
-/** A running node has up to so many times the changes in memory: those being written, and the next. A start holds as many. */
+/**
+ * A running node holds up to this multiple of the limit: the changes being written, and the next. So may
+ * start-up.
+ */
 const HELD_AT_START = 3;
-/** Of rows that are put in order before they go into pages: neighbours share a page. */
+/** Maximum bytes of rows that are sorted before they are written, so that neighbouring keys share a page. */
 const SORTED_BYTES_MAX = 16 * 1024 * 1024;
-/** Rows that go into pages at a time. */
+/** Rows written to pages in one step. */
 const STORED_ROWS = 4_000;
 
 const LIMITS = {
@@ -27,8 +37,8 @@ const LIMITS = {
   changedBytesMax: CHANGED_BYTES_MAX,
   sortedBytesMax: SORTED_BYTES_MAX,
   /**
-   * With a block that changed so many keys. Of a state that is held, all pages are to be written until the next time; of
-   * another, a key has changed hardly more than one.
+   * The pages to write with a block that changed `keys` keys. A state held in memory must write all its pages
+   * before the next save; otherwise each key changes little more than one page.
    */
   pagesWithBlock: (keys: number, isHeld: boolean): number => 10 + (isHeld ? 0.5 : 2.5) * keys,
 };
@@ -40,27 +50,27 @@ interface Step {
   readonly rows: number;
 }
 
-/** What blocks up to a height have changed, by key. */
+/** The newest change to each key in the blocks up to `height`. */
 interface Changes {
   readonly newest: Map<string, StateChange>;
   bytes: number;
   height: number;
 }
 
-/** The pages are those of the store, or others that are made from its rows. */
+/** The pages are the store's own, or separate ones that are built from its rows. */
 type StateSource =
   | { readonly store: LedgerStore; readonly pages?: undefined }
   | { readonly store: Pick<LedgerStore, 'stateRows'>; readonly pages: StatePages };
 
 interface StateStoreInit {
   readonly limits?: Partial<typeof LIMITS>;
-  /** Hears how far it is when all pages are made anew, which takes a while. */
+  /** Receives progress while all pages are rebuilt, which takes a while. */
   readonly logger?: Logger;
 }
 
 /**
- * The state at the head of the chain: in pages on the disk, and in memory what changed lately. The blocks with their changes
- * are durable before; a page that is lost or late is made from them.
+ * The state at the head of the chain: pages on disk, with recent changes in memory. Blocks and their changes
+ * are made durable first, so a lost or outdated page can be rebuilt from them.
  */
 export class StateStore {
   readonly #rows: LedgerStore['stateRows'];
@@ -68,9 +78,9 @@ export class StateStore {
   readonly #limits: typeof LIMITS;
   readonly #logger: Logger | undefined;
   #states: StoredStates;
-  /** Since a state was last begun to be stored. */
+  /** The changes since the last write of the state began. */
   #changed = NOTHING;
-  /** That of the state which is being written. */
+  /** The height of the state that is being written. */
   #height = 0;
 
   constructor({ store, pages, limits, logger }: StateSource & StateStoreInit) {
@@ -81,7 +91,7 @@ export class StateStore {
     this.#states = this.#saved();
   }
 
-  /** The state after the newest block, which has this root if the store is whole. */
+  /** Opens the state after the newest block, which has this root if the store is intact. */
   open(root: Uint8Array): LedgerState {
     try {
       const state = this.#catchUp();
@@ -89,12 +99,12 @@ export class StateStore {
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'read-failed') throw error;
     }
-    // Damaged, of another chain, or of a ledger that has been replaced by an older copy.
+    // The pages are damaged, belong to another chain, or are newer than a ledger restored from an older copy.
     this.clear();
     return this.#catchUp();
   }
 
-  /** Forgets what was stored: the chain begins. */
+  /** Discards all stored pages. */
   clear(): void {
     this.#pages.clear();
     this.#states = this.#saved();
@@ -105,11 +115,12 @@ export class StateStore {
   }
 
   /**
-   * The state after a block that is durable, given as the one that was computed before. Pages are written some with each block.
-   * @throws StorageError `read-failed` when a page was found damaged: the node is to start anew
+   * Advances to the state after a durable block, given the state that executing it computed. A few pages are
+   * written with each block.
+   * @throws StorageError `read-failed` if a page was found damaged; the node must then restart
    */
   advance(state: LedgerState, height: number, changes: readonly StateChange[]): LedgerState {
-    // Whoever asked for such a page got an error. The next start makes all of them anew.
+    // The reader of the damaged page has already had an error. The next start rebuilds all pages.
     if (this.#pages.isDamaged) throw new StorageError('read-failed', { facts: { height } });
     const { keys, bytes } = this.#changed;
     this.#changed = { keys: keys + changes.length, bytes: bytes + bytesOf(changes) };
@@ -125,13 +136,16 @@ export class StateStore {
       this.#pages.save({ height: this.#height, ...stored, reader });
       return this.#states.renew(state);
     } catch (error) {
-      // The ledger has the block: on a full disk the state stays in memory until the next time.
+      // The block is already stored, so on a full disk the state stays in memory until the next attempt.
       if (error instanceof StorageError && error.code === 'write-failed') return state;
       throw error;
     }
   }
 
-  /** A state that is held anyway waits longer: each time almost every page of it is written. */
+  /**
+   * Whether enough has changed to write the state. One held in memory waits longer, as almost all its pages
+   * change.
+   */
   #isMuch({ keys, bytes }: typeof NOTHING, times = 1): boolean {
     const { isHeld, weight } = this.#states;
     const tenfolds = Math.log10(Math.max(1, weight / SHARING_WEIGHT_MAX));
@@ -144,22 +158,27 @@ export class StateStore {
     return this.#states.stored;
   }
 
-  /** Puts the rows of a whole state, in order of key, into pages that have none after them. Says after each step how many it took. */
+  /**
+   * Appends the rows of a whole state, in key order, to pages with no later keys. Yields each step's row
+   * count.
+   */
   *storeRows(rows: Iterable<StateRow>, height: number): Generator<number> {
     for (const part of partsOf(rows, this.#limits.sortedBytesMax)) yield* this.#storing(part, 0);
     yield* this.#storing([], height);
   }
 
   /**
-   * Puts all that the pages lack into them, from the rows of the ledger; who breaks it off goes on later about where he was. Says
-   * after each step up to which height it is, 0 while that is none, and how many rows it took.
+   * Brings the pages up to date from the ledger's rows. An interrupted run resumes near where it stopped.
+   * Each step yields the height reached (0 before the first) and the number of rows written.
    */
   *storeAll(): Generator<Step> {
     const rest = yield* this.#storeMost();
     if (rest.newest.size > 0) yield* this.#storeChanges(rest);
   }
 
-  /** Reads what the pages lack from the rows of the ledger: much only where there were no pages. */
+  /**
+   * Replays the changes that the pages lack from the ledger's rows. That is slow only if there were no pages.
+   */
   #catchUp(): LedgerState {
     const rest = resultOf(this.#storeMost());
     const { newest } = rest;
@@ -169,13 +188,13 @@ export class StateStore {
     return this.#states.open().with(newest.values());
   }
 
-  /** Gives what the last blocks changed, which is not worth pages yet. */
+  /** Stores all but the most recent changes, and returns those, which are too few to be worth writing yet. */
   *#storeMost(): Generator<Step, Changes> {
     const { baseHeight } = this.#rows;
     if (this.#pages.saved.height < baseHeight) {
       // These pages predate the installed snapshot.
       if (this.#pages.saved.height > 0) this.clear();
-      // Where it was broken off: everything up to the last key is there.
+      // Resume after an interruption: everything up to the last key is already stored.
       const base = this.#rows.base(this.stored.lastKey() ?? new Uint8Array(0));
       for (const rows of this.storeRows(base, baseHeight)) yield { height: 0, rows };
     }
@@ -190,7 +209,7 @@ export class StateStore {
     return changes;
   }
 
-  /** Leaves them empty. */
+  /** Writes the changes to pages and empties `changes`. */
   *#storeChanges(changes: Changes): Generator<Step, void> {
     const { newest, height } = changes;
     for (const rows of this.#storing(inOrder(newest), height)) yield { height, rows };
@@ -198,7 +217,7 @@ export class StateStore {
     changes.bytes = 0;
   }
 
-  /** Stores rows, sorted by key, that make the state that of a height. Nobody else reads yet. */
+  /** Stores rows, sorted by key, that bring the state to `height`. There must be no other readers yet. */
   *#storing(rows: readonly StateChange[], height: number): Generator<number> {
     const obsolete: number[] = [];
     let name = this.#pages.saved.name;
@@ -225,7 +244,7 @@ function resultOf<T>(steps: Generator<unknown, T>): T {
 const bytesOf = (changes: readonly StateRow[]): number =>
   changes.reduce((sum, [key, value]) => sum + 2 * key.length + (value?.length ?? 0), 0);
 
-/** Rows by their keys, one character for each byte. */
+/** Sorts rows by their keys, which are strings with one character for each byte. */
 const inOrder = (rows: ReadonlyMap<string, StateChange>): StateChange[] =>
   [...rows].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, row]) => row);
 

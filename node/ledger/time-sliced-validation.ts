@@ -5,14 +5,15 @@ import type { ConsensusApplication } from '../consensus/ports.ts';
 import type { LedgerApplication } from './ledger-application.ts';
 
 /**
- * The ledger as the driver sees it, which lets everything else have its turn while a certified block is judged. A block that a
- * node catches up with is one of many in a row, and each signature in it is checked now: a full one has seconds of them.
+ * Adapts the ledger for the driver, so that validating a certified block yields to the event loop. During
+ * catch-up, many blocks arrive in a row with signatures that are all new, and a full block takes seconds to
+ * verify.
  */
 export function withTimeSlicedValidation(
   application: LedgerApplication,
   ahead?: Pick<StateDiffSync, 'prefetchDiff'>,
 ): ConsensusApplication {
-  /** Judged before, or made here. */
+  /** Blocks that were already validated or were built here. */
   const known = new WeakSet<Block>();
   const remember = (block: Block): Block => {
     known.add(block);
@@ -37,9 +38,12 @@ export function withTimeSlicedValidation(
   };
 }
 
-/** What is found good is remembered, and not checked again when the block is executed. */
+/**
+ * Verifies signatures in time slices. Valid ones are cached, so executing the block does not verify them
+ * again.
+ */
 async function checkSignatures(application: LedgerApplication, { transactions }: Block): Promise<void> {
-  // One alone is executed in one go anyway.
+  // A single transaction cannot be split into slices.
   if (transactions.length < 2) return;
   let isOver = startTimeSlice();
   for (const wire of transactions) {

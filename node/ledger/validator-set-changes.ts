@@ -3,8 +3,8 @@ import { readEpoch, readSchedule, validatorsOfEpoch, type Get, type SetChange } 
 import type { LedgerStore } from '#storage';
 
 /**
- * Every change of the validators that the head has passed or stands before: the last block of each old set, with its
- * certificate, and the new set. What is settled but not yet promised by a header is left out.
+ * Lists every validator change up to the one that takes effect right after the head. Each has the last
+ * certified block of the old set, and the new set. A scheduled change that no header names yet is left out.
  */
 export function readValidatorSetChanges(
   store: Pick<LedgerStore, 'blockAt'>,
