@@ -1,27 +1,30 @@
 import { toHex } from '#crypto';
 import type { Clock } from '../runtime/clock.ts';
 
-/** The longest that a block waits. */
+/** Maximum time that a block is delayed. */
 export const LINGER_MS_MAX = 40;
-/** Fewer save too little to wait for. */
+/** Minimum number of repeat senders that makes delaying a block worthwhile. */
 export const REPEAT_SENDERS_MIN = 8;
-/** After so many waits in a row for which most have not come, so many blocks do not wait. */
+/**
+ * After this many consecutive delays in which most senders did not come, the next few blocks are not delayed.
+ */
 export const WASTED_LINGERS_MAX = 3;
 export const LINGER_BACKOFF_BLOCKS = 16;
-/** Nobody waits for the last tenth. */
+/** Fraction of the expected senders that a block does not wait for. */
 const MISSING_FRACTION = 0.1;
 
 export interface BatchLingerInit {
   readonly clock: Clock;
-  /** Whether a transaction of this sender (hex) waits here. */
+  /** Whether the mempool has a transaction from this sender (hex). */
   hasSender(sender: string): boolean;
   notifyWork(): void;
 }
 
 /**
- * Imports and gateways send their next transaction as soon as the last is answered. They would just miss the next block, and
- * fill every second one by half: twice the votes and syncs. So a block waits a moment for the regulars of the one before,
- * those who were in one of the two before that as well. Who sends now and then keeps nobody waiting.
+ * Delays a block briefly for repeat senders. Imports and gateways send their next transaction as soon as the
+ * last is answered. They would just miss the next block, and the resulting half-full blocks would double the
+ * votes and disk syncs. A repeat sender is one who was in the last block and in one of the two before it, so
+ * occasional senders cause no delay.
  */
 export class BatchLinger {
   readonly #init: BatchLingerInit;
@@ -41,7 +44,7 @@ export class BatchLinger {
     this.#cancel = undefined;
   }
 
-  /** Whether the next block is to wait, as far as this node has seen. */
+  /** Whether the next block should wait, judging by this node's mempool. */
   isOn(): boolean {
     if (this.#cancel === undefined) return false;
     let spared = this.#expected.length * MISSING_FRACTION;

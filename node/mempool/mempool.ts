@@ -9,22 +9,25 @@ import {
 
 export const MEMPOOL_TRANSACTIONS_MAX = 4096;
 export const MEMPOOL_BYTES_MAX = 32 * 1024 * 1024;
-/** Of one sender: also how far ahead of the next nonce a transaction may be. */
+/** Maximum pending transactions from one sender, which also limits how far ahead a nonce is useful. */
 export const MEMPOOL_SENDER_MAX = 64;
-/** Transactions of peers whose preconditions this node has not seen yet; tried again after the next block. */
+/**
+ * Maximum transactions from peers whose preconditions this node has not seen yet. They are retried after each
+ * block.
+ */
 export const MEMPOOL_PARKED_MAX = 512;
 
-/** What the pool asks of the ledger, against the newest committed state. */
+/** The mempool's queries to the ledger, against the newest committed state. */
 export interface MempoolLedger {
   /** Signature, nonce, expiry and rules. */
   check(decoded: DecodedTransaction): { ok: true } | Refusal;
   /** Institution of the sender as hex, '' when unknown: blocks are filled round-robin over institutions. */
   homeOf(sender: Uint8Array): string;
-  /** In place of `decodeTransaction`. */
+  /** Overrides `decodeTransaction`. */
   decode?(wire: Uint8Array): DecodedTransaction;
 }
 
-/** What became of a transaction that somebody waits for; `given-up`: the caller's signal ended the wait. */
+/** The outcome of a watched transaction. `given-up` means that the caller stopped waiting. */
 export type TransactionOutcome =
   | { kind: 'committed'; height: number }
   | { kind: 'refused'; refusal: Refusal }
@@ -36,7 +39,10 @@ export type MempoolAdmission =
   | { kind: 'malformed' }
   | { kind: 'full' };
 
-/** Refusals that a later block may lift, when a peer's transaction overtakes the block that it builds upon. */
+/**
+ * Refusals that no later block can lift. A peer's transaction with most other refusals is parked, since it
+ * may have overtaken the block that it depends on.
+ */
 const MALICIOUS: ReadonlySet<string> = new Set([
   'malformed',
   'other-chain',
@@ -51,11 +57,14 @@ interface Entry {
   readonly sender: string;
   readonly home: string;
   readonly own: boolean;
-  /** It may go into the next block; false while an earlier one of its sender is missing. */
+  /** Whether it can go into the next block; false while an earlier transaction of its sender is missing. */
   ready: boolean;
 }
 
-/** Transactions that wait for a block. Bounded in every direction; verified once, at the door. */
+/**
+ * The transactions that are waiting for a block. They are verified on admission, and every resource is
+ * bounded.
+ */
 export class Mempool {
   readonly #ledger: MempoolLedger;
   #entries = new Map<string, Entry>();
@@ -64,7 +73,7 @@ export class Mempool {
   #waiting = new Map<string, Set<(settlement: TransactionOutcome) => void>>();
   #bytes = 0;
   #ready = 0;
-  /** Told when a transaction submitted here is refused after all, before its sender is. */
+  /** Called when a transaction submitted here is refused after admission, before its sender is told. */
   onOwnRefused: (wire: Uint8Array) => void = () => undefined;
 
   constructor(ledger: MempoolLedger) {
@@ -81,14 +90,17 @@ export class Mempool {
   }
 
   /**
-   * Whether anything may go into the next block. What waits for an earlier one of its sender, which may never come, is
-   * no reason to make blocks: one person could make the network decide empty ones without end.
+   * Whether any transaction can go into the next block. One that waits for an earlier nonce does not count.
+   * That nonce may never come, so one person could otherwise make the network produce empty blocks for ever.
    */
   get hasReady(): boolean {
     return this.#ready > 0;
   }
 
-  /** Takes a transaction in, or says why not. `own` ones never park: their sender gets the refusal at once. */
+  /**
+   * Admits a transaction, or says why not. An `own` transaction is never parked: its sender gets the refusal
+   * at once.
+   */
   admit(wire: Uint8Array, own: boolean): MempoolAdmission {
     let decoded: DecodedTransaction;
     try {
@@ -113,7 +125,7 @@ export class Mempool {
     return this.watch(hash, signal).settlement;
   }
 
-  /** As `wait`, for who has further reasons to give up. */
+  /** Like `wait`, but also returns a function that ends the wait. */
   watch(
     hash: Uint8Array,
     signal: AbortSignal,
@@ -135,7 +147,10 @@ export class Mempool {
     return { settlement, giveUp };
   }
 
-  /** Candidates for a block: priority kinds first, then one by one over institutions, nonces of a sender in order. */
+  /**
+   * Candidates for a block: priority kinds first, then round-robin over institutions, with each sender's
+   * nonces in order.
+   */
   candidates(countMax: number): DecodedTransaction[] {
     const urgent: DecodedTransaction[] = [];
     const lanes = new Map<string, DecodedTransaction[]>();
@@ -167,19 +182,24 @@ export class Mempool {
     return found;
   }
 
-  /** Own transactions that a block could take, to be sent around again; with `all` those too that wait for an earlier one. */
+  /**
+   * The transactions submitted here that are ready, for resending. `all` adds those that wait for an earlier
+   * nonce.
+   */
   ownPending(which: 'ready' | 'all' = 'ready'): Uint8Array[] {
     return [...this.#entries.values()]
       .filter(({ own, ready }) => own && (ready || which === 'all'))
       .map(({ decoded }) => decoded.wire);
   }
 
-  /** A transaction did not apply when a block was built: out, and its waiters are told. */
+  /** Removes a transaction that did not apply when a block was built, and notifies its waiters. */
   refuse(hash: Uint8Array, refusal: Refusal): void {
     this.#refuse(toHex(hash), refusal);
   }
 
-  /** After a block: settles what it holds, drops what it outdated, tries again what was parked. */
+  /**
+   * After a block, settles its transactions, drops those that it made invalid, and retries the parked ones.
+   */
   committed(height: number, included: readonly { hash: Uint8Array; sender: Uint8Array }[]): void {
     // Most members see a transaction first in its block.
     if (this.#entries.size + this.#waiting.size + this.#parked.size === 0) return;
@@ -190,14 +210,14 @@ export class Mempool {
       this.#remove(key);
       this.#settle(key, { kind: 'committed', height });
     }
-    // Nonces moved for these senders alone; whatever else no longer applies is refused when a block is built. What never
-    // gets so far goes when its time is over.
+    // Only these senders' nonces have changed. Other transactions that no longer apply are refused when a
+    // block is built, or dropped when they expire.
     for (const [key, entry] of this.#entries) {
       const isLate = entry.decoded.transaction.expiresAtHeight <= height;
       if (!isLate && !senders.has(entry.sender)) continue;
       this.#judge(key, entry);
     }
-    // Anew, see `HeightRingBuffer`.
+    // Replace the maps to help the garbage collector; see `HeightRingBuffer`.
     this.#entries = new Map(this.#entries);
     this.#perSender = new Map(this.#perSender);
     this.#waiting = new Map(this.#waiting);
@@ -207,24 +227,27 @@ export class Mempool {
     for (const decoded of parked) this.admit(decoded.wire, false);
   }
 
-  /** Whether it waits here for a block. */
+  /** Whether the transaction is in the pool. */
   has(hash: Uint8Array): boolean {
     return this.#entries.has(toHex(hash));
   }
 
-  /** Whether anything of this sender (hex) waits here. */
+  /** Whether the pool has a transaction from this sender (hex). */
   hasSender(sender: string): boolean {
     return this.#perSender.has(sender);
   }
 
-  /** Asks the ledger again about one that waits, as a block of others may have outdated it. False when it waits no more. */
+  /**
+   * Revalidates a transaction that a later block may have made invalid. Returns false if it is no longer in
+   * the pool.
+   */
   recheck(hash: Uint8Array): boolean {
     const key = toHex(hash);
     const entry = this.#entries.get(key);
     return entry !== undefined && this.#judge(key, entry);
   }
 
-  /** After blocks that this node has not seen: anybody's nonce may have moved. */
+  /** Revalidates everything after this node skipped blocks, which may have changed any nonce. */
   recheckAll(): void {
     for (const [key, entry] of this.#entries) this.#judge(key, entry);
   }
@@ -278,8 +301,9 @@ export class Mempool {
   }
 
   /**
-   * What came early gives way to what a block can take now: what came from elsewhere before what was submitted here, the
-   * newest first. Its earlier one may never come, so nobody keeps others out with it, at his own node neither.
+   * Evicts transactions that wait for an earlier nonce to make room for a ready one: peers' before this
+   * node's own, newest first. The earlier nonce may never come, so such transactions must not keep others
+   * out, even at their sender's own node.
    */
   #makeRoom(decoded: DecodedTransaction): boolean {
     const early = [...this.#entries].filter(([, { ready }]) => !ready).toReversed();

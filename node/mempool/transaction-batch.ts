@@ -4,10 +4,13 @@ import { TRANSACTION_BYTES_MAX } from '#consensus/ledger';
 const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_TRANSACTIONS_MAX = 256;
 
-/** Transactions as nodes send them to each other, several to a message: single ones of 1 KB top out below 1,900 a second. */
+/**
+ * A batch of transactions in one message between nodes. Sent singly, 1 KB transactions peak below 1,900 a
+ * second.
+ */
 export interface TransactionBatch {
   readonly transactions: Uint8Array[];
-  /** Its sender sent it to every member itself; release 0.1.0 never says so. */
+  /** Whether the sending node sent it directly to every member. Release 0.1.0 never sets this. */
   readonly isEverywhere: boolean;
 }
 
@@ -23,12 +26,12 @@ export function takeBatch(queue: Uint8Array[]): Uint8Array[] {
   return queue.splice(0, count);
 }
 
-/** @param attempt makes other bytes of what is sent again, since gossip swallows identical ones */
+/** @param attempt makes a resent batch differ from the original, since gossip drops duplicates */
 export function encodeBatch({ transactions, isEverywhere }: TransactionBatch, attempt = 0): Uint8Array {
   return encode({ attempt, everywhere: isEverywhere, transactions });
 }
 
-/** Undefined for anything else than a batch. */
+/** Returns undefined if the bytes are not a batch. */
 export function decodeBatch(bytes: Uint8Array): TransactionBatch | undefined {
   try {
     const value = decode(bytes, BATCH_BYTES_MAX + TRANSACTION_BYTES_MAX);

@@ -5,14 +5,18 @@ import type { Mempool } from './mempool.ts';
 import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
 
 /**
- * When no block is made for one to two of these, what waits goes to everybody: the proposer may be down, or keep it out. Well
- * below the timer of a round, which runs only where something is known to wait.
+ * If no block arrives for one to two of these intervals, pending transactions are gossiped to everybody,
+ * since the proposer may be down or censoring them. It is well below the round timer, which runs only at
+ * nodes that know of pending work.
  */
 export const FORWARD_TIMEOUT_MS = 200;
-/** So does what more proposers than this were given: it waits for an earlier one of its sender, or the blocks are full. */
+/**
+ * A transaction that went to more proposers than this is gossiped too: an earlier nonce is missing, or blocks
+ * are full.
+ */
 export const FORWARD_ATTEMPTS_MAX = 3;
 
-/** While a block waits for more, its proposer is sent what has come in so long a time. */
+/** Interval at which new transactions are sent to a proposer that is delaying its block. */
 export const FORWARD_INTERVAL_MS = 4;
 
 export interface TransactionForwarderInit {
@@ -25,32 +29,33 @@ export interface TransactionForwarderInit {
   isLingering(): boolean;
   /** The id of a transaction in a block. */
   hashOf(wire: Uint8Array): Uint8Array;
-  /** Tells every member of these. */
+  /** Gossips these transactions to every member. */
   spread(wires: Uint8Array[]): void;
-  /** `from` is the member at which somebody waits for it. */
+  /** `from` is the member whose client is waiting for the transaction. */
   notifyWork(from?: Uint8Array): void;
 }
 
 interface Waiting {
   readonly hash: Uint8Array;
   readonly wire: Uint8Array;
-  /** How many proposers were given it. */
+  /** Number of proposers that it was sent to. */
   times: number;
-  /** The height of the last of them. */
+  /** The height of the last of those proposers. */
   height: number;
 }
 
 /**
- * Brings what is submitted here to the proposer of the next block alone, in one message unless that block waits for more. The
- * other members see a transaction first in its block, and judge it once: telling all of each costs more than agreeing on it.
+ * Sends transactions submitted here only to the next block's proposer, in one message unless that block is
+ * delayed. The other members first see a transaction in its block and validate it once. Broadcasting each one
+ * would cost more than reaching consensus on it.
  */
 export class TransactionForwarder {
   readonly #init: TransactionForwarderInit;
-  /** Submitted here, and known to no more than some proposers. */
+  /** Transactions submitted here that have not been gossiped. */
   #own: Waiting[] = [];
-  /** Hashes of what others handed to this node. */
+  /** Hashes of the transactions that other members forwarded to this node. */
   #taken: Uint8Array[] = [];
-  /** A block was committed since the timer was set. */
+  /** Whether a block was committed since the timer was set. */
   #isMoving = false;
   /** The transactions of the block that is being decided. */
   #proposed: readonly Uint8Array[] = [];
@@ -66,23 +71,23 @@ export class TransactionForwarder {
   stop(): void {
     this.#cancel?.();
     this.#cancelAgain?.();
-    // No timer is set any more.
+    // With these placeholders, no further timer is set.
     this.#cancel = this.#cancelAgain = () => undefined;
   }
 
-  /** A transaction that has just entered the mempool here. */
+  /** Queues a transaction that was just submitted here. */
   add(hash: Uint8Array, wire: Uint8Array): void {
     this.#own.push({ hash, wire, times: 0, height: 0 });
     this.#watch();
     this.#send();
   }
 
-  /** Whether these very bytes are still on their way to a proposer. */
+  /** Whether this byte array, by identity, is still being forwarded to proposers. */
   holds(wire: Uint8Array): boolean {
     return this.#own.some((waiting) => waiting.wire === wire);
   }
 
-  /** A block with these transactions is nearly decided. */
+  /** Called when a block with these transactions is nearly decided. */
   locked(transactions: readonly Uint8Array[]): void {
     this.#proposed = transactions;
     this.#send();
@@ -99,13 +104,13 @@ export class TransactionForwarder {
     this.#send();
   }
 
-  /** What another member hands to this one. It goes no further from here. */
+  /** Admits a batch that another member forwarded. It is not forwarded again. */
   receive(bytes: Uint8Array, from?: Uint8Array): void {
     const before = this.#taken.length;
     for (const wire of decodeBatch(bytes)?.transactions ?? []) {
       const admission = this.#init.mempool.admit(wire, false);
       if (admission.kind === 'new') this.#taken.push(admission.hash);
-      // No member that keeps the rules sends such: the rest is not worth its signatures.
+      // An honest member never sends these, so the remaining signatures are not worth verifying.
       else if (admission.kind === 'malformed') break;
       else if (admission.kind === 'refused' && admission.refusal.code === 'signature-invalid') break;
     }
@@ -121,9 +126,11 @@ export class TransactionForwarder {
     if (open === undefined) return this.#spread(this.#own.splice(0));
     if (!open.isNear || equalBytes(open.proposer, self)) return;
     if (open.height <= this.#height && !isAgain) return this.#sendLater();
-    // An earlier release, or one that is away: then all have to know that something waits, and end its round.
+    // The proposer is offline or runs an earlier release. Everybody must know of the work, so that its round
+    // times out.
     if (!link.reaches(open.proposer)) return this.#spread(this.#own.splice(0));
-    // By identity: should the block have another copy of one, that is sent in vain.
+    // Hashes are compared by identity. If the block has another copy of a transaction, it is merely sent
+    // needlessly.
     const proposed = new Set(this.#proposed.map((wire) => this.#init.hashOf(wire)));
     const due = this.#own.filter(({ hash, height }) => height < open.height && !proposed.has(hash));
     for (const waiting of due) [waiting.times, waiting.height] = [waiting.times + 1, open.height];
@@ -155,7 +162,8 @@ export class TransactionForwarder {
   #look(): void {
     const { mempool } = this.#init;
     if (!this.#isMoving && this.#init.openBlock()?.isNear !== false) {
-      // What a block of others has outdated would wait for this node's own turn, and be its reason to end rounds.
+      // A transaction that a later block made invalid would stay until this node proposes, and make it time
+      // out rounds.
       for (const hash of this.#taken.splice(0)) mempool.recheck(hash);
       this.#spread(this.#own.splice(0).filter(({ hash }) => mempool.recheck(hash)));
     }

@@ -6,37 +6,41 @@ import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
 import { sleep } from '../runtime/clock.ts';
 
 export const TRANSACTIONS_TOPIC = 'phr/transactions/1';
-/** What is not in a block by then is sent around again, in bytes that no seen-cache knows. */
+/**
+ * Transactions that are not in a block after this long are gossiped again, in a message that no seen-cache
+ * knows.
+ */
 const REPEAT_MS = 2_000;
 
-/** After a message, what comes in is gathered this long: a lone transaction leaves at once, a busy node sends batches. */
+/** Delay between gossip messages. A lone transaction leaves at once, and a busy node sends batches. */
 const BATCH_DELAY_MS = 8;
-/** Where earlier releases kept what waited. */
+/** Where earlier releases stored pending submissions. */
 const ROW_NAMESPACE = 'submissions';
-/** Several seconds of a busy network: what is missed longer than that is repeated by then. */
+/** Covers several seconds of a busy network, by which time a missed transaction has been resent. */
 const UNFORWARDED_MAX = 4096;
 
 export interface TransactionRelayInit extends Omit<TransactionForwarderInit, 'spread'> {
-  /** Own submissions lie here until their block, so that a restart does not forget them. */
+  /** Keeps transactions submitted here until they are committed, so that they survive a restart. */
   log: Omit<SubmissionLog, 'close'>;
   store: Pick<LedgerStore, 'writeSoon' | 'list'>;
   publish(bytes: Uint8Array): Promise<void>;
-  /** What is published now goes to every member from here, so that nobody has to pass it on. */
+  /** Whether a message published now reaches every member directly, so that nobody has to relay it. */
   reachesAll(): boolean;
 }
 
 /**
- * Brings submissions into a block: by `TransactionForwarder`, and over gossip where that is not enough. What went to every member from
- * where it was submitted is not passed on; should it get lost, it comes again, and then all pass it on.
+ * Gets submitted transactions into a block, through `TransactionForwarder` and, if that is not enough, by
+ * gossip. A batch that its origin sent directly to every member is not relayed. If it is lost, it is resent,
+ * and then every member relays it.
  */
 export class TransactionRelay {
   readonly forwarder: TransactionForwarder;
   readonly #init: TransactionRelayInit;
   #queue: Uint8Array[] = [];
   #flushing = false;
-  /** The queue holds what was sent before and has not arrived everywhere, it seems. */
+  /** Whether the queue has resent transactions, which apparently did not reach every member. */
   #isRepeating = false;
-  /** The newest of peers that went no further from here, by their hashes. */
+  /** Hashes of the recent transactions from peers that this node did not relay. */
   readonly #notPassedOn = new Set<string>();
   #attempt = 0;
   #cancelRepeat: (() => void) | undefined;
@@ -51,7 +55,7 @@ export class TransactionRelay {
     init.mempool.onOwnRefused = (wire) => init.log.withdraw(wire);
   }
 
-  /** Takes up again what was submitted here before a restart, and repeats what no block has taken yet. */
+  /** Restores the submissions from before a restart, and starts resending those that are not committed. */
   start(): void {
     const { log, mempool, store } = this.#init;
     const rows = [...store.list(ROW_NAMESPACE)];
@@ -79,7 +83,7 @@ export class TransactionRelay {
     this.forwarder.stop();
   }
 
-  /** Takes a transaction of one of this node's own people and spreads it. */
+  /** Admits a transaction from one of this node's users, and forwards it. */
   submit(wire: Uint8Array): MempoolAdmission {
     const { log, mempool } = this.#init;
     const admission = mempool.admit(wire, true);
@@ -92,7 +96,7 @@ export class TransactionRelay {
     return admission;
   }
 
-  /** Takes a message of a peer; the verdict decides whether it is forwarded. */
+  /** Handles a peer's gossip message. The result decides whether it is relayed. */
   receive(bytes: Uint8Array): 'accept' | 'ignore' | 'reject' {
     const batch = decodeBatch(bytes);
     if (batch === undefined) return 'reject';
@@ -108,7 +112,10 @@ export class TransactionRelay {
     return isToPassOn ? 'accept' : 'ignore';
   }
 
-  /** Once each: what is new here, unless its sender reached all; that, when it comes again because somebody missed it. */
+  /**
+   * Relays each transaction at most once: when it is new, or, if its origin had reached all members, when it
+   * is resent.
+   */
   #isToPassOn(admission: MempoolAdmission, isEverywhere: boolean): boolean {
     if (admission.kind !== 'new' && admission.kind !== 'known') return false;
     const name = toHex(admission.hash);
@@ -119,7 +126,7 @@ export class TransactionRelay {
     return false;
   }
 
-  /** One message at a time: what arrives while one is on its way shares the next. */
+  /** Publishes one batch at a time. Transactions that arrive meanwhile share the next. */
   async #flush(): Promise<void> {
     if (this.#flushing) return;
     this.#flushing = true;
