@@ -45,9 +45,8 @@ class BlockRefusal extends Error {
 }
 
 /**
- * Helia's only way to fetch a block: one request to one holder at a time, each with its own time limit, then the next
- * holder. It serves blocks only to members whom `authorizeBlock` lets have them; whether a refused block exists here is
- * not told.
+ * Helia's only way to fetch a block. It asks one holder at a time, each with its own timeout. It serves
+ * blocks only to members that `authorizeBlock` allows, and does not reveal whether a refused block exists.
  */
 export class BlockExchange implements BlockBroker {
   readonly name = 'phr-block-exchange';
@@ -73,7 +72,7 @@ export class BlockExchange implements BlockBroker {
     );
   }
 
-  /** @throws NetworkError `block-unavailable` (cause: one error a holder) | `aborted` | `timeout` */
+  /** @throws NetworkError `block-unavailable` (cause: one error for each holder) | `aborted` | `timeout` */
   async retrieve(cid: CID, options: BlockRetrievalOptions = {}): Promise<Uint8Array> {
     const errors: unknown[] = [];
     for (const member of this.#holders(cid, options.providers)) {

@@ -2,15 +2,15 @@ import type { ConnectionGater, PeerId } from '@libp2p/interface';
 import type { Membership } from './membership.ts';
 
 /**
- * Lets members through and nobody else, in both directions. Inbound peers are unknown until Noise has proven their
- * key, so they are judged right after encryption, before any protocol is spoken; relays are never used.
+ * Allows connections only to and from members. An inbound peer is unknown until Noise has proven its key, so
+ * it is checked right after encryption, before any protocol runs. Relays are never used.
  */
 export function memberGater(membership: Membership): ConnectionGater {
   const isStranger = (peer: PeerId): boolean => membership.ofPeer(peer) === undefined;
   const always = (): boolean => true;
   return {
     denyDialPeer: isStranger,
-    // The default gater judges addresses too; members may live on private ones.
+    // The default gater also filters addresses, but members may have private ones.
     denyDialMultiaddr: () => false,
     denyInboundEncryptedConnection: isStranger,
     denyOutboundEncryptedConnection: isStranger,

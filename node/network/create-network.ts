@@ -25,7 +25,7 @@ import { RequestResponse } from './request-response.ts';
 
 type PeerListener = (node: NodeId, state: 'up' | 'down') => void;
 
-/** One host: started once, stopped once. */
+/** One libp2p host, which can be started and stopped only once. */
 class MemberNetwork implements Network {
   readonly peerId: string;
   readonly blocks: NetworkBlocks;
@@ -60,7 +60,7 @@ class MemberNetwork implements Network {
     this.#requests = new RequestResponse(parts);
     this.gossip = new MemberGossip(init.topics, parts);
     this.direct = new DirectMessaging(DIRECT_PROTOCOL, parts);
-    // What is late here is of no use: it has gone by gossip meanwhile.
+    // A short queue is enough, because a delayed transaction is gossiped instead.
     const short = {
       directFrameBytesMax: limits.gossipBytesMax,
       directQueueBytesMax: 2 * limits.gossipBytesMax,
@@ -88,7 +88,7 @@ class MemberNetwork implements Network {
     await this.direct.start(libp2p);
     await this.forwarding.start(libp2p);
     this.gossip.start(libp2p.services.pubsub);
-    // Dial last: a peer that connects finds every protocol answered.
+    // Dial last, so that every protocol is registered before a peer connects.
     this.#reconnector = new Reconnector({
       libp2p,
       membership: this.#membership,
@@ -163,7 +163,7 @@ class MemberNetwork implements Network {
   }
 }
 
-/** A host of the private net, not yet started. @throws Error when `peerSeed` is not 32 bytes */
+/** Creates a host of the private network without starting it. @throws Error if `peerSeed` is not 32 bytes */
 export async function createNetwork(init: NetworkInit): Promise<Network> {
   return new MemberNetwork(init, await privateKeyFromSeed(init.peerSeed));
 }

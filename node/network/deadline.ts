@@ -1,6 +1,6 @@
 /**
- * A signal that fires after a time, or with any of the given signals, until it is cleared. Unlike `AbortSignal.timeout`
- * it never fires for work that is done, and leaves no timer and no listener behind.
+ * A signal that aborts after a timeout or with any of the given signals, until it is cleared. Unlike
+ * `AbortSignal.timeout`, it never fires for finished work, and leaves no timer or listener behind.
  */
 export class Deadline {
   readonly #controller = new AbortController();

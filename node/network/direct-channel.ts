@@ -7,10 +7,10 @@ import type { DirectBacklog, ProtocolId } from './network.ts';
 import type { Logger } from '../runtime/logger.ts';
 
 export const DIRECT_PROTOCOL = '/phr/consensus/1.0.0';
-/** Transactions have a stream and a queue of their own: a flood of them pushes out no vote. */
+/** Transactions have their own stream and queue, so that a flood of them cannot push out votes. */
 export const FORWARD_PROTOCOL = '/phr/transactions/1.0.0';
 const REOPEN_MS = 200;
-/** Frames are put together until they are so many, or have so many bytes. */
+/** Frames are batched until they reach this count or size. */
 const BATCH_FRAMES = 8;
 const BATCH_BYTES = 8 * 1024;
 const NOW = Promise.resolve();
@@ -51,7 +51,7 @@ export class DirectChannel {
     if (this.#queue.length >= BATCH_FRAMES || this.#queue.bytes >= BATCH_BYTES) return this.#flush();
     if (this.#isDue) return;
     this.#isDue = true;
-    // What is said in one go, as a proposal and its prepare, leaves as one.
+    // Messages sent in the same tick, such as a proposal and its prepare, leave in one write.
     void NOW.then(this.#flush);
   }
 
@@ -59,7 +59,7 @@ export class DirectChannel {
     this.#isDue = false;
     if (this.#frames === undefined || this.#pumping) return this.kick();
     try {
-      // Nearly always the stream takes it at once, and nobody has to wait for anything.
+      // The stream nearly always accepts the frames at once, which avoids the asynchronous path.
       if (!this.#post(this.#frames)) this.#run();
     } catch {
       this.#reopenLater();
@@ -73,7 +73,7 @@ export class DirectChannel {
     if (libp2p.getConnections(member.peer).length > 0) this.#run();
   };
 
-  /** Drops the stream: the connection under it is gone. What is queued waits for the next one. */
+  /** Drops the stream after its connection has closed. Queued frames wait for the next connection. */
   reset(): void {
     this.#frames?.abort();
     this.#frames = undefined;
@@ -103,7 +103,7 @@ export class DirectChannel {
     while (!this.#post(frames));
   }
 
-  /** Sends what waits; false when the stream holds some of it back, and takes no more for now. */
+  /** Sends the queued frames. Returns false if the stream applies backpressure. */
   #post(frames: FrameStream): boolean {
     while (this.#queue.length > 0) if (!frames.post(this.#queue.take(BATCH_BYTES))) return false;
     return true;

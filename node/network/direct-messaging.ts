@@ -7,13 +7,13 @@ import { NetworkError } from './network-error.ts';
 import type { DirectBacklog, DirectHandler, NetworkDirect, NodeId, ProtocolId } from './network.ts';
 import { errorName } from '../runtime/logger.ts';
 
-/** Streams a peer may have open on one connection: the one in use and those whose reset is still under way. */
+/** Maximum streams on one connection: the one in use, and those that are still being reset. */
 const STREAMS_PER_CONNECTION_MAX = 8;
 const NO_BACKLOG: DirectBacklog = { frames: 0, bytes: 0, dropped: 0 };
 
 /**
- * Messages between members over long-lived streams, in the order sent, each at most once. A message may be lost with
- * its connection or dropped from a full queue; those who need it ask again.
+ * Sends messages between members over long-lived streams, in order and at most once. A message may be lost
+ * with its connection or dropped from a full queue, so callers must resend or ask again.
  */
 export class DirectMessaging implements NetworkDirect {
   readonly #init: NetworkContext;
@@ -21,9 +21,9 @@ export class DirectMessaging implements NetworkDirect {
   readonly #channels = new Map<string, DirectChannel>();
   readonly #inbound = new Map<string, FrameStream>();
   readonly #handlers: DirectHandler[] = [];
-  /** Members that are connected and have named the protocol. */
+  /** Connected members that have advertised the protocol. */
   readonly #speakers = new Set<string>();
-  /** Members from whom a message has come since `hasSpoken` was last asked about them. */
+  /** Members that have sent a message since `hasSpoken` was last called for them. */
   readonly #heard = new Set<string>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
@@ -39,7 +39,7 @@ export class DirectMessaging implements NetworkDirect {
       const member = this.#init.membership.ofPeer(peerId);
       if (member === undefined || connection.status !== 'open') return;
       if (protocols.includes(this.#protocol)) this.#speakers.add(member.key);
-      // An earlier release has taken its place: what waits would be offered again and again.
+      // The peer now runs an earlier release, so drop the queue instead of retrying for ever.
       else this.#channels.get(member.key)?.stop();
     });
     await libp2p.handle(this.#protocol, (stream, connection) => this.#receive(stream, connection), {
@@ -57,7 +57,7 @@ export class DirectMessaging implements NetworkDirect {
     this.#libp2p = undefined;
   }
 
-  /** A connection came or went. */
+  /** Called when a member connects or disconnects. */
   peerChanged(node: NodeId, state: 'up' | 'down'): void {
     const channel = this.#channels.get(toHex(node));
     if (state === 'up') return channel?.kick();
@@ -69,12 +69,12 @@ export class DirectMessaging implements NetworkDirect {
     return this.#speakers.has(toHex(node)) && this.#init.membership.ofNode(node) !== undefined;
   }
 
-  /** Whether a message of this member has come since this was last asked. */
+  /** Whether this member has sent a message since the last call. */
   hasSpoken(member: KnownMember): boolean {
     return this.#heard.delete(member.key);
   }
 
-  /** Forgets what waits for nodes that are no longer members, or have another key now. */
+  /** Drops the queues of nodes that are no longer members or have changed their key. */
   prune(): void {
     for (const [key, channel] of this.#channels) {
       if (this.#init.membership.ofPeer(channel.member.peer)?.key === key) continue;
@@ -127,12 +127,12 @@ export class DirectMessaging implements NetworkDirect {
       frames.abort();
       return;
     }
-    // A peer that opens a new stream has given up the one before, whatever ours says.
+    // A peer that opens a new stream has abandoned the previous one, even if it still looks open here.
     this.#inbound.get(member.key)?.abort();
     this.#inbound.set(member.key, frames);
     try {
       await frames.forEach((bytes) => {
-        // Asked again for every message: a member removed a moment ago is not heard.
+        // Checked for every message, so that a member's removal takes effect at once.
         const still = this.#init.membership.ofPeer(connection.remotePeer);
         if (still === undefined) return frames.abort();
         this.#heard.add(still.key);
@@ -147,7 +147,7 @@ export class DirectMessaging implements NetworkDirect {
     }
   }
 
-  /** Gives a promise from the first handler on that does. */
+  /** Calls the handlers in order. It stays synchronous until one of them returns a promise. */
   #hand(member: KnownMember, bytes: Uint8Array, first = 0): Promise<void> | void {
     for (let at = first; at < this.#handlers.length; at++) {
       try {

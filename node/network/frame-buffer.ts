@@ -3,14 +3,14 @@ import { NetworkError } from './network-error.ts';
 
 const LENGTH_BYTES = 4;
 const CAPACITY_BYTES_MIN = 4096;
-/** A larger buffer is given back once it is empty. */
+/** A larger buffer is freed once it is empty. */
 const CAPACITY_BYTES_KEPT = 256 * 1024;
 
 /**
- * Bytes as they come in, frames as they go out: a frame is a 4-byte big-endian length and that many bytes.
+ * Splits incoming bytes into frames. A frame is a 4-byte big-endian length followed by that many bytes.
  *
- * Chunks are copied into one buffer that grows with what has arrived, never with what a header promises: tiny chunks
- * would otherwise each keep alive the socket buffer that they came in.
+ * Chunks are copied into one buffer, because tiny chunks would each keep a whole socket buffer alive. The
+ * buffer grows with the bytes received, never with the length that a header claims.
  */
 export class FrameBuffer {
   readonly #frameBytesMax: number;
@@ -33,13 +33,16 @@ export class FrameBuffer {
     this.#end += chunk.byteLength;
   }
 
-  /** @throws NetworkError `frame-too-large` when the header at the front promises more than allowed */
+  /** @throws NetworkError `frame-too-large` if the next frame's length exceeds the limit */
   hasFrame(): boolean {
     const length = this.#frameLength();
     return length !== undefined && this.byteLength >= LENGTH_BYTES + length;
   }
 
-  /** A copy of the frame at the front, taken out; undefined while it is incomplete. @throws NetworkError `frame-too-large` */
+  /**
+   * Removes the next frame and returns a copy; undefined while it is incomplete.
+   * @throws NetworkError `frame-too-large`
+   */
   take(): Uint8Array | undefined {
     const length = this.#frameLength();
     if (length === undefined || this.byteLength < LENGTH_BYTES + length) return undefined;
@@ -76,7 +79,7 @@ export class FrameBuffer {
   }
 }
 
-/** A frame around each payload, one behind the other. */
+/** Frames each payload and concatenates the frames. */
 export function encodeFrames(payloads: readonly Uint8Array[]): Uint8Array {
   let at = 0;
   for (const payload of payloads) at += LENGTH_BYTES + payload.byteLength;

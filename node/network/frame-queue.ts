@@ -1,4 +1,4 @@
-/** Frames that wait for one peer: bounded in number and bytes, oldest dropped first. */
+/** The frames queued for one peer. Their number and size are bounded, and the oldest are dropped first. */
 export class FrameQueue {
   readonly #framesMax: number;
   readonly #bytesMax: number;
@@ -35,7 +35,7 @@ export class FrameQueue {
     }
   }
 
-  /** The oldest frames, up to the one with which they have `bytes`. */
+  /** Removes the oldest frames until they total at least `bytes`, or the queue is empty. */
   take(bytes: number): Uint8Array[] {
     const taken: Uint8Array[] = [];
     for (let left = bytes; left > 0;) {

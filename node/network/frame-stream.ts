@@ -5,7 +5,7 @@ import { NetworkError } from './network-error.ts';
 interface Waiting {
   readonly resolve: (frame: Uint8Array | undefined) => void;
   readonly reject: (error: NetworkError) => void;
-  /** Deals with a frame at once; true when the reader goes on waiting. */
+  /** Handles a frame synchronously. Returns true if the reader keeps waiting for more. */
   readonly takes: ((frame: Uint8Array) => boolean) | undefined;
 }
 
@@ -32,7 +32,7 @@ export class FrameStream {
     stream.addEventListener('close', this.#onClose);
   }
 
-  /** Bytes received and not yet read: what a fast sender makes this side hold. */
+  /** Bytes received but not yet read, which is the memory that a fast sender can occupy. */
   get bufferedBytes(): number {
     return this.#buffer.byteLength + this.#stream.readBufferLength;
   }
@@ -46,7 +46,8 @@ export class FrameStream {
   }
 
   /**
-   * Hands over each frame as it comes, until the peer ends its side. While a promise of `take` is pending, the sender is held back.
+   * Calls `take` for each frame until the peer closes its side. While a promise from `take` is pending, the
+   * sender gets backpressure.
    * @throws NetworkError as `read`
    */
   async forEach(take: (frame: Uint8Array) => Promise<void> | void): Promise<void> {
@@ -93,9 +94,9 @@ export class FrameStream {
 
   /** Resolves when all that was sent has left the stream for the muxer, or rejects as `write` does. */
   async drained(signal: AbortSignal): Promise<void> {
-    // "drain" means that some bytes may go, and may come long before the last of them has gone.
+    // "drain" only means that more bytes can be written, and may fire long before the buffer is empty.
     while (this.#stream.writeBufferLength > 0) {
-      // A transport that ended without an error leaves the stream "closed", and its bytes here for good.
+      // A transport that ended without an error leaves the stream "closed", and its buffer never drains.
       if (isDropped(this.#stream) || this.#stream.status === 'closed')
         throw new NetworkError('stream-closed');
       await this.#progress(signal);
@@ -126,13 +127,13 @@ export class FrameStream {
   };
 
   readonly #onClose = (event: StreamCloseEvent): void => {
-    // First: a stream that was reset also looks as if it had ended well.
+    // Record the error first, because a reset stream also looks as if it had ended cleanly.
     if (event.error !== undefined)
       this.#failure ??= new NetworkError('stream-closed', { cause: event.error });
     this.#deliver();
   };
 
-  /** Hands the reader what there is, or holds the sender back when nobody reads. */
+  /** Delivers buffered frames to the reader, or pauses the stream if nobody is reading. */
   readonly #deliver = (): void => {
     try {
       if (this.#waiting === undefined) {

@@ -50,7 +50,7 @@ export class MemberGossip implements NetworkGossip {
   }
 
   #attach(pubsub: GossipSub, topic: string): void {
-    // The validator goes first: a message must never find a subscription that nobody judges.
+    // Set the validator first, so that no message arrives on a subscription without one.
     pubsub.topicValidators.set(topic, async (peer, message) => this.#judge(topic, peer, message));
     pubsub.subscribe(topic);
   }
@@ -65,7 +65,7 @@ export class MemberGossip implements NetworkGossip {
       if (verdict === 'reject') this.#init.logger.debug({ topic, peer: member.key }, 'gossip-rejected');
       return RESULT[verdict];
     } catch (error) {
-      // Our fault or a message nobody foresaw: not forwarded, and not held against the neighbour.
+      // A bug or an unforeseen message. It is not forwarded, and does not lower the peer's score.
       this.#init.logger.warn({ topic, peer: member.key, error: errorName(error) }, 'gossip-validator-failed');
       return TopicValidatorResult.Ignore;
     }

@@ -10,7 +10,7 @@ import { NetworkError } from './network-error.ts';
 import type { NetworkBlocks, NodeId } from './network.ts';
 import { errorName } from '../runtime/logger.ts';
 
-/** A fetch without a caller's signal ends after this long: the caller cannot hang on a net that does not answer. */
+/** Timeout for every fetch, so that a caller cannot hang on an unresponsive network. */
 const FETCH_MS_MAX = 60_000;
 
 type CallOptions = Omit<StoreOptions, 'signal'> &

@@ -68,7 +68,7 @@ export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
     connectionManager: {
       maxConnections: init.limits.connectionsMax,
       addressDialTimeout: init.limits.dialTimeoutMs,
-      // A devnet has all its members behind one address, which would otherwise pass for a flood.
+      // A devnet has all its members on one address, which would otherwise look like a flood.
       inboundConnectionThreshold: 64,
       maxIncomingPendingConnections: 64,
     },
@@ -109,7 +109,7 @@ const TOPIC_SCORE = createTopicScoreParams({
 
 function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<typeof gossipsub> {
   return gossipsub({
-    // Everything gossiped carries a signature of its author in itself; a second one by the forwarder buys nothing.
+    // Every gossiped message contains its author's signature, so one from the forwarder would add nothing.
     globalSignaturePolicy: 'StrictNoSign',
     allowedTopics: new Set(topics),
     fallbackToFloodsub: false,
@@ -119,11 +119,12 @@ function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<ty
     ignoreDuplicatePublishError: true,
     msgIdFn: (message) => gossipId(message.topic, message.data),
     msgIdToStrFn: (id) => Buffer.from(id).toString('latin1'),
-    // Judge before taking in more: the next message of a peer waits for the verdict on this one.
+    // A peer's next message waits until the current one has been validated.
     awaitRpcHandler: true,
     awaitRpcMessageHandler: true,
     idontwantMinDataSize: 64 * 1024,
-    // One RPC may carry several messages, such as all blocks that a peer asked for; a longer one costs the sender its stream.
+    // One RPC may carry several messages, such as all the blocks that a peer requested. A longer one closes
+    // the stream.
     maxInboundDataLength: 16 * limits.gossipBytesMax,
     maxOutboundBufferSize: 16 * MIB,
     maxTopicBytesPerPeer: 32 * 1024,
@@ -136,7 +137,7 @@ function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<ty
       maxControlMessages: 64,
       maxPeerInfos: 0,
     },
-    // Members are known by name, so many on one address are no attack, and a quiet topic is no offence.
+    // Members are known, so many on one address are not an attack, and a quiet topic is not penalized.
     scoreParams: {
       IPColocationFactorWeight: 0,
       behaviourPenaltyThreshold: 6,

@@ -23,7 +23,8 @@ export function memberRouting(membership: Membership): () => MemberRouting {
   const infoOf = (member: KnownMember): PeerInfo => ({ id: member.peer, multiaddrs: [...member.addresses] });
   const closest = (key: Uint8Array): KnownMember[] => holderOrder(membership, key);
   const content: ContentRouting = {
-    // Every member may hold every block, and placement says who should: there is nothing to announce or withdraw.
+    // Any member may hold any block, and placement decides who should, so there is nothing to announce or
+    // withdraw.
     async provide() {},
     async cancelReprovide() {},
     async put() {},
@@ -47,7 +48,7 @@ export function memberRouting(membership: Membership): () => MemberRouting {
   return () => ({ [contentRoutingSymbol]: content, [peerRoutingSymbol]: peers });
 }
 
-/** Members other than self in the rendezvous order of `key`, likeliest holder first. */
+/** The other members in the rendezvous order of `key`, likeliest holder first. */
 export function holderOrder(membership: Membership, key: Uint8Array): KnownMember[] {
   const others = membership.others();
   const byKey = new Map(others.map((member) => [member.key, member]));

@@ -6,7 +6,7 @@ import type { NetworkMember, NodeId } from './network.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { Logger } from '../runtime/logger.ts';
 
-/** What every part of the network layer is given. */
+/** The dependencies that all parts of the network layer share. */
 export interface NetworkContext {
   readonly membership: Membership;
   readonly limits: NetworkLimits;
@@ -23,8 +23,8 @@ export interface KnownMember {
 }
 
 /**
- * The member list as the network sees it: node ids on our side, peer ids on libp2p's. Read afresh at each question,
- * parsed once per list; an entry whose peer id does not parse is left out, so it can neither dial nor be dialled.
+ * Maps between our node ids and libp2p's peer ids. The member list is read on every call, and parsed whenever
+ * it changes. A member with an invalid peer id is left out, so it can neither dial nor be dialled.
  */
 export class Membership {
   readonly #members: () => readonly NetworkMember[];
@@ -39,19 +39,19 @@ export class Membership {
     this.#self = toHex(self);
   }
 
-  /** The member behind a peer id, self excluded; undefined for strangers and for those removed. */
+  /** The other member with this peer id; undefined for non-members, including removed ones. */
   ofPeer(peer: PeerId): KnownMember | undefined {
     this.#refresh();
     return this.#byPeer.get(peer.toString());
   }
 
-  /** The member with this node id, self excluded. */
+  /** The other member with this node id. */
   ofNode(node: NodeId): KnownMember | undefined {
     this.#refresh();
     return this.#byNode.get(toHex(node));
   }
 
-  /** Every member but self. */
+  /** Every member except this node. */
   others(): readonly KnownMember[] {
     this.#refresh();
     return this.#others;
@@ -73,7 +73,7 @@ export class Membership {
   }
 }
 
-/** Leaves out what is no address, so that a mistyped one does not shut a member out. */
+/** Skips invalid addresses, so that a mistyped one does not lock a member out. */
 function parseAddresses(addresses: readonly string[]): Multiaddr[] {
   return addresses.flatMap((address) => {
     try {

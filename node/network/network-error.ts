@@ -1,4 +1,4 @@
-/** Every reason for which the network refuses or fails. */
+/** The network layer's error codes and their messages. */
 const TEXT = {
   aborted: 'the caller gave up',
   'block-unavailable': 'no holder served the block',
@@ -25,8 +25,8 @@ export const NETWORK_ERROR_CODES = Object.keys(TEXT) as readonly NetworkErrorCod
 export type NetworkFacts = Readonly<Record<string, string | number>>;
 
 /**
- * The error class of the network layer. `code` is stable. `remoteCode` is the code that the answering peer gave;
- * it is a claim of that peer, already cut to lower-case letters, digits and dashes.
+ * The error class of the network layer. `code` is stable. `remoteCode` is the unverified code that the peer
+ * sent, present only if it consists of lower-case letters, digits and dashes.
  */
 export class NetworkError extends Error {
   override readonly name = 'NetworkError';

@@ -1,13 +1,13 @@
-/** Bounds of one host; every one may be set for a test or a larger net. */
+/** The limits of one host. Each can be overridden for a test or a larger network. */
 export const NETWORK_LIMITS = {
   gossipBytesMax: 1 << 20,
   /** A connection of this age without a gossip stream is replaced. */
   gossipOpenMs: 30_000,
   directFrameBytesMax: 8 << 20,
-  /** Frames and bytes that wait for one peer before the oldest are dropped. */
+  /** Maximum frames and bytes queued for one peer before the oldest are dropped. */
   directQueueFramesMax: 1024,
   directQueueBytesMax: 16 << 20,
-  /** A peer that takes nothing for this long loses its stream. */
+  /** A peer that accepts no data for this long loses its stream. */
   directStallMs: 30_000,
   responseBytesMax: 8 << 20,
   requestTimeoutMs: 20_000,
@@ -15,7 +15,7 @@ export const NETWORK_LIMITS = {
   blockTimeoutMs: 5_000,
   /** Blocks served at the same time, all peers together. */
   blocksServedMax: 64,
-  /** Time that each address of a peer has. */
+  /** Timeout for dialling each of a peer's addresses. */
   dialTimeoutMs: 5_000,
   /** How often missing members are looked for. */
   keepIntervalMs: 500,

@@ -8,7 +8,7 @@ import type { Logger } from '../runtime/logger.ts';
 /** 32 bytes: the id of a node (institution) as in the genesis file, not its libp2p peer id. */
 export type NodeId = Uint8Array;
 
-/** One institution's node: only members may dial, be dialled, gossip, ask or be asked. */
+/** One institution's node. Only members can connect, gossip and exchange requests. */
 export interface NetworkMember {
   readonly id: NodeId;
   /** Text form of the libp2p peer id, as `peerIdFromSeed(peerSeed)` gives it. */
@@ -22,13 +22,16 @@ export interface NetworkInit {
   readonly peerSeed: Uint8Array;
   /** Multiaddrs to listen on, such as `/ip4/127.0.0.1/tcp/0`. */
   readonly listen: readonly string[];
-  /** The members of this moment, self included; read again at every decision, so a removal takes effect at once. */
+  /**
+   * The current members, including this node. It is read for every decision, so a removal takes effect at
+   * once.
+   */
   readonly members: () => readonly NetworkMember[];
   readonly self: NodeId;
   readonly blockstore: DurableBlockstore;
   /** Helia's pins: whether the block with this SHA-256 must be kept. */
   readonly isPinned: (digest: Uint8Array) => boolean;
-  /** The only gossip topics that this node speaks. */
+  /** The only gossip topics that this node supports. */
   readonly topics: readonly string[];
   readonly logger: Logger;
   /** Whether a member may fetch a block from here. Anything but `true`, a throw included, refuses. */
@@ -38,19 +41,19 @@ export interface NetworkInit {
 
 export type GossipVerdict = 'accept' | 'ignore' | 'reject';
 
-/** Judges a gossip message before it is forwarded; it is also where the message is taken in. */
+/** Validates and processes a gossip message before it is forwarded. */
 export type GossipValidator = (from: NodeId, bytes: Uint8Array) => GossipVerdict | Promise<GossipVerdict>;
 
 /** Answers one request. What it throws reaches the asking peer as its `code` only, never as text. */
 export type RequestHandler = (from: NodeId, bytes: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
 
-/** Takes a direct message. A promise holds back the next message of that peer until it settles. */
+/** Handles a direct message. Returning a promise holds back that peer's next message until it settles. */
 export type DirectHandler = (from: NodeId, bytes: Uint8Array) => void | Promise<void>;
 
 export interface NetworkBlocks {
   /**
-   * The block from the local store, else from the holders. A damaged local block is set aside, fetched again and
-   * stored whole. A fetched block is not stored if `keep` is false or the disk refuses it.
+   * Reads a block from the local store, or else from its holders. A damaged local block is quarantined and
+   * fetched again. A fetched block is not stored if `keep` is false or the write fails.
    * @throws NetworkError `block-unavailable` | `aborted`
    */
   get(
@@ -59,7 +62,10 @@ export interface NetworkBlocks {
   ): Promise<Uint8Array>;
   /** Fetches and stores, in one bounded batch, the small blocks that are not here. Whatever it misses is left to `get`. */
   prefetch(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
-  /** The block from the local store, if it is there and whole. `evenErased` finds one that awaits deletion. @throws StorageError */
+  /**
+   * Reads an intact block from the local store. `evenErased` also finds one that awaits deletion.
+   * @throws StorageError
+   */
   getHere(cid: CID, options?: { evenErased?: boolean }): Promise<Uint8Array | undefined>;
   /** Stores durably; returns after the disk has it. @throws StorageError `block-mismatch` | `block-too-large` | `write-failed` */
   put(cid: CID, bytes: Uint8Array): Promise<void>;
@@ -74,11 +80,14 @@ export interface NetworkBlocks {
 export interface NetworkGossip {
   /** @throws NetworkError `topic-unknown` | `frame-too-large` | `not-started` */
   publish(topic: string, bytes: Uint8Array): Promise<void>;
-  /** One validator a topic. `bytesMax` replaces `NetworkLimits.gossipBytesMax` for it. @throws NetworkError `topic-unknown` | `protocol-taken` */
+  /**
+   * Subscribes with the topic's only validator. `bytesMax` overrides `NetworkLimits.gossipBytesMax`.
+   * @throws NetworkError `topic-unknown` | `protocol-taken`
+   */
   subscribe(topic: string, validate: GossipValidator, bytesMax?: number): void;
 }
 
-/** What waits for one peer, and what was dropped because the peer did not take it. */
+/** The frames queued for one peer, and how many were dropped because it did not keep up. */
 export interface DirectBacklog {
   readonly frames: number;
   readonly bytes: number;
@@ -88,9 +97,9 @@ export interface DirectBacklog {
 export interface NetworkDirect {
   /** Queues without waiting; a full queue drops its oldest frames. @throws NetworkError `frame-too-large` */
   send(to: NodeId, bytes: Uint8Array): void;
-  /** `send` to every member but self and these. */
+  /** Sends to every other member that is not in `except`. */
   broadcast(bytes: Uint8Array, except?: readonly NodeId[]): void;
-  /** Whether the member is connected and has said that it speaks this protocol. */
+  /** Whether the member is connected and has advertised this protocol. */
   reaches(node: NodeId): boolean;
   onMessage(handler: DirectHandler): void;
   backlog(to: NodeId): DirectBacklog;
@@ -102,7 +111,7 @@ export interface HandleOptions {
   readonly concurrentMax: number;
   /** Longest answer in bytes; default `NetworkLimits.responseBytesMax`. */
   readonly responseBytesMax?: number;
-  /** Time a handler has; default `NetworkLimits.requestTimeoutMs`. */
+  /** Timeout for the handler; default `NetworkLimits.requestTimeoutMs`. */
   readonly timeoutMs?: number;
 }
 
@@ -127,7 +136,7 @@ export interface Network {
   connected(): NodeId[];
   readonly blocks: NetworkBlocks;
   readonly gossip: NetworkGossip;
-  /** Votes, and blocks for who lacks them. */
+  /** Carries votes, and blocks for members that lack them. */
   readonly direct: NetworkDirect;
   /** Transactions for the proposer of the next block. */
   readonly forwarding: NetworkDirect;
@@ -139,6 +148,6 @@ export interface Network {
   request(to: NodeId, protocol: ProtocolId, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array>;
   handle(protocol: ProtocolId, handler: RequestHandler, options: HandleOptions): void;
   onPeer(listener: (node: NodeId, state: 'up' | 'down') => void): void;
-  /** Call when the member list changed: hangs up those removed, dials those added. */
+  /** Call it when the member list changes. It disconnects removed members and dials new ones. */
   membersChanged(): void;
 }

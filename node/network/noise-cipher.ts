@@ -4,7 +4,7 @@ import sodium from 'sodium-native';
 
 type Bytes = Uint8Array;
 
-/** RFC 8439, which the types of the binding leave out. Gives how many bytes it wrote. */
+/** The RFC 8439 functions that the binding's types omit. Each returns the number of bytes written. */
 interface ChaCha20Poly1305 {
   crypto_aead_chacha20poly1305_ietf_encrypt(
     sealed: Bytes,
@@ -14,7 +14,7 @@ interface ChaCha20Poly1305 {
     nonce: Bytes,
     key: Bytes,
   ): number;
-  /** Throws for what was not sealed with this key, nonce and addition. */
+  /** Throws unless the data was sealed with this key, nonce and associated data. */
   crypto_aead_chacha20poly1305_ietf_decrypt(
     plain: Bytes,
     unused: null,
@@ -28,12 +28,15 @@ interface ChaCha20Poly1305 {
 const cipher = sodium as unknown as ChaCha20Poly1305;
 const TAG_BYTES = 16;
 
-/** Bytes, or a list of them, in one piece. No view is made of what is whole already: this runs for every frame. */
+/**
+ * Flattens a list of byte arrays. A plain array is returned without a new view, since this runs for every
+ * frame.
+ */
 const toContiguous = (data: Bytes | { subarray(): Bytes }): Bytes =>
   data instanceof Uint8Array ? data : data.subarray();
 const orNull = (bytes: Bytes): Bytes | null => (bytes.length === 0 ? null : bytes);
 
-/** What Noise computes with; its cipher is libsodium's, which takes a half to a fifth of the time for a frame. */
+/** Noise's cryptography with libsodium's cipher, which is two to five times as fast for a frame. */
 export const noiseCrypto: typeof defaultCrypto = {
   ...defaultCrypto,
   chaCha20Poly1305Encrypt(plaintext, nonce, additional, key) {

@@ -5,7 +5,7 @@ import type { KnownMember, NetworkContext } from './membership.ts';
 import type { NodeId } from './network.ts';
 import { errorName } from '../runtime/logger.ts';
 
-/** Addresses that a peer tells of itself and that are tried in one round. */
+/** Number of a peer's advertised addresses that one attempt allows time for. */
 const ADVERTISED_ADDRESSES_MAX = 8;
 const GOSSIP_PROTOCOL = /^\/meshsub\//;
 
@@ -16,17 +16,17 @@ interface Backoff {
 
 export interface ReconnectorInit extends NetworkContext {
   readonly libp2p: Libp2p<Libp2pServices>;
-  /** Whether something of this member has come since the last question. */
+  /** Whether this member has sent a message since the last call. */
   readonly hasSpoken: (member: KnownMember) => boolean;
   readonly onPeer: (node: NodeId, state: 'up' | 'down') => void;
 }
 
 /**
- * Keeps one connection to every member for as long as it is a member. libp2p's own keep-alive gives up after five
- * tries (about 31 s); this one never does, it only slows down.
+ * Keeps a connection to every member. libp2p's own keep-alive gives up after five attempts (about 31 s); this
+ * one backs off but never gives up.
  *
- * Of two nodes that miss each other, the one with the lower peer id dials at once and the other a round later, so that
- * they do not cross.
+ * Of two disconnected nodes, the one with the lower peer id dials at once and the other a round later, so
+ * that their attempts do not cross.
  */
 export class Reconnector {
   readonly #init: ReconnectorInit;
@@ -62,7 +62,7 @@ export class Reconnector {
     this.#init.libp2p.removeEventListener('peer:disconnect', this.#onDisconnect);
   }
 
-  /** One round: hang up strangers, dial the missing. */
+  /** Runs one round, which disconnects non-members and dials missing members. */
   readonly tick = (): void => {
     const { libp2p, membership } = this.#init;
     for (const peer of libp2p.getPeers()) {
@@ -83,14 +83,15 @@ export class Reconnector {
   };
 
   /**
-   * Finds peers that vanished without closing: TCP alone may take a quarter of an hour to notice. One that speaks is there,
-   * and each ping opens a stream, which is dear at both ends. Should it not hear this node, its own pings tell it so.
+   * Detects peers that vanished without closing, which TCP alone may take 15 minutes to notice. A peer that
+   * has sent a message is not pinged, because each ping opens a stream, which is costly at both ends. If that
+   * peer cannot hear this node, its own pings reveal that.
    */
   readonly #beat = (): void => {
     const { hasSpoken, libp2p, membership } = this.#init;
     for (const member of membership.others()) {
       const connections = libp2p.getConnections(member.peer).length;
-      // Of two connections, the one that this node sends on may be dead while the member speaks on the other.
+      // With two connections, the one that this node sends on may be dead while the member uses the other.
       if (hasSpoken(member) && connections === 1) this.#misses.delete(member.key);
       else if (connections > 0) void this.#ping(member);
       this.#checkGossip(member);
@@ -163,7 +164,7 @@ export class Reconnector {
       limits.keepBackoffMsMax,
       limits.keepIntervalMs * 2 ** Math.min(backoff.attempts, 16),
     );
-    // Spread, so that peers that went down together do not come back in step.
+    // Jitter, so that peers that went down together are not all redialled at once.
     const spread = 0.75 + Math.random() / 2;
     this.#backoff.set(member.key, { attempts: backoff.attempts + 1, notBeforeMs: now + waitMs * spread });
     void this.#dial(member);
@@ -174,8 +175,8 @@ export class Reconnector {
     this.#dialling.add(member.key);
     const named = member.addresses.map((address) => address.encapsulate(`/p2p/${member.peer.toString()}`));
     try {
-      // What the peer told of itself has every card of its machine, also those that nobody reaches from here: it comes
-      // after the addresses that its institution gave.
+      // Try the institution's registered addresses first. The peer's advertised ones cover all its network
+      // interfaces, including unreachable ones.
       if (named.length > 0 && (await this.#reach(member, named, named.length))) return;
       await libp2p.peerStore.merge(member.peer, { multiaddrs: [...member.addresses] });
       await this.#reach(member, member.peer, ADVERTISED_ADDRESSES_MAX);
@@ -186,7 +187,10 @@ export class Reconnector {
     }
   }
 
-  /** Each address has a time of its own: one that swallows everything must not use up that of the others. */
+  /**
+   * The timeout grows with the number of addresses, so that one that drops packets cannot use up the others'
+   * time.
+   */
   async #reach(member: KnownMember, to: PeerId | Multiaddr[], addresses: number): Promise<boolean> {
     const { libp2p, limits, logger } = this.#init;
     const limit = AbortSignal.timeout(limits.dialTimeoutMs * (addresses + 1));

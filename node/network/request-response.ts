@@ -85,7 +85,7 @@ export class RequestResponse {
       request.bytesMax + 1,
     );
     try {
-      // The answer may come before all of the request is sent: a peer that is busy reads none of it.
+      // The answer may arrive before the whole request is sent, because a busy peer does not read it.
       frames.write(request.bytes, signal).catch(() => undefined);
       const answer = await frames.read(signal);
       if (answer === undefined) throw new NetworkError('stream-closed');
@@ -145,7 +145,7 @@ export class RequestResponse {
     }
   }
 
-  /** The answer frame. Throws only when there is nobody left to answer. */
+  /** Builds the answer frame. Throws only if the request could not be read. */
   async #answer(
     served: Served,
     member: KnownMember,
@@ -171,7 +171,8 @@ export class RequestResponse {
       if (working === undefined) throw error;
       return failure(codeOf(error));
     } finally {
-      // A handler that ignores its signal keeps its slot until it really ends: the bound is on work, not on patience.
+      // A handler that ignores its signal keeps its slot until it really ends, so that the limit bounds
+      // actual work.
       if (working === undefined) release();
       else void working.then(release, release);
     }
@@ -203,7 +204,10 @@ function prefixed(status: number, payload: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** The stable code of an error of ours; any other error is `internal`, so that no text leaves the node. */
+/**
+ * The stable code of one of our errors. Any other error is `internal`, so that no message text leaves the
+ * node.
+ */
 function codeOf(error: unknown): string {
   const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined;
   return typeof code === 'string' && CODE.test(code) ? code : 'internal';

@@ -11,7 +11,7 @@ import {
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import type { NodeContext } from '../startup/node-context.ts';
 
-/** A node that this one may speak with. */
+/** A node that this one may connect to. */
 export interface RosterPeer {
   readonly id: Uint8Array;
   readonly peerId: string;
@@ -19,8 +19,8 @@ export interface RosterPeer {
 }
 
 /**
- * Who belongs to the network as this node's ledger has it, at the height that it works on. Lists are the same objects
- * until a block changes them.
+ * The network's members according to this node's ledger, at the next height. The returned lists are the same
+ * objects until a block changes them.
  */
 export class PeerRoster {
   readonly #context: NodeContext;
@@ -28,7 +28,10 @@ export class PeerRoster {
   #height = -1;
   #members: readonly InstitutionEntry[] = [];
   #peers: readonly RosterPeer[] = [];
-  /** The lists follow from these entries, which are the same objects while their bytes are. */
+  /**
+   * The entries that the lists are derived from. An entry is the same object as long as its bytes are
+   * unchanged.
+   */
   #entries: readonly InstitutionEntry[] = [];
 
   constructor(member: NodeContext, application: LedgerApplication) {
@@ -36,23 +39,23 @@ export class PeerRoster {
     this.#application = application;
   }
 
-  /** Institutions that decide now, sorted by id. */
+  /** The current members, sorted by id. */
   members(): readonly InstitutionEntry[] {
     this.#refresh();
     return this.#members;
   }
 
   /**
-   * Whom the network lets in: those who decide now, those whose admission is settled (so that they are up to date when
-   * they begin), and those of the configuration whom this ledger does not know yet: a newcomer catches up from them,
-   * and what they send is checked block by block.
+   * The peers that may connect. These are the current members, admitted members (so that they are up to date
+   * when they start voting), and configured peers that this ledger does not know yet. A new node catches up
+   * from the configured peers, and verifies every block that they send.
    */
   peers(): readonly RosterPeer[] {
     this.#refresh();
     return this.#peers;
   }
 
-  /** An institution that belongs, is to belong or did. */
+  /** A past, present or admitted member. */
   institution(id: Uint8Array): InstitutionEntry | undefined {
     return readInstitution(this.#get, id);
   }
@@ -62,7 +65,7 @@ export class PeerRoster {
     return readFormerNodeKeys(this.#get).filter(({ institution }) => equalBytes(institution, id));
   }
 
-  /** True when the node's own institution has left, or was made to. */
+  /** True if this node's institution has left or was removed. */
   hasLeft(): boolean {
     const untilHeight = this.institution(this.#context.keys.id)?.untilHeight ?? null;
     return untilHeight !== null && untilHeight <= this.#application.height + 1;
@@ -89,7 +92,8 @@ export class PeerRoster {
     const strangers = told.filter(({ id }) => this.institution(id) === undefined);
     const peers = new Map(
       [...entries, ...strangers].map((peer): [string, RosterPeer] => {
-        // Who has moved since the ledger took its address is found where the operator says.
+        // Configured addresses come first, in case the member has moved since the ledger recorded its
+        // address.
         const configured = findById(told, peer.id) ?? peer;
         const addresses = [...new Set([...configured.addresses, ...peer.addresses])];
         // A ledger that is behind does not know a new key yet. A key that it knows as replaced never counts.

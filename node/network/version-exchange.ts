@@ -10,15 +10,15 @@ export const VERSION_EXCHANGE_LIMITS = {
   responseBytesMax: VERSION_MESSAGE_BYTES_MAX,
   concurrentMax: 64,
 };
-/** Members are asked again this often: a newer program says so when it has started. */
+/** Interval between polls, which notice when a member has been upgraded. */
 const POLL_INTERVAL_MS = 30_000;
-/** While somebody has not answered yet. */
+/** The shorter interval while some member has not answered. */
 const POLL_SOON_MS = 2_000;
 const ANSWER_TIMEOUT_MS = 5_000;
 const VERSION_MAX = 65_535;
 const RELEASE = /^[0-9A-Za-z.+-]{1,64}$/;
 
-/** What a node says of its program: the newest version of the ledger's rules that it knows, and its release. */
+/** What a node reports about its software: the newest rules version that it supports, and its release. */
 export interface PeerVersion {
   readonly rules: number;
   readonly release: string;
@@ -33,8 +33,8 @@ export interface VersionExchangeInit {
 }
 
 /**
- * Nodes tell each other which versions of the ledger's rules they know, so that people see who is not ready before they
- * decide. The first release does not speak this protocol: it counts as one that has said nothing.
+ * Nodes report which versions of the ledger rules they support, so that administrators can see who is not
+ * ready before they vote. The first release lacks this protocol, and counts as not having reported.
  */
 export class VersionExchange {
   readonly #init: VersionExchangeInit;
@@ -61,7 +61,7 @@ export class VersionExchange {
     return encode([rules, release]);
   }
 
-  /** What a node said last since this one started; undefined for one that has said nothing. */
+  /** A node's latest report since this node started; undefined if there is none. */
   heard(node: Uint8Array): PeerVersion | undefined {
     return this.#heard.get(toHex(node));
   }
@@ -84,7 +84,8 @@ export class VersionExchange {
       );
       if (said !== undefined) this.#heard.set(toHex(node), said);
     } catch (error) {
-      // An older release took the place of a newer one; who is only away goes on knowing what it knew.
+      // A refusal means that the member was downgraded. A member that is merely offline keeps its last
+      // report.
       if (error instanceof Error && 'code' in error && error.code === 'refused')
         this.#heard.delete(toHex(node));
     }
