@@ -27,7 +27,7 @@ export interface BlockGossipInit {
   term(): number;
   /** A proposed block that was already checked against its header. */
   proposed(height: number, hash: Uint8Array): Proposal<BlockBody> | undefined;
-  /** Takes a block of the next height, or one that conflicts with a committed block. */
+  /** Receives a block of the next height, or one that conflicts with a committed block. */
   deliver(block: GossipedBlock): void;
 }
 
@@ -62,7 +62,7 @@ export class BlockGossip {
     return this.#judge(block);
   }
 
-  /** Looks again at the blocks that arrived early. */
+  /** Re-examines the blocks that arrived early. Call it after each commit. */
   committed(): void {
     for (const block of this.#verified.splice(0)) this.#deliverInOrder(block);
     const known = this.#init.knownHeight();
@@ -109,7 +109,7 @@ export class BlockGossip {
     if (proposed !== undefined && equalBytes(proposed.body.bytes, item.block))
       return this.#isSigned(certificate) ? proposed : undefined;
     const certified = verifyCertifiedBlock(this.#init.ports, item, this.#init.knownHeight());
-    // `held` means here that the block is of another height than its certificate.
+    // Here `held` means that the block's height differs from its certificate's.
     return certified === 'held' ? undefined : certified?.proposal;
   }
 

@@ -4,7 +4,7 @@ import { decodeProposal, isWithin, type BlockBody, type Proposal } from '#consen
 import type { ConsensusPorts } from './ports.ts';
 import { RANGE_BLOCKS_MAX, RANGE_BYTES_MAX, type CertifiedBytes } from './messages.ts';
 
-/** One peer is answered at most once in this time. */
+/** Minimum interval between answers of one kind to the same peer. */
 export const ANSWER_INTERVAL_MS = 50;
 
 export interface CertifiedBlock {
@@ -13,9 +13,10 @@ export interface CertifiedBlock {
 }
 
 /**
- * Checks a block from a peer on its own: canonical, of this chain, the body its header commits to, and a quorum of
- * the validators of its height committed exactly it. Undefined when anything is wrong, or when it is above
- * `heightMax`, up to which the validators must be known. `held` for one that this node has.
+ * Verifies a peer's block in isolation: it must be canonical and of this chain, its body must match its
+ * header, and a quorum of that height's validators must have committed it. Returns `held` if this node
+ * already has the block. Returns undefined if it is invalid or above `heightMax`, the last height whose
+ * validators are known.
  */
 export function verifyCertifiedBlock(
   ports: ConsensusPorts,
@@ -42,13 +43,17 @@ export function verifyCertifiedBlock(
   }
 }
 
-/** Is it a block that this node has, byte for byte? Then there is nothing to check: a peer may repeat it without end. */
+/**
+ * Whether this node has exactly this block. It then needs no verification, however often a peer repeats it.
+ */
 function isHeld({ application }: ConsensusPorts, { height, body }: Proposal<BlockBody>): boolean {
   const held = height > application.head().height ? undefined : application.blockAt(height);
   return held !== undefined && equalBytes(held.block, body.bytes);
 }
 
-/** What this node serves to those behind it; sync is answered in every state, but not faster than it is useful. */
+/**
+ * Serves blocks to peers that are behind. Sync requests are answered in every state, but are rate-limited.
+ */
 export class BlockServer {
   readonly #ports: ConsensusPorts;
   readonly #answeredAtMs = new Map<string, number>();

@@ -21,12 +21,12 @@ export interface ClockJump {
   readonly byMs: number;
 }
 
-/** What outlasts the process: restarting a paused node must not make it vote. */
+/** Durable storage for the pause, because restarting a paused node must not make it vote. */
 export interface ClockJumpStore {
   load(): ClockJump | undefined;
   /** Undefined clears it. Never throws. */
   save(jump: ClockJump | undefined): void;
-  /** The clock reading that the operator has confirmed, if any. It is given only once. */
+  /** The clock reading that the operator has confirmed, if any. It is returned only once. */
   takeConfirmedMs(): number | undefined;
 }
 
@@ -50,7 +50,7 @@ export class ClockGuard {
   #baseMs: number;
   #checkedMs: number;
   #jump: ClockJump | undefined;
-  /** How near to the trusted time the clock must return. */
+  /** How close the clock must come to the trusted time for voting to resume. */
   #toleranceMs = CLOCK_JUMP_MS_MAX;
   /** False until the clock has agreed with a quorum. Before that, a jump is a machine setting its clock after a boot. */
   #isTrusted = false;
@@ -70,7 +70,9 @@ export class ClockGuard {
     return this.#jump;
   }
 
-  /** Reads the clock. Ask after reading the time that a vote or a statement rests on, and before signing. */
+  /**
+   * Checks the clock. Call it after reading the time that a vote or statement depends on, and before signing.
+   */
   isPaused(): boolean {
     const { nowMs, monotonicMs } = this.#read();
     const byMs = Math.round(nowMs - monotonicMs - this.#baseMs);
@@ -94,7 +96,7 @@ export class ClockGuard {
     const confirmedMs = store.takeConfirmedMs();
     if (confirmedMs !== undefined && Math.abs(clock.now() - confirmedMs) <= CLOCK_JUMP_MS_MAX)
       return this.#resume('confirmed');
-    // A paused validator is no witness: its clock may have jumped for the same reason.
+    // A paused validator cannot vouch for the time, because its clock may have jumped for the same reason.
     const voting = peers.filter(({ isPaused }) => !isPaused);
     // This node completes a quorum only if no voter disagrees, because nodes of earlier releases never pause.
     const isUndisputed = (witnesses: readonly PeerClock[]): boolean =>

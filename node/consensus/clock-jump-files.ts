@@ -33,6 +33,6 @@ function tryWrite(write: () => void): void {
   try {
     write();
   } catch {
-    // The pause holds in memory, and the status reports a disk that takes no writes.
+    // The pause still applies in memory, and the status reports an unwritable disk.
   }
 }

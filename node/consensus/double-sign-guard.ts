@@ -7,8 +7,9 @@ import type { ConsensusPorts, RestartApproval } from './ports.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 
 /**
- * After its start a node listens for so many ticks in which it hears a quorum before it signs: time for the others to
- * repeat what it said before it went down. Nothing can be decided without a quorum in reach, so nothing is held up.
+ * Ticks with a quorum in reach for which a node listens after its start, before it signs anything. This gives
+ * the others time to repeat the votes that it cast before it went down. It delays nothing while there is no
+ * quorum, since nothing can be decided then.
  */
 const LISTENING_TICKS = 2;
 
@@ -20,9 +21,10 @@ export interface DoubleSignGuardInit {
 }
 
 /**
- * What this node may have signed and no longer knows, and so the heights at which it stays silent: its journal is gone,
- * its ledger is older than its journal, or a peer shows a vote of its own that the journal does not hold, because the
- * whole data directory is an old copy, or a second process signs with the same key.
+ * Stops the node from voting at heights where it may have cast votes that it has forgotten. That can happen
+ * when its journal is gone, or its ledger is older than its journal. It also shows when a peer repeats one of
+ * this node's votes that the journal lacks: the whole data directory is then an old copy, or a second process
+ * is signing with the same key.
  */
 export class DoubleSignGuard {
   readonly #init: DoubleSignGuardInit;
@@ -36,7 +38,7 @@ export class DoubleSignGuard {
     this.#init = init;
   }
 
-  /** Own votes and locks of the height after the head. Throws what `VoteJournal.open` throws. */
+  /** Returns this node's votes and locks above the head. Throws what `VoteJournal.open` throws. */
   async open(): Promise<readonly JournalRecord<BlockBody>[]> {
     const { records, silentThrough } = await this.#init.votes.open();
     this.#silentThrough = silentThrough;
@@ -47,7 +49,7 @@ export class DoubleSignGuard {
     if (this.#init.heads.heard().length >= this.#needed()) this.#listened++;
   }
 
-  /** Must this node sign nothing for the height after its head? */
+  /** Whether this node must not sign anything for the next height. */
   isSilent(): boolean {
     const { height } = this.#init.ports.application.head();
     if (this.#needed() > 0 && this.#listened < LISTENING_TICKS) return true;
@@ -55,18 +57,23 @@ export class DoubleSignGuard {
     return this.silentThrough() !== undefined;
   }
 
-  /** Up to which height this node signs nothing because it may have done so before; undefined while it may sign. */
+  /**
+   * The height through which this node must not sign, because it may already have; undefined if it may sign.
+   */
   silentThrough(): number | 'unknown' | undefined {
     if (this.#silentThrough === 'unknown') return 'unknown';
     return this.#init.ports.application.head().height < this.#silentThrough ? this.#silentThrough : undefined;
   }
 
-  /** Whether others must not take their bound from this node's head. A pending restart says nothing about the old term. */
+  /**
+   * Whether other nodes must ignore this node's head when they work out their own silent heights. That
+   * includes a pending restart, which says nothing about the old term.
+   */
   hasLostVotes(): boolean {
     return this.silentThrough() !== undefined || this.#init.votes.isRestartPending;
   }
 
-  /** A peer repeats a vote that carries this node's signature. True when the node did not know of it. */
+  /** Handles one of this node's own votes, repeated by a peer. Returns true if the node had forgotten it. */
   recalled({ height, ...vote }: SignedVote): boolean {
     const { ports, votes } = this.#init;
     // Votes of an earlier term cannot conflict with anything that this node signs from now on.
@@ -124,7 +131,7 @@ export class DoubleSignGuard {
     return true;
   }
 
-  /** Is the signer of this vote, at its height, this node? */
+  /** Whether this node is the vote's signer. */
   isOwn({ height, validator }: Pick<SignedVote, 'height' | 'validator'>): boolean {
     const { ports, validatorIndex } = this.#init;
     const id = validatorIndex.setAt(height)?.[validator]?.id;
@@ -135,7 +142,7 @@ export class DoubleSignGuard {
     return this.#toRemember !== undefined;
   }
 
-  /** Brings to disk until when this node stays silent, should it restart before. */
+  /** Saves the height through which this node stays silent, in case it restarts before then. */
   async remember(): Promise<void> {
     const through = this.#toRemember;
     this.#toRemember = undefined;

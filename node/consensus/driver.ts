@@ -34,20 +34,21 @@ import { errorCode } from '../runtime/logger.ts';
 import { DoubleSignGuard } from './double-sign-guard.ts';
 import { VoteSigning } from './vote-signing.ts';
 
-/** T0 of the round timer, and the first pause before stored bytes are repeated. */
+/** The round timer's base timeout (T0), and the first delay before messages are resent. */
 export const ROUND_TIMEOUT_MS = 1_000;
 export const RESEND_MS = 500;
-/** Head statements and a look at the clock. */
+/** Interval between head statements and clock checks. */
 export const HEARTBEAT_TICK_MS = 1_000;
 
-/** Makes the driver of one node; nothing happens before `start`. */
+/** Creates a node's consensus driver. It does nothing until `start`. */
 export function createConsensusDriver(ports: ConsensusPorts): ConsensusDriver {
   return new Driver(ports);
 }
 
 /**
- * Turns the core's effects into I/O. One loop: every input that waits is stepped, one group sync brings the votes to
- * disk, and only then does anything leave. While the disk works, inputs gather for the next group.
+ * Turns the core's effects into I/O, in a single loop. Each pass steps through all pending inputs, writes the
+ * votes to disk with one sync, and only then sends anything. Inputs that arrive during the sync form the next
+ * group.
  */
 class Driver implements ConsensusDriver {
   readonly failure: Promise<unknown>;
@@ -75,7 +76,7 @@ class Driver implements ConsensusDriver {
   #isOutdated = false;
   #isRestartCheckDue = false;
   #ticksSinceCommit = 0;
-  /** Blocks of the old term, which this node takes once it has left the restart that they overtook. */
+  /** Blocks of the old term, which this node applies once it has left the restart that they overtook. */
   #overtaking: { readonly from: number; readonly blocks: readonly CertifiedBytes[] } | undefined;
   /** The newest proposal that arrived while the clock could not be trusted to judge it. */
   #deferred: (Effect<BlockBody> & { kind: 'validate' }) | undefined;
@@ -140,7 +141,7 @@ class Driver implements ConsensusDriver {
     this.#state = 'stopped';
     this.#inbox.clear();
     await this.#running;
-    // Last: a commit that was under way may have set one, which would send into a network that is gone.
+    // Cancel the timers last: a commit in progress may have set one, which would send on a stopped network.
     for (const cancel of this.#timers.values()) cancel();
   }
 
@@ -229,7 +230,7 @@ class Driver implements ConsensusDriver {
         }
       }
     } catch (error) {
-      // a disk that failed, or a quorum that disagrees with us: never sign again
+      // The disk has failed, or a quorum disagrees with this node. It must never sign again.
       this.#state = 'stopped';
       for (const cancel of this.#timers.values()) cancel();
       this.#ports.logger.error({ code: errorCode(error) }, 'consensus-stopped');
@@ -255,7 +256,7 @@ class Driver implements ConsensusDriver {
     this.#takeRange(from, blocks);
   }
 
-  /** This node's place and term at the height after its head. */
+  /** This node's seat and term at the next height. */
   #nextSeat(): Seat {
     const height = this.#ports.application.head().height + 1;
     return { ...this.#validatorIndex.seatAt(height), term: this.#votes.term() };
@@ -265,7 +266,7 @@ class Driver implements ConsensusDriver {
     return this.#state === 'stopped';
   }
 
-  /** A decided block goes to disk before anything after it is looked at. */
+  /** Processes pending inputs, but stops at a decided block, which must be on disk before any later input. */
   #stepWaiting(): void {
     while (!this.#isDeciding()) {
       const input = this.#inbox.shift();
@@ -291,13 +292,14 @@ class Driver implements ConsensusDriver {
     }
   }
 
-  /** Gives a promise where it takes time. */
+  /** Performs an effect. Returns a promise only if the effect is asynchronous. */
   #perform(effect: Outward<BlockBody>): Promise<void> | void {
     switch (effect.kind) {
       case 'send': {
         const { kind, height, hash } = effect.message.vote;
         const locked = kind === 'commit' && hash !== null ? this.#core?.bodyOf(height, hash) : undefined;
-        // Before the vote: what is for the next proposer is to be there when this block is decided.
+        // Notify before voting, so that forwarded transactions reach the next proposer before this block is
+        // decided.
         if (locked !== undefined) for (const listener of this.#onLock) listener(locked.body.block);
         return this.#peers?.vote(effect.to, effect.message);
       }
@@ -358,7 +360,7 @@ class Driver implements ConsensusDriver {
   async #commit(proposal: Proposal<BlockBody>, certificate: Certificate): Promise<void> {
     const { application, clock } = this.#ports;
     const { block, bytes } = proposal.body;
-    // Right or wrong, this program can not say: what is on its disk stays as it is.
+    // This release cannot judge a block under unknown rules, so it leaves its disk unchanged.
     if (!application.knowsRules()) return;
     const verdict = await application.validate(block, true);
     if (!verdict.ok) throw new ConsensusError('state-diverged', `height ${proposal.height}: ${verdict.code}`);
@@ -370,7 +372,7 @@ class Driver implements ConsensusDriver {
     this.#catchUp.setVoters(this.#validatorIndex.voters());
     this.#ticksSinceCommit = 0;
     const next = this.#nextSeat();
-    // Before the core begins the next height: it may have votes for it that it would answer at once.
+    // Abstain before the core starts the next height, since it may hold votes that it would answer at once.
     if (!application.knowsRules()) this.#step({ kind: 'abstain', on: true });
     this.#step({ kind: 'committed', height: proposal.height, hash: proposal.hash, next });
     this.#look();
@@ -411,7 +413,7 @@ class Driver implements ConsensusDriver {
     );
   }
 
-  /** Says where this node is, and looks whether the network is elsewhere or a heartbeat block is due. */
+  /** Announces this node's head, and checks whether it is behind or a heartbeat block is due. */
   #tick(): void {
     this.#peers?.announce();
     this.#doubleSignGuard.tick();
@@ -439,18 +441,21 @@ class Driver implements ConsensusDriver {
     return this.#ports.clockGuard?.isPaused() === true;
   }
 
-  /** Is this node where the network is? If not, it asks for blocks and stays silent. */
+  /** Decides whether this node must abstain, and requests blocks if it is behind. */
   #look(): void {
     const { application, clock } = this.#ports;
     if (!application.knowsRules()) return this.#waitForRelease();
     const on = this.#doubleSignGuard.isSilent() || this.#catchUp.isBehind() || this.#isPaused();
     this.#step({ kind: 'abstain', on });
-    // While what was given is still being taken, asking for the rest would bring it again after every block of it.
+    // While a range is being applied, another request after each block would fetch the same blocks again.
     const request = this.#inbox.isInRange ? undefined : this.#catchUp.next(clock.now());
     if (request !== undefined) this.#peers?.send(request.validator, { kind: 'sync', from: request.from });
   }
 
-  /** The members went on to rules that this program does not know: it signs nothing and asks for nothing, and says so once. */
+  /**
+   * The network uses rules that this release does not know. The node stops voting and syncing, and logs that
+   * once.
+   */
   #waitForRelease(): void {
     this.#step({ kind: 'abstain', on: true });
     if (this.#isOutdated) return;
@@ -458,7 +463,7 @@ class Driver implements ConsensusDriver {
     this.#ports.logger.error({ height: this.#ports.application.head().height }, 'rules-unknown-not-voting');
   }
 
-  /** One block after the other: the next is checked when the one before is committed. */
+  /** Applies a range block by block. Each is verified only after the previous one is committed. */
   #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
     for (const [position, item] of blocks.entries()) {
       if (this.#isDeciding()) {
@@ -500,7 +505,9 @@ class Driver implements ConsensusDriver {
     this.#step({ kind: 'certified', block: proposal, certificate: votesOf(certificate, validatorCount) });
   }
 
-  /** The peer has shown a certified block on another parent than our head, so the fork is at our height or below. */
+  /**
+   * The peer has shown a certified block whose parent is not our head, so the fork is at our height or below.
+   */
   #askAboutFork(peer: number): void {
     const at = this.#forks.ask(peer, this.#ports.application.head().height);
     if (at !== undefined && at > 0) this.#peers?.send(peer, { kind: 'sync', from: at });

@@ -8,17 +8,18 @@ import type { ConsensusPorts, HeadFreshness, PeerHead } from './ports.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 import type { HeadStatement } from './messages.ts';
 
-/** A statement that came in longer ago than this says nothing about now. */
+/** A statement that was received longer ago than this is stale. */
 export const HEAD_FRESH_MS = 5_000;
 /**
- * Nor does one that was signed longer ago, by its signer's clock: whoever holds all that comes to a node back, holds
- * blocks and statements back alike. As far apart as clocks may be when blocks are proposed.
+ * A statement is also stale if it was signed longer ago than this, by its signer's clock. An attacker who
+ * delays all of a node's traffic delays blocks and statements alike. The limit is the clock skew allowed for
+ * proposals.
  */
 const HEAD_STATED_MS = 10_000;
 
 /** A delay only ever makes a peer's clock look slow, so the least delayed of this many statements measures it. */
 const CLOCK_SAMPLES = 5;
-/** How long a statement shows a peer's clock to the clock guard, for which a missed dissent is worse than a stale one. */
+/** How long the clock guard uses a statement. A missed disagreement is worse for it than a stale one. */
 const WITNESS_MS = 15_000;
 
 interface ReceivedStatement {
@@ -32,7 +33,7 @@ interface ReceivedStatement {
   readonly clockSamples: readonly number[];
 }
 
-/** The newest signed head statement of each validator: how a node knows, and can show, that its view is fresh. */
+/** The newest signed head statement of each validator, from which a node knows that its view is current. */
 export class HeadStatements {
   readonly #ports: ConsensusPorts;
   readonly #validatorIndex: ValidatorIndex;
@@ -60,9 +61,9 @@ export class HeadStatements {
   }
 
   /**
-   * Takes in a statement of a validator of the present. Returns how long it had been silent (ms), or undefined when the
-   * statement is not its own or not newer than the last: a repeated one proves nothing. Whoever has been silent may come
-   * back with an earlier time: its clock was set right.
+   * Records a current validator's statement. Returns the milliseconds since its previous one, or undefined if
+   * the signature is invalid or the statement is not newer, since a replay proves nothing. After a silence,
+   * an earlier time is accepted, because the validator's clock may have been corrected.
    */
   receive(
     peer: number,
@@ -87,7 +88,7 @@ export class HeadStatements {
     return before === undefined ? Number.POSITIVE_INFINITY : nowMs - before.seenAtMs;
   }
 
-  /** The newest statement of each other validator that was ever heard. */
+  /** The newest statement of each other current validator, however old. */
   heard(): Pick<ReceivedStatement, 'height' | 'isSilent'>[] {
     return [...this.#heard].flatMap(([peer, heard]) => (this.#validator(peer) === undefined ? [] : [heard]));
   }
@@ -126,7 +127,10 @@ export class HeadStatements {
     });
   }
 
-  /** A clock that is off makes this node refuse what the others propose: said once, and again when it is right. */
+  /**
+   * Logs once when this node's clock is far enough off to get proposals refused, and once when it agrees
+   * again.
+   */
   compareClocks(): void {
     const offsetMs = this.clockOffsetMs();
     const differs = Math.abs(offsetMs) > PROPOSAL_AHEAD_MS_MAX;
@@ -152,7 +156,7 @@ export class HeadStatements {
     return Math.max(...clockSamples) + monotonicMs - clock.now();
   }
 
-  /** Only those who decide now say anything about now: one that was removed counts no more. */
+  /** The peer's entry in the current validator set. Statements of removed validators do not count. */
   #validator(peer: number): Validator | undefined {
     const id = this.#validatorIndex.idOf(peer);
     return id && this.#validatorIndex.present().find((validator) => equalBytes(validator.id, id));
@@ -163,7 +167,7 @@ export class HeadStatements {
   }
 }
 
-/** Not fresh either when our own clock was set back: what was heard then says nothing about now. */
+/** A statement is also stale if this node's clock has been set back since it arrived. */
 function isFresh({ seenAtMs }: ReceivedStatement, nowMs: number): boolean {
   return isWithin(HEAD_FRESH_MS, seenAtMs, nowMs);
 }

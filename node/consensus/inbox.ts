@@ -2,7 +2,9 @@ import type { BlockBody, Event } from '#consensus/pbft';
 import type { GossipedBlock } from './block-gossip.ts';
 import type { CertifiedBytes } from './messages.ts';
 
-/** What of one peer may wait to be handled; more is dropped, and repeated by whoever needs it. */
+/**
+ * Maximum pending messages from one peer. Further ones are dropped, and the protocol resends what is needed.
+ */
 export const INBOX_MESSAGES_MAX = 1_024;
 export const INBOX_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -13,7 +15,7 @@ export type DriverInput =
   | { readonly kind: 'gossip'; readonly block: GossipedBlock }
   | { readonly kind: 'tick' };
 
-/** What waits for the driver, in the order in which it came; bounded for each peer. */
+/** The driver's pending inputs in order of arrival, with a limit for each peer. */
 export class DriverInbox {
   readonly #waiting = new Map<number, { messages: number; bytes: number }>();
   #inputs: DriverInput[] = [];
@@ -22,7 +24,7 @@ export class DriverInbox {
     return this.#inputs.length === 0;
   }
 
-  /** Whether blocks of others are being taken one by one. */
+  /** Whether a range of blocks from a peer is being applied. */
   get isInRange(): boolean {
     return this.#inputs[0]?.kind === 'range';
   }
@@ -39,7 +41,7 @@ export class DriverInbox {
     this.#inputs.push(input);
   }
 
-  /** The rest of a range goes on before anything else. */
+  /** Queues the rest of a range ahead of all other inputs. */
   putBack(rest: DriverInput & { kind: 'range' }): void {
     this.#inputs.unshift(rest);
   }

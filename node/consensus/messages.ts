@@ -15,10 +15,10 @@ import {
 } from '#consensus';
 import { MESSAGE_BYTES_MAX } from '#consensus/pbft';
 
-/** A range answer stops before this many bytes of blocks, except that it always has its first. */
+/** Maximum bytes of blocks in a range. The first block is always included. */
 export const RANGE_BYTES_MAX = 4 * 1024 * 1024;
 export const RANGE_BLOCKS_MAX = 64;
-/** Everything between validators fits: the largest message, or a full range. */
+/** Fits any message between validators: the largest vote message or a full range. */
 export const PEER_MESSAGE_BYTES_MAX =
   RANGE_BYTES_MAX + BLOCK_BYTES_MAX + RANGE_BLOCKS_MAX * CERTIFICATE_BYTES_MAX + 4096;
 
@@ -40,13 +40,13 @@ export interface HeadStatement {
   readonly signature: Uint8Array;
 }
 
-/** What validators say to each other, around and including the protocol's own messages. */
+/** The messages between validators: the consensus protocol's own, and those that support it. */
 export type PeerMessage =
   /** `standby` comes with a proposal and names the validators to leave out of the votes. Earlier releases ignore it. */
   | { readonly kind: 'vote'; readonly message: Uint8Array; readonly standby?: readonly number[] }
   /**
-   * The sender signs no votes if it may have lost some (`isSilent`), or if its clock has jumped (`isPaused`). Release 0.3.0
-   * takes both for the first, and earlier ones refuse the message.
+   * The sender signs no votes if it may have lost some (`isSilent`), or if its clock has jumped (`isPaused`).
+   * Release 0.3.0 reads both as `isSilent`, and earlier releases reject the message.
    */
   | {
       readonly kind: 'head';
@@ -58,7 +58,10 @@ export type PeerMessage =
   | { readonly kind: 'range'; readonly blocks: readonly CertifiedBytes[] }
   | { readonly kind: 'need'; readonly height: number; readonly hash: Uint8Array }
   | { readonly kind: 'body'; readonly block: Uint8Array }
-  /** "I vote again only above this height"; releases before 0.2 refuse it, and the heartbeat makes the blocks. */
+  /**
+   * The sender votes again only above this height. Releases before 0.2 reject it, and rely on heartbeat
+   * blocks.
+   */
   | { readonly kind: 'await'; readonly height: number };
 
 const KINDS = ['vote', 'head', 'sync', 'range', 'need', 'body', 'await'] as const;

@@ -26,9 +26,12 @@ import { decodePeerMessage, encodePeerMessage, type CertifiedBytes, type PeerMes
 import { errorCode } from '../runtime/logger.ts';
 import type { VoteSigning } from './vote-signing.ts';
 
-/** A validator silent for longer is told at once what it missed when it is heard again. */
+/** A validator that returns after a longer silence is at once sent what it missed. */
 const SILENT_MS = 3_000;
-/** Whoever votes for a block that is decided mostly has it a moment later; who stays there is given it after one to two of these. */
+/**
+ * A validator that votes on a decided block usually has that block a moment later. If it does not move on
+ * within one to two of these intervals, it is sent the block.
+ */
 const LATE_VOTER_MS = 50;
 
 /** Minimum time between two requests of one member, so that nobody can keep the others busy with empty blocks. */
@@ -53,29 +56,34 @@ export interface ConsensusPeersInit {
   readonly forks: ForkDetector;
   readonly doubleSignGuard: DoubleSignGuard;
   readonly signing: VoteSigning;
-  /** Those of the driver, which cancels them when it stops. */
+  /** The driver's timers, which it cancels when it stops. */
   readonly timers: Map<string, () => void>;
-  /** Where verified events go. */
+  /** Passes a verified event to the core. */
   step(event: Event<BlockBody>): void;
-  /** Acts on what peers have claimed. */
+  /** Reacts to the heights that peers have claimed. */
   look(): void;
-  /** Blocks to be checked and committed one by one. */
+  /** Verifies and commits blocks one by one. */
   takeRange(from: number, blocks: readonly CertifiedBytes[]): void;
-  /** The same, when their turn has come. */
+  /** Like `takeRange`, but queued behind the pending inputs. */
   queueRange(from: number, blocks: readonly CertifiedBytes[]): void;
 }
 
-/** The conversation with the other nodes, by their numbers: bytes to verified events, requests to answers. */
+/**
+ * Exchanges messages with peers, identified by number. It turns their bytes into verified events, and answers
+ * their requests.
+ */
 export class ConsensusPeers {
   readonly #init: ConsensusPeersInit;
   readonly #server: BlockServer;
   readonly #emptyBlocks: EmptyBlockRequests;
   readonly #standby: StandbyValidators;
-  /** At most one of each peer. */
+  /** Blocks that arrived before their parent, at most one from each peer. */
   readonly #early = new Map<number, { readonly height: number; readonly block: CertifiedBytes }>();
   #dropped: Dropped = { from: 0, height: 0 };
   readonly #refused = new Map<number, number>();
-  /** Who voted for the newest block when it was decided here, and has not been heard of at the next height. */
+  /**
+   * Peers that voted on the newest block after it was decided here, and have not voted at the next height.
+   */
   readonly #late = new Map<number, { readonly height: number; readonly hasWaited: boolean }>();
 
   constructor(init: ConsensusPeersInit) {
@@ -89,18 +97,18 @@ export class ConsensusPeers {
     });
   }
 
-  /** Something waits in the ledger, or somebody for a block, be it empty: above round 0 that is sure. */
+  /** Whether a block is needed, even an empty one. Above round 0, it always is. */
   hasWork(round = 0): boolean {
     return roundInTerm(round) > 0 || this.#emptyBlocks.hasWork();
   }
 
-  /** Tells the others where this node is and, should it not vote yet, above which block it will. */
+  /** Announces this node's head and, if it must stay silent, the height above which it will vote. */
   announce(): void {
     const { heads, doubleSignGuard, ports, validatorIndex } = this.#init;
     if (validatorIndex.seatAt(ports.application.head().height + 1).self < 0) return;
     const height = doubleSignGuard.silentThrough();
     const statement = heads.own();
-    // Asked after the statement is dated, so that a time from after a jump never goes out as a voter's.
+    // Checked after the statement is dated, so that a time from after a jump is never sent as a voter's.
     const isPaused = ports.clockGuard?.isPaused() === true;
     this.send('all', { kind: 'head', statement, isSilent: doubleSignGuard.hasLostVotes(), isPaused });
     if (typeof height === 'number') this.send('all', { kind: 'await', height });
@@ -112,7 +120,7 @@ export class ConsensusPeers {
     else this.#post(to, bytes);
   }
 
-  /** A message of the core, to a validator by its place at the height of the vote. */
+  /** Sends a message from the core. `to` is a validator's index at the vote's height. */
   vote(to: number | 'all', message: Message<BlockBody>): void {
     const { ports, validatorIndex } = this.#init;
     const { vote } = message;
@@ -134,7 +142,7 @@ export class ConsensusPeers {
     if (peer !== undefined) this.#standby.waits(peer);
   }
 
-  /** The newest block was decided in this round and is on the disk. */
+  /** Called when the newest block, decided in `round`, is on disk. */
   async committed(height: number, round: number): Promise<void> {
     if (this.#dropped.height === height + 1) this.#askLater(this.#dropped);
     for (const [from, early] of this.#early) {
@@ -145,12 +153,15 @@ export class ConsensusPeers {
     const standby = this.#standby.decided(height, round);
     const block = standby.length === 0 ? undefined : this.#init.ports.application.blockAt(height);
     if (block === undefined) return;
-    // After the answers to those who wait here.
+    // Let the responses to this node's own waiting clients go first.
     await new Promise((resolve) => process.nextTick(resolve));
     for (const peer of standby) this.send(peer, { kind: 'range', blocks: [block] });
   }
 
-  /** Votes that were dropped do not come again, and nothing else would say before the next tick that their block is decided. */
+  /**
+   * Requests the block for a dropped vote. The vote is not resent, so the node would otherwise wait for the
+   * next tick.
+   */
   #askLater({ from, height }: Dropped): void {
     const { core, ports, timers } = this.#init;
     const ask = (): void => {
@@ -179,18 +190,21 @@ export class ConsensusPeers {
     try {
       ports.transport.send(id, bytes);
     } catch (error) {
-      // Whoever left a moment ago is no member any more, and needs no answer: it must not stop this node.
+      // A peer that has just left the network needs no answer, and must not stop this node.
       if (errorCode(error) !== 'unknown-peer') throw error;
     }
   }
 
-  /** Block and certificate of a height to one that still works on it. */
+  /** Sends up to `count` certified blocks to a peer that is still working on `height`. */
   answer(to: number, height: number, count: number): void {
     const blocks = this.#server.range(to, height, count);
     if (blocks !== undefined) this.send(to, { kind: 'range', blocks });
   }
 
-  /** Every block has a last vote, and hardly ever is it from one who lacks the block: that one is still there a moment later. */
+  /**
+   * Sends the block only if the peer is still at that height a moment later. Every block gets a late vote,
+   * and its sender rarely lacks the block.
+   */
   #answerLater(from: number, height: number): void {
     const { ports, timers } = this.#init;
     this.#late.set(from, { height, hasWaited: false });
@@ -206,12 +220,12 @@ export class ConsensusPeers {
     timers.set('late', ports.clock.setTimeout(look, LATE_VOTER_MS));
   }
 
-  /** What a peer sent. Anything malformed or unverifiable is dropped and counted in the log. */
+  /** Handles a peer's message. A malformed or unverifiable one is dropped and counted in the log. */
   receive(from: number, bytes: Uint8Array): void {
     try {
       this.#take(from, decodePeerMessage(bytes));
     } catch (error) {
-      // only what the bytes did wrong; a journal that fails on the way must stop the node
+      // Only errors caused by the message are handled here. A journal failure must stop the node.
       if (!(error instanceof ConsensusError || error instanceof CryptoError)) throw error;
       if (error.code === 'branch-abandoned') throw error;
       this.refuse(from, error.code);
@@ -226,9 +240,9 @@ export class ConsensusPeers {
       case 'head': {
         const silentMs = heads.receive(from, message.statement, message);
         const validator = this.#init.validatorIndex.indexAt(this.#init.core.status().height, from);
-        // Whoever joined since is no validator to a node that is far behind, but has the blocks it wants.
+        // A node that is far behind does not know a newer member as a validator, but can still sync from it.
         if (silentMs === undefined && validator >= 0) {
-          // So has a validator whose new key this node has not learned yet.
+          // The same goes for a validator whose new key this node has not learned yet.
           const { height } = message.statement;
           if (height >= this.#init.validatorIndex.knownHeight) catchUp.claim(from, height);
           return;
@@ -260,8 +274,8 @@ export class ConsensusPeers {
   }
 
   /**
-   * A vote counts only from its signer's own link, but for those of this node itself, which any peer may show it; one for
-   * a height long committed is answered unread.
+   * Handles a vote. It counts only if it comes from its signer, except that any peer may repeat this node's
+   * own votes. A vote for a committed height is answered with the block, without being verified.
    */
   #takeVote(from: number, bytes: Uint8Array, standby?: readonly number[]): void {
     const { core, doubleSignGuard, validatorIndex, signing, step } = this.#init;
@@ -286,7 +300,10 @@ export class ConsensusPeers {
     if (this.#init.doubleSignGuard.recalled(vote)) this.#init.step({ kind: 'abstain', on: true });
   }
 
-  /** A vote for a height whose set this node does not know yet: a claim of whoever sends it, or its own from a past it lost. */
+  /**
+   * Handles a vote for a height whose validators are not known yet. It shows that the sender claims to be
+   * ahead, and may be one of this node's own forgotten votes.
+   */
   #takeFarVote(from: number, vote: SignedVote): void {
     const { catchUp, ports, signing } = this.#init;
     catchUp.claim(from, vote.height - 1);
@@ -295,7 +312,7 @@ export class ConsensusPeers {
     this.#init.look();
   }
 
-  /** Refusals are logged each time their number doubles: a peer that floods does not also fill the disk. */
+  /** Logs refusals each time their count doubles, so that a flooding peer cannot fill the disk. */
   refuse(from: number, code: string): void {
     const count = (this.#refused.get(from) ?? 0) + 1;
     this.#refused.set(from, count);
@@ -314,8 +331,9 @@ export class ConsensusPeers {
 }
 
 /**
- * Blocks that a member without its old votes waits for, since it votes again only above them. They are made at once and
- * not at the next heartbeats: until it votes, the network can not spare anybody else.
+ * Requests for empty blocks from a member that has lost its votes and can vote again only above a certain
+ * height. The blocks are produced at once instead of at the next heartbeats, because the network has less
+ * tolerance for faults until that member votes.
  */
 class EmptyBlockRequests {
   readonly #ports: ConsensusPorts;

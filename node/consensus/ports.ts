@@ -19,14 +19,19 @@ export interface RestartApproval {
   readonly journal: Uint8Array;
 }
 
-/** The ledger, as consensus needs it. All of it is about the height after `head()`. */
+/**
+ * The ledger's interface to consensus. Unless stated otherwise, its methods concern the height after
+ * `head()`.
+ */
 export interface ConsensusApplication {
   head(): { height: number; hash: Uint8Array; time: number; certificate: CommitCertificate | null };
-  /** The validators of a height, sorted by id: known up to the second height after the head's. */
+  /** The validators of a height, sorted by id. They are known up to two heights above the head. */
   validatorsAt(height: number): ValidatorSet;
-  /** False when the next block is to be judged by rules that this program does not know: it can only wait for a newer one. */
+  /**
+   * False if the next block follows rules that this release does not know. The node must then be upgraded.
+   */
   knowsRules(): boolean;
-  /** Something waits to be decided: transactions, or a heartbeat that is due. */
+  /** Whether a block is needed, for transactions or as a heartbeat. */
   hasWork(): boolean;
   /** Verified approvals of one term, from more than two thirds of the members; empty while there is no such agreement. */
   agreedRestart(): readonly RestartApproval[];
@@ -39,9 +44,11 @@ export interface ConsensusApplication {
     proposer: number;
     lastCommit: CommitCertificate | null;
   }): Block | Promise<Block>;
-  /** Structure, transactions and roots, in an overlay. `certified`: a quorum has accepted it, no clock is asked. */
+  /**
+   * Checks structure, transactions and roots in an overlay. The time of a `certified` block is not checked.
+   */
   validate(block: Block, certified?: boolean): BlockVerdict | Promise<BlockVerdict>;
-  /** Durable when it resolves: block, certificate and state in one transaction. `bytes` are the block's own. */
+  /** Durably stores the block, certificate and state in one transaction. `bytes` is the block's encoding. */
   commit(block: Block, certificate: CommitCertificate, bytes?: Uint8Array): Promise<void>;
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
 }
@@ -66,7 +73,9 @@ export interface ConsensusPorts {
   /** Without it, the node votes whatever its clock does. */
   readonly clockGuard?: Pick<ClockGuard, 'isPaused' | 'compare'>;
   readonly journal: Pick<Journal, 'append' | 'sync' | 'replay' | 'rewrite' | 'bytes'>;
-  /** The validator key was made for this start: an empty journal has forgotten nothing. Default false. */
+  /**
+   * The validator key has never been used, so an empty journal means that no votes were lost. Default false.
+   */
   readonly isNewKey?: boolean;
   readonly transport: ConsensusTransport;
   /** Publishes a certified block by gossip. Without it, nodes that miss the votes rely on catch-up. */
@@ -97,11 +106,11 @@ export interface DriverStatus {
   readonly term: number;
   readonly round: number;
   readonly phase: 'idle' | 'proposing' | 'preparing' | 'committing' | 'deciding';
-  /** The network is surely ahead: blocks are fetched, nothing is signed. */
+  /** The network is known to be ahead, so the node fetches blocks and signs nothing. */
   readonly syncing: boolean;
-  /** This node signs nothing now: it is behind, or may have signed what its journal no longer knows. */
+  /** The node signs nothing at present, for example because it is behind or may have lost votes. */
   readonly abstains: boolean;
-  /** This node may have signed what it no longer knows: it waits until the network is past that. */
+  /** The node may have lost votes, and waits until the network has passed their heights. */
   readonly recalls: boolean;
   /** Id of the vote journal; undefined before the start. */
   readonly journal: Uint8Array | undefined;
@@ -113,7 +122,7 @@ export interface DriverStatus {
 }
 
 export interface HeadFreshness {
-  /** Validators heard within 5 s, this one included, that are not beyond this node's height. */
+  /** Validators heard within 5 s, including this one, that are not ahead of this node. */
   readonly statements: number;
   /** The highest height any of them stated. */
   readonly newest: number;
@@ -122,7 +131,7 @@ export interface HeadFreshness {
 /** The next block that can still take a transaction. */
 export interface OpenBlock {
   readonly height: number;
-  /** The id of who makes it. */
+  /** The id of the block's proposer. */
   readonly proposer: Uint8Array;
   /** False while the block before it is still being prepared: more transactions may come until then. */
   readonly isNear: boolean;
@@ -132,21 +141,24 @@ export interface ConsensusDriver {
   /** Reads the journal and begins. Rejects with `journal-foreign`, or what the journal throws. */
   start(): Promise<void>;
   stop(): Promise<void>;
-  /** There is something new to decide; `from` is the member that handed it over. */
+  /** Signals that there is new work. `from` is the member that forwarded it. */
   notifyWork(from?: Uint8Array): void;
   /** Validates a gossiped block, takes it if it is new, and says whether to forward it. */
   receiveGossip(from: Uint8Array, message: Uint8Array): GossipVerdict;
   status(): DriverStatus;
   freshness(): HeadFreshness;
-  /** Undefined when this node can not tell: it is behind, or a round has failed. */
+  /** Undefined if this node cannot tell, because it is behind or a round has failed. */
   openBlock(): OpenBlock | undefined;
-  /** This node has just voted to commit the block: the next one is about to be made. */
+  /** Called when this node votes to commit a block, shortly before the next block is built. */
   onLock(listener: (block: Block) => void): void;
   onCommit(listener: (block: Block, certificate: CommitCertificate) => void): void;
-  /** `evidence` as blocks carry it (`decodeEvidence`); `validator` is the accused node's id. */
+  /** `evidence` is encoded as in a block (see `decodeEvidence`), and `validator` is the accused node's id. */
   onEvidence(listener: (evidence: Uint8Array, validator: Uint8Array) => void): void;
-  /** Once, when a second certified block of a height was seen. */
+  /** Called once, when a second certified block is seen at one height. */
   onFork(listener: (fork: Fork) => void): void;
-  /** Resolves with the cause when the driver had to stop: a failed sync, a block that does not apply. */
+  /**
+   * Resolves with the cause if the driver has to stop, as after a failed disk sync or a block that does not
+   * apply.
+   */
   readonly failure: Promise<unknown>;
 }

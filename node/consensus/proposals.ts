@@ -6,10 +6,10 @@ import { errorCode } from '../runtime/logger.ts';
 
 /** A proposer's clock may be this far ahead of ours. */
 export const PROPOSAL_AHEAD_MS_MAX = 500;
-/** A fresh proposal may be this old on arrival, plus the time its round had. */
+/** Maximum age of a fresh proposal on arrival, in addition to its round's timeout. */
 export const PROPOSAL_BEHIND_MS_MAX = 10_000;
 
-/** A new block on the head: later than its parent, whatever the clock says. Null when this node can not make it. */
+/** Builds a block on the head, dated after its parent whatever the clock says. Returns null if it cannot. */
 export async function buildProposal(ports: ConsensusPorts): Promise<Proposal<BlockBody> | null> {
   const { application, clock, identity } = ports;
   if (!application.knowsRules()) return null;
@@ -24,16 +24,16 @@ export async function buildProposal(ports: ConsensusPorts): Promise<Proposal<Blo
     });
     return proposalOf(block);
   } catch (error) {
-    // the others go on without this proposer
+    // The other validators continue without this proposer.
     ports.logger.error({ height: head.height + 1, code: errorCode(error) }, 'build-failed');
     return null;
   }
 }
 
 /**
- * What a validator asks of a proposed block before it prepares it; that the body fits the header was checked when the
- * block came in. Time bounds hold for fresh blocks only: one that
- * was prepared before has been held to them by a quorum, and must stay acceptable however long its rounds take.
+ * Validates a proposed block before this node prepares it. The body was checked against the header on
+ * arrival. Time bounds apply only to fresh blocks: a quorum has already checked them for a block that was
+ * prepared before, which must stay acceptable however long its rounds take.
  */
 export async function validateProposal(
   ports: ConsensusPorts,
@@ -61,7 +61,7 @@ export async function validateProposal(
     const hidesRestart = verdict.ok && beginsTerm && application.restartTermAfter(block) < fresh.term;
     return hidesRestart ? refused('restart-missing') : verdict;
   } catch (error) {
-    // a block nobody can execute is a block to refuse, not a reason to stop
+    // A block that cannot be executed is refused. It is no reason to stop the node.
     return refused(errorCode(error));
   }
 }

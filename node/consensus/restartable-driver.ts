@@ -22,10 +22,12 @@ export class RestartableDriver implements ConsensusDriver {
     this.#driver = this.#next();
   }
 
-  /** Nothing is signed or committed during the work, nor after one that throws. To be awaited before `stop`. */
+  /**
+   * Nothing is signed or committed while `work` runs, or afterwards if it throws. Await this before `stop`.
+   */
   async pauseWhile(work: () => Promise<void>): Promise<void> {
     await this.#driver.stop();
-    // One that stopped for safety has no successor.
+    // A driver that stopped for safety is not replaced.
     if (this.#hasFailed) return;
     await work();
     this.#driver = this.#next();

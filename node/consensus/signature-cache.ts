@@ -1,15 +1,18 @@
 import type { Backend, SignatureKeyPair } from '#crypto';
 
-/** Places for one each. The votes of a height are needed at the next, and few of them fall on the same place. */
+/**
+ * Slots in the direct-mapped cache. A height's votes are needed until the next height, and few of them
+ * collide.
+ */
 export const SIGNATURE_CACHE_SIZE = 2048;
 const [SIGNATURE_BYTES, MESSAGE_BYTES, KEY_BYTES] = [64, 32, 32];
-/** A byte that says whether the place is taken, then signature, message and key. */
+/** Layout of a slot: a byte that marks it as used, then the signature, message and key. */
 const [SIGNATURE_AT, MESSAGE_AT, KEY_AT, PLACE_BYTES] = [1, 65, 97, 129];
 
 /**
- * The same backend, which does not check again what it found good lately, or made itself with the key `own`: votes come back
- * in the certificate of their block, in the next proposal and in its block. Whole signature, message and key must be the same.
- * What was refused, or has lost its place to another, is checked anew.
+ * Wraps a backend so that it skips signatures that it recently verified, or made with the key `own`. Votes
+ * recur in their block's certificate, in the next proposal and in the next block. A hit needs the same
+ * signature, message and key. Invalid and evicted signatures are verified again.
  */
 export function withSignatureCache(backend: Backend, own?: SignatureKeyPair): Backend {
   const places = new Uint8Array(SIGNATURE_CACHE_SIZE * PLACE_BYTES);
@@ -52,7 +55,10 @@ export function withSignatureCache(backend: Backend, own?: SignatureKeyPair): Ba
   };
 }
 
-/** A signature begins with a point that looks random. Undefined for other sizes than those of a signed hash. */
+/**
+ * Picks a slot from the signature's first bytes, which look random. Undefined unless the sizes fit a signed
+ * hash.
+ */
 function cacheSlot(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): number | undefined {
   const fits =
     signature.length === SIGNATURE_BYTES &&

@@ -3,35 +3,40 @@ import { isWithin, type Rules, type SignedVote } from '#consensus/pbft';
 import type { Clock } from '../runtime/clock.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 
-/** A height that takes longer is not quick: the members are far from each other, or one of them is in trouble. */
+/** A height that takes longer is not quick: the members are far apart, or one of them is failing. */
 export const STANDBY_TIMEOUT_MS = 25;
-/** A larger block costs more to execute than to vote on, and all should do that at the same time. */
+/** Executing a larger block costs more than voting on it, so all validators should do so at the same time. */
 export const STANDBY_BLOCK_BYTES_MAX = 2_048;
 
 export interface StandbyValidatorsInit {
   readonly clock: Clock;
   readonly validatorIndex: Pick<ValidatorIndex, 'self' | 'seatAt' | 'peerAt'>;
   readonly rules: Pick<Rules, 'proposerOf'>;
-  /** Those of the driver, which cancels them when it stops. */
+  /** The driver's timers, which it cancels when it stops. */
   readonly timers: Map<string, () => void>;
   send(peer: number, bytes: Uint8Array): void;
 }
 
 /**
- * Keeps the validators that a quorum can do without out of the votes on a small block, as long as heights are quick. The
- * proposer names them, and gives them block and certificate, which they check and execute as any other. Votes to them are
- * only delayed or lost, which any network may do, so safety hangs on nothing here.
+ * Leaves the validators that a quorum does not need out of the vote on a small block, as long as heights are
+ * quick. The proposer names them and later sends them the certified block, which they verify and execute as
+ * usual. This only delays or drops messages, as any network may, so safety does not depend on it.
  */
 export class StandbyValidators {
   readonly #init: StandbyValidatorsInit;
-  /** Places in the set of that height. */
+  /** The standby validators of a height, by their indexes in its set. */
   #named = { height: 0, validators: [] as readonly number[] };
-  /** The newest height that this node voted at, since when, and what it kept from whom. */
+  /**
+   * The newest height at which this node voted. The next fields hold when it began, and the withheld votes by
+   * peer.
+   */
   #height = 0;
   #begunAtMs = 0;
   #withheld = new Map<number, Uint8Array[]>();
   readonly #waiting = new Set<number>();
-  /** Heights in a row. More of them than validators: each has proposed in time, so each is there. */
+  /**
+   * Consecutive quick heights. Once they outnumber the validators, each has proposed in time and so is alive.
+   */
   #quick = 0;
 
   constructor(init: StandbyValidatorsInit) {
@@ -43,11 +48,14 @@ export class StandbyValidators {
     this.#waiting.add(peer);
   }
 
-  /** For an own proposal: those whose turn is furthest away, and never the next proposer. */
+  /**
+   * Chooses standby validators for this node's proposal: those whose turn is furthest away, never the next
+   * proposer.
+   */
   choose({ height, round }: SignedVote, blockBytes: number): readonly number[] {
     const { rules, validatorIndex } = this.#init;
     const n = validatorIndex.seatAt(height).validatorCount;
-    // A proposal that is repeated has waited long enough.
+    // A repeated proposal is already late, so it goes to everybody.
     const isFirst = roundInTerm(round) === 0 && height !== this.#height;
     const count = isFirst && this.#quick > n && blockBytes <= STANDBY_BLOCK_BYTES_MAX ? n - quorum(n) : 0;
     const validators: number[] = [];
@@ -60,7 +68,9 @@ export class StandbyValidators {
     return validators;
   }
 
-  /** What came with the verified proposal of another. A lie costs `STANDBY_TIMEOUT_MS`. */
+  /**
+   * Adopts the standby list from another node's verified proposal. A false list costs `STANDBY_TIMEOUT_MS`.
+   */
   follow({ height, round, validator }: SignedVote, validators: readonly number[]): void {
     const { rules, validatorIndex } = this.#init;
     if (
@@ -70,7 +80,7 @@ export class StandbyValidators {
       this.#named = { height, validators };
   }
 
-  /** Takes an own vote in its bytes for the wire, and says which peers are not to be sent it now. */
+  /** Holds back this node's encoded vote from the standby peers, and returns those peers. */
   withhold({ height, round }: SignedVote, bytes: Uint8Array): number[] {
     if (height !== this.#height) this.#begin(height);
     if (roundInTerm(round) > 0) this.#release();
@@ -78,7 +88,7 @@ export class StandbyValidators {
     return [...this.#withheld.keys()];
   }
 
-  /** A height is decided; says which peers wait for its block from this node. */
+  /** Called when a height is decided. Returns the peers to which this node must send the block. */
   decided(height: number, round: number): number[] {
     const { clock, rules, validatorIndex, timers } = this.#init;
     if (roundInTerm(round) > 0) this.#quick = 0;
@@ -88,7 +98,7 @@ export class StandbyValidators {
     this.#quick = isQuick ? this.#quick + 1 : 0;
     const { self, validatorCount: n } = validatorIndex.seatAt(height);
     if (self !== rules.proposerOf(height, 0, n) || this.#named.height !== height) return [];
-    // Also those who were told the votes after all: the others may have gone on without telling theirs.
+    // Include peers whose votes this node released, since the other validators may not have released theirs.
     return this.#named.validators.flatMap((validator) => validatorIndex.peerAt(height, validator) ?? []);
   }
 

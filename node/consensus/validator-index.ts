@@ -3,22 +3,24 @@ import type { ValidatorSet } from '#consensus';
 import type { Seat } from '#consensus/pbft';
 import type { ConsensusPorts } from './ports.ts';
 
-/** Peers that are told apart; the network lets members in only, and every member of every time is far below this. */
+/**
+ * Maximum number of distinct peers. Only members can connect, and all past and present ones are far fewer.
+ */
 const PEERS_MAX = 1_024;
 const SETS_MAX = 16;
 
 /**
- * Who is who at which height. A validator's index in votes is its place in the set of that height, and changes with the
- * set; a peer's number here stays its own for as long as the node runs.
+ * Maps between peers and validators at each height. A validator's index in votes is its position in that
+ * height's set, and changes with the set. A peer's number stays the same for as long as the node runs.
  */
 export class ValidatorIndex {
   readonly self: number;
   readonly #ports: ConsensusPorts;
   readonly #ids: Uint8Array[] = [];
   readonly #numbers = new Map<string, number>();
-  /** Of the last few heights that were asked for: every vote asks, and a set that is known never changes. */
+  /** Cached sets of recently requested heights. Every vote needs one, and a known set never changes. */
   readonly #sets = new Map<number, ValidatorSet>();
-  /** The same by the very bytes and sets, which come with every vote. */
+  /** Caches keyed by object identity, since every vote comes with the same id and set objects. */
   readonly #sameIds = new WeakMap<Uint8Array, number>();
   readonly #peers = new WeakMap<ValidatorSet, readonly number[]>();
 
@@ -27,7 +29,7 @@ export class ValidatorIndex {
     this.self = this.numberOf(ports.identity.id) ?? 0;
   }
 
-  /** The peer's number, given at first sight; undefined when there are too many to be true. */
+  /** The peer's number, assigned on first use; undefined if there are already `PEERS_MAX` peers. */
   numberOf(id: Uint8Array): number | undefined {
     const number = this.#sameIds.get(id) ?? this.#numberOf(id);
     if (number !== undefined) this.#sameIds.set(id, number);
@@ -48,34 +50,34 @@ export class ValidatorIndex {
     return this.#ids[peer];
   }
 
-  /** The last height whose set this node knows: the one after the height it works on. */
+  /** The last height whose validators this node knows, which is two above its head. */
   get knownHeight(): number {
     return this.#ports.application.head().height + 2;
   }
 
-  /** The validators of the height that this node works on. */
+  /** The validators of the height that this node is deciding. */
   present(): ValidatorSet {
     return this.#setAt(this.#ports.application.head().height + 1);
   }
 
-  /** The validators of `height`, or undefined for one that is not settled here yet. */
+  /** The validators of `height`; undefined if this node does not know them yet. */
   setAt(height: number): ValidatorSet | undefined {
     return height > this.knownHeight ? undefined : this.#setAt(height);
   }
 
-  /** The peer's index in the set of `height`; -1 when it is none of it. */
+  /** The peer's index in the set of `height`; -1 if it is not in that set. */
   indexAt(height: number, peer: number): number {
     const set = this.setAt(height);
     return set === undefined || peer < 0 ? -1 : this.#peersOf(set).indexOf(peer);
   }
 
-  /** The number of the validator with this index at `height`. */
+  /** The peer number of the validator with this index at `height`. */
   peerAt(height: number, index: number): number | undefined {
     const validator = this.setAt(height)?.[index];
     return validator === undefined ? undefined : this.numberOf(validator.id);
   }
 
-  /** This node's own place at `height`. It has none where its institution votes with another key. */
+  /** This node's seat at `height`. It has none if its institution votes with another key. */
   seatAt(height: number): Seat {
     const [set, index] = [this.#setAt(height), this.indexAt(height, this.self)];
     const key = set[index]?.publicKey;
@@ -85,12 +87,12 @@ export class ValidatorIndex {
     };
   }
 
-  /** Numbers of those who decide the height that this node works on. */
+  /** The peer numbers of the validators of the height that this node is deciding. */
   voters(): readonly number[] {
     return this.#peersOf(this.present());
   }
 
-  /** -1 for one that has no number. */
+  /** The peer numbers of a set, with -1 for a validator that has none. */
   #peersOf(set: ValidatorSet): readonly number[] {
     let peers = this.#peers.get(set);
     if (peers === undefined) this.#peers.set(set, (peers = set.map(({ id }) => this.numberOf(id) ?? -1)));

@@ -19,8 +19,8 @@ export interface RecoveredVoteState {
   /** Votes and locks of the height after the head. */
   readonly records: readonly JournalRecord<BlockBody>[];
   /**
-   * Up to this height (inclusive) the node must not vote; 'unknown' when there is no journal and only the network
-   * can tell how far the node may have gone.
+   * The node must not vote at or below this height. It is 'unknown' if the journal was lost, so that only the
+   * network can tell how far the node may have voted.
    */
   readonly silentThrough: number | 'unknown';
 }
@@ -39,14 +39,14 @@ interface Opening {
 }
 
 /**
- * The consensus records over the node's journal. Its first record names chain and node, so that a journal of another
- * is refused and a lost one is noticed: a node without one may have signed what it no longer knows, whether it has
- * blocks or lost them too. It also names the head when it was written: an older ledger was put in the place of the one
- * that the votes belong to.
+ * Stores consensus records in the node's journal. The first record names the chain and the node, so that
+ * another node's journal is rejected and a lost journal is noticed. A node without its journal may have cast
+ * votes that it has forgotten, whether or not it still has its blocks. The first record also names the head
+ * at the time of writing, which reveals a ledger that was replaced by an older copy.
  */
 export class VoteJournal {
   readonly #ports: ConsensusPorts;
-  /** Own votes of the heights after the head, by slot. */
+  /** This node's votes above the head, by slot. */
   #cast = new Map<string, SignedVote>();
   #silentThrough = 0;
   #restart: JoinedRestart = { term: 0, height: 0 };
@@ -74,13 +74,13 @@ export class VoteJournal {
     return Math.max(this.term(), this.#restart.term);
   }
 
-  /** Reads everything back. Throws `journal-foreign`, or what the journal throws when it is damaged. */
+  /** Replays the journal. Throws `journal-foreign`, or the journal's own error if it is damaged. */
   async open(): Promise<RecoveredVoteState> {
     const { backend, journal, application, isNewKey = false } = this.#ports;
     const { height: head } = application.head();
     const [opening, ...rest] = [...journal.replay()];
     if (opening === undefined) {
-      // a single validator has nobody to contradict, and a key that was just made has signed nothing
+      // A sole validator has nobody to contradict, and a new key has signed nothing.
       const lost = !isNewKey && application.validatorsAt(head + 1).length > 1;
       this.#id = backend.random(32);
       this.#silentThrough = lost ? HEIGHT_MAX : 0;
@@ -90,11 +90,11 @@ export class VoteJournal {
     const { silentThrough, headThen, id, restart } = this.#checkOpening(opening);
     this.#id = id ?? backend.random(32);
     this.#restart = restart;
-    // all that was voted for up to that head is decided, and this node no longer knows how
+    // Every height up to `headThen` was decided, and an older ledger no longer knows how.
     this.#silentThrough = headThen > head ? Math.max(silentThrough, headThen) : silentThrough;
     const records = rest.map(decodeRecord);
     for (const record of records) {
-      // blocks older than the votes: the ledger was put back to an earlier state
+      // Votes beyond the next height mean that the ledger was restored to an earlier state.
       if (heightOf(record) > head + 1) this.#silentThrough = Math.max(this.#silentThrough, heightOf(record));
     }
     const kept = records.filter((record) => heightOf(record) > head);
@@ -112,7 +112,7 @@ export class VoteJournal {
     this.#dirty = true;
   }
 
-  /** False for a vote with this node's signature of which the journal knows nothing. */
+  /** Whether the journal has this vote, which carries this node's signature. */
   remembers(vote: SignedVote): boolean {
     const cast = this.#cast.get(slotOf(vote));
     return cast !== undefined && cast.hash === vote.hash && cast.preparedRound === vote.preparedRound;
@@ -122,13 +122,13 @@ export class VoteJournal {
     return this.#dirty;
   }
 
-  /** Resolves when everything appended is on disk; rejects, for good, when the disk failed. */
+  /** Resolves when all appended records are on disk. After a disk failure, it always rejects. */
   async sync(): Promise<void> {
     this.#dirty = false;
     await this.#ports.journal.sync();
   }
 
-  /** The network told how far this node may have gone: remembered, should it restart before it is past that. */
+  /** Saves the height through which this node must stay silent, in case it restarts before passing it. */
   async staySilentThrough(height: number): Promise<void> {
     this.#silentThrough = height;
     await this.#ports.journal.rewrite([this.#opening()]);
@@ -160,7 +160,10 @@ export class VoteJournal {
     await this.staySilentThrough(HEIGHT_MAX);
   }
 
-  /** After a commit nothing in the journal is needed any more; it is emptied when that is worth the two syncs. */
+  /**
+   * Called after a commit, when the old records are obsolete. The journal is emptied only once that is worth
+   * two syncs.
+   */
   async committed(): Promise<void> {
     this.#cast = new Map();
     if (this.#ports.journal.bytes > JOURNAL_COMPACT_BYTES) {

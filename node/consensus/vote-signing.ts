@@ -15,14 +15,16 @@ import type { ConsensusPorts } from './ports.ts';
 /** Signs and checks votes, as `signTagged` and `verifyTagged` do under `DOMAIN.vote`. */
 export class VoteSigning {
   readonly #ports: ConsensusPorts;
-  /** The last of each kind: all validators sign the same, and it is hashed once. */
+  /**
+   * The last digest for each kind of vote. All validators sign the same bytes, so they are hashed only once.
+   */
   readonly #last = new Map<Vote['kind'], { readonly vote: Vote; readonly digest: Uint8Array }>();
 
   constructor(ports: ConsensusPorts) {
     this.#ports = ports;
   }
 
-  /** The draft as a message of this node. The caller brings it to disk before anybody sees it. */
+  /** Signs a draft. The caller must write the message to disk before sending it. */
   sign(draft: Draft<BlockBody>): Message<BlockBody> {
     const { backend, identity } = this.#ports;
     const signature = backend.signatures.sign(this.#digestOf(draft.vote), identity.secretKey);
