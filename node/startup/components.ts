@@ -76,7 +76,7 @@ import { PackCompactor } from '../retention/pack-compactor.ts';
 import { Scrub } from '../replication/scrub.ts';
 import { BlockRetention } from '../retention/block-retention.ts';
 
-/** The parts of a node, made but not started. */
+/** A node's components, created but not started. */
 export interface NodeComponents extends SyncComponents {
   readonly store: LedgerStore;
   readonly application: LedgerApplication;
@@ -107,7 +107,7 @@ export interface NodeComponents extends SyncComponents {
   readonly clockGuard: ClockGuard;
   readonly writeProbe: WriteProbe;
   readonly holderProbe: HolderProbe;
-  /** Closes what is open on disk, after writes under way. */
+  /** Closes the open files once pending writes have finished. */
   readonly files: AsyncDisposableStack;
 }
 
@@ -120,7 +120,7 @@ type Core = NodeContext &
     readonly isOffloaded: (cid: CID) => Promise<boolean>;
   };
 
-/** Opens what lies on disk and wires it to the network. @throws StartRefused, StorageError */
+/** Opens the stores and wires them to the network. @throws StartRefused, StorageError */
 export async function openComponents(context: NodeContext): Promise<NodeComponents> {
   const { dataDir } = context.config;
   const onDamage = context.damage.report;
@@ -167,7 +167,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const core: Core = { ...context, ...parts, isOffloaded, files, references, gate };
   const relay = openTransactionRelay(core, linger);
   const attachments = openAttachments(core);
-  // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
+  // As for serving blocks: a quorum has confirmed this node's view, and retention has processed all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
   const wasDamaged = (): boolean => context.damage.entries().some(({ part }) => part === 'records');
   const remove = (cid: CID): Promise<void> => network.blocks.delete(cid);
@@ -185,7 +185,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   });
   const hardener = new PassphraseHardener(context);
   const { backfill } = snapshotSync;
-  // Two long walks: what people read comes first.
+  // Repair and retention wait for the backfill to finish, so that the indexes that users read are built
+  // first.
   const blockAt = (at: number) => (backfill.isWhole ? application.blockAt(at) : undefined);
   const chain = withBlockSource(store, blockAt);
   const repair = openReplicaRepair(core, chain, replication);
@@ -221,7 +222,10 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   };
 }
 
-/** A receipt is out: its records count as held here, and their bodies belong to them, also when they were committed long ago. */
+/**
+ * After a receipt is signed, marks its records as held and links their bodies, even if they were committed
+ * long ago.
+ */
 async function recordSignedReceipt(
   { repair, retention }: Pick<NodeComponents, 'repair' | 'retention'>,
   records: RecordDag['records'],
@@ -273,8 +277,9 @@ function openNetwork(
     ...storage,
     topics: [TRANSACTIONS_TOPIC, EVIDENCE_TOPIC, BLOCKS_TOPIC],
     logger,
-    // Ciphertext is for every member: any of them may have to serve, search or convert it. Strangers never get here.
-    // Nothing goes out before this node has caught up: it may hold what the others have erased while it was away.
+    // Any member may fetch any ciphertext, since it may have to serve, search or convert it; non-members
+    // cannot connect. Nothing is served until this node has caught up, because it may hold blocks that were
+    // erased while it was offline.
     authorizeBlock: (node) => gate.isOpen() && findById(roster.peers(), node) !== undefined,
     limits: { requestTimeoutMs: config.limits.peerRequestTimeoutMs },
   });
@@ -337,7 +342,7 @@ function openReplication(
         else pendingUploads.stage(blocks);
       },
       promise: (cids) => pendingUploads.promise(cids),
-      // The receipt is out; what fails here is found again when the disk is looked at next.
+      // The receipt is already signed. If this fails, the next inventory check makes up for it.
       signed: (records) => {
         signed(records).catch((error: unknown) =>
           logger.debug({ code: errorCode(error) }, 'copies-not-noted'),
@@ -373,7 +378,9 @@ function openProxy(core: Core, evidence: EvidenceRelay): ReencryptionProxy {
   });
 }
 
-/** A node's own transactions go the way of its people's: durable here until a block has them. */
+/**
+ * Creates the resharer. Its transactions use the same relay as users', so they are durable until committed.
+ */
 function openResharer(core: Core, replication: Replication, relay: TransactionRelay): Resharer {
   const { application, network, driver, roster } = core;
   return new Resharer({
@@ -481,7 +488,7 @@ function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Rep
     read,
     isOffloaded: core.isOffloaded,
     blocksOf: async (header) => {
-      // Taking stock must neither download every header nor depend on the bucket.
+      // Checking the inventory must neither download every header nor depend on the bucket.
       const body = (core.config.bucket && references.bodyOf(header)) ?? (await bodyBlocks(header, read));
       return body && [header, ...body];
     },

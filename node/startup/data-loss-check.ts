@@ -9,7 +9,8 @@ import { dataLayout } from '../config.ts';
 const LINK_SAMPLE_SIZE = 4096;
 
 /**
- * The parts that a stopped node has lost, as far as the rest shows. Ask before opening the stores, which creates them.
+ * Detects which parts a stopped node has lost, judging by the parts that remain. Call it before opening the
+ * stores, because that creates them.
  * @param ledger a migrated copy, if the node's own ledger is of an earlier release
  * @throws StorageError when the ledger cannot be read
  */
@@ -26,7 +27,10 @@ export function detectDataLoss(dataDir: string, ledger = dataLayout(dataDir).led
   ];
 }
 
-/** The share of a stopped node's encrypted blocks that is gone, judged by those that every node keeps. A few may have been on their way. */
+/**
+ * Estimates the fraction of a stopped node's encrypted blocks that is gone, from the attachments that every
+ * node keeps. A few of those may simply not have arrived yet.
+ */
 export async function estimateLostBlockFraction(
   dataDir: string,
   ledger = dataLayout(dataDir).ledger,

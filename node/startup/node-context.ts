@@ -14,7 +14,7 @@ export interface NodeInit {
   config: Config;
   /** Canonical genesis bytes. */
   genesis: Uint8Array;
-  /** 32 bytes: every key of the node comes from it. */
+  /** The 32-byte root from which all of the node's keys are derived. */
   nodeRoot: Uint8Array;
   lineage?: KeyLineage | undefined;
   backend: Backend;
@@ -24,7 +24,7 @@ export interface NodeInit {
   onRestartNeeded?: () => void;
 }
 
-/** Who this node is, and who the others are. */
+/** A node's identity, configuration and shared dependencies. */
 export interface NodeContext {
   readonly config: Config;
   readonly backend: Backend;
@@ -40,13 +40,16 @@ export interface NodeContext {
   readonly identityKeys: IdentityKeys;
   readonly hardeningKeys: IdentityKeys;
   readonly formerHardeningKeys: readonly IdentityKeys[];
-  /** True at the first start of a key that was made here: it can have signed nothing yet. Asked once. */
+  /**
+   * True at the first start of a newly created key, which cannot have signed anything. It is true only once.
+   */
   takeUnused(): boolean;
 }
 
 /**
- * A node that joins later is not named by the genesis: it needs peers in its configuration to learn the rest from.
- * @throws StartRefused `not-a-member` when it is neither, `key-of-another` when the genesis gives the key another name; LedgerError `genesis-malformed`
+ * Builds the context. A node that joins later is not in the genesis, and needs `peers` in its configuration.
+ * @throws StartRefused `not-a-member` if it is not in the genesis and has no peers, `key-of-another` if the
+ * genesis gives its key another name; LedgerError `genesis-malformed`
  */
 export function createNodeContext(init: NodeInit): NodeContext {
   const { config, logger, clock = systemClock } = init;
@@ -56,7 +59,7 @@ export function createNodeContext(init: NodeInit): NodeContext {
   const backend = withSignatureCache(init.backend, keys.validator);
   const named = nodesOf(genesis).find(({ id }) => equalBytes(id, keys.id));
   if (named === undefined && config.peers.length === 0) throw new StartRefused('not-a-member');
-  // A key that was copied to the wrong machine would vote against its owner.
+  // A key that was copied to the wrong machine would cast votes that conflict with its owner's.
   if (named !== undefined && named.name !== config.name) throw new StartRefused('key-of-another');
   return {
     config,

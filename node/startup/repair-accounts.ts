@@ -12,7 +12,7 @@ import { dataLayout } from '../config.ts';
 import type { DamageLog } from '../monitoring/damage-log.ts';
 import { createSetAsideFolder } from '../retention/set-aside.ts';
 
-/** Of a larger file, a start verifies only the first row, and leaves the rest to the scrub. */
+/** For a larger file, start-up verifies only the first row and leaves the rest to the scrub. */
 const VERIFIED_AT_START_BYTES_MAX = 32 * 1024 * 1024;
 const SQLITE_SUFFIXES = ['-wal', '-shm', '-journal', ''];
 

@@ -17,7 +17,7 @@ import { LOCAL_NAMESPACES } from '../ledger/local-rows.ts';
 import type { DamageLog } from '../monitoring/damage-log.ts';
 import { backfillStartRow } from '../sync/backfill.ts';
 
-/** Finds the damage that opening the stores would mend without a trace. */
+/** Finds damage that opening the stores would repair silently. */
 export function findDamagedFiles(dataDir: string): Damage[] {
   const { ledger } = dataLayout(dataDir);
   // Every release that writes a chain file also writes state pages.

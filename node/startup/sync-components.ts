@@ -24,10 +24,10 @@ import type { NodeContext } from './node-context.ts';
 import type { PeerRoster } from '../network/roster.ts';
 
 const STATE_DIFF_PROTOCOL = '/phr/changes/1.0.0';
-/** Each answer is up to some megabytes that come from the disk. */
+/** Each answer reads up to several megabytes from the disk. */
 const CONCURRENT_MAX = 8;
 const ASK_TIMEOUT_MS = 20_000;
-/** A node that catches up executes blocks by itself rather than wait for long. */
+/** A short timeout, because a node that is catching up can execute the blocks itself instead. */
 const STATE_DIFF_TIMEOUT_MS = 5_000;
 
 interface Init {
@@ -99,13 +99,13 @@ export function openSync(context: NodeContext, init: Init): SyncComponents {
   };
 }
 
-/** The height that the network has surely reached. */
+/** A height that the network is known to have reached. */
 function newestOf({ driver, roster }: Init): number {
   const heights = driver()
     .status()
     .lastSeen.map(({ height }) => height)
     .toSorted((a, b) => b - a);
-  // One of so many is honest.
+  // At least one of the f+1 highest claims is honest.
   return heights[faultBound(roster.members().length)] ?? 0;
 }
 
