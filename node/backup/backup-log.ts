@@ -12,26 +12,26 @@ const GRACE_MS = 10 * 60_000;
 const SNAPSHOT_AGE_MS_MAX = 2 * 86_400_000;
 
 const logEntrySchema = z.strictObject({
-  /** When it was made: names it. */
+  /** When the backup was made. This also identifies it. */
   createdAtMs: z.int(),
   height: z.int(),
   bytes: z.int(),
   /** How many records, attachments and ledger blocks it lacks; earlier releases did not count. */
   missing: z.optional(z.int()),
   verifiedAtMs: z.nullable(z.int()),
-  /** Whether the last check found it whole; null before the first. */
+  /** Whether the last verification found it intact; null if it was never verified. */
   isWhole: z.nullable(z.boolean()),
 });
-/** One backup, as the node's own directory remembers it; where it lies is not written down. */
+/** One backup, as recorded in the node's data directory. Its location is not recorded. */
 export type BackupLogEntry = z.infer<typeof logEntrySchema>;
 const logSchema = z.strictObject({ backups: z.array(logEntrySchema).check(z.maxLength(LOG_ENTRIES_MAX)) });
 
-/** What was backed up and checked, newest first; empty when nothing was, or the file is none of ours. */
+/** The recorded backups, newest first; empty if the file is missing or invalid. */
 export function readBackupLog(dataDir: string): BackupLogEntry[] {
   return tryReadJson(join(dataDir, FILE), logSchema)?.backups ?? [];
 }
 
-/** Puts a line in, in the place of an older one about the same backup. */
+/** Adds an entry, replacing any earlier entry for the same backup. */
 export function recordBackup(dataDir: string, line: BackupLogEntry): void {
   const others = readBackupLog(dataDir).filter(({ createdAtMs }) => createdAtMs !== line.createdAtMs);
   const backups = [line, ...others]

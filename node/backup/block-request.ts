@@ -1,4 +1,7 @@
-/** How `phr backup` gets the blocks of other members: it asks its own node, in a box that only the node's key can make. */
+/**
+ * Lets `phr backup` fetch other members' blocks through its own node, with a request sealed by the node's
+ * key.
+ */
 import {
   CID,
   CryptoError,
@@ -18,7 +21,7 @@ export const BLOCK_REQUEST_LINKS_MAX = 128;
 const REQUEST_BYTES_MAX = 8 * 1024;
 const CONTEXT = utf8('backup-block-request');
 const CONCURRENCY = 8;
-/** An answer takes no further blocks after this size or time. */
+/** No further blocks are added to an answer after this size or time. */
 const ANSWER_BYTES = 4 * 1024 * 1024;
 const ANSWER_MS = 10_000;
 
@@ -32,7 +35,7 @@ export const sealBlockRequest = ({ backend, keys }: Signer, cids: readonly CID[]
   createSelfSealer({ backend, keys }).seal(CONTEXT, encode([...cids]));
 
 /**
- * The first of the requested blocks, at least one, with null for each that no member gave.
+ * Returns as many of the requested blocks as fit, in order, with null for each that no member supplied.
  * @throws ServiceError `forbidden`
  */
 export async function answerBlockRequest(
@@ -42,7 +45,7 @@ export async function answerBlockRequest(
   signal: AbortSignal,
 ): Promise<(Uint8Array | null)[]> {
   const cids = openRequest(signer, request);
-  // The node keeps headers and lists of parts, so that it can tell which blocks an erasure takes along.
+  // The node keeps headers and block lists, so that it can tell which blocks an erasure must delete.
   const get = (cid: CID) => blocks.get(cid, { signal, keep: !isLink(cid, 'raw') }).catch(() => null);
   const answer: (Uint8Array | null)[] = [];
   const endMs = performance.now() + ANSWER_MS;

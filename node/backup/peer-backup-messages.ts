@@ -1,10 +1,10 @@
 import { decode, encode, expectBytes, expectBytesUpTo, expectInteger, expectMap } from '#crypto';
 import { decodeOrMalformed, kindOf, NetworkError } from '../network/network-error.ts';
 
-/** How institutions keep for each other what only one of them has. */
+/** The protocol with which institutions store backups of each other's local data. */
 export const PEER_BACKUP_PROTOCOL = '/phr/safekeeping/1.0.0';
 export const PEER_BACKUP_PAGES = 256;
-/** Of a page, sealed: with a million ways into accounts a page has some 4,000 of them. */
+/** Maximum size of a sealed page. With a million credentials, a page holds about 4,000. */
 export const PEER_BACKUP_PAGE_BYTES_MAX = 7 * 1024 * 1024;
 export const PEER_BACKUP_MESSAGE_BYTES_MAX = PEER_BACKUP_PAGE_BYTES_MAX + 256;
 export const PEER_BACKUP_LIMITS = {
@@ -15,7 +15,7 @@ export const PEER_BACKUP_LIMITS = {
 const REVISION_BYTES = 8;
 
 export type PeerBackupRequest =
-  /** Which revision of each of my pages do you have? */
+  /** Asks which revision of each of the sender's pages the peer has. */
   | { readonly kind: 'revisions' }
   | { readonly kind: 'give'; readonly page: number }
   | { readonly kind: 'keep'; readonly page: number; readonly revision: number; readonly box: Uint8Array };
@@ -54,7 +54,9 @@ export function decodePeerBackupRequest(bytes: Uint8Array): PeerBackupRequest {
   });
 }
 
-/** One for each page, 0 for what is not kept. @throws NetworkError `malformed` */
+/**
+ * Decodes a revision for each page, with 0 for a page that is not stored. @throws NetworkError `malformed`
+ */
 export function decodeRevisions(bytes: Uint8Array): number[] {
   return decodeOrMalformed(() => {
     const { revisions } = expectMap(decode(bytes, PEER_BACKUP_MESSAGE_BYTES_MAX), ['revisions'], 'revisions');

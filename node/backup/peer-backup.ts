@@ -15,13 +15,13 @@ import {
 } from './peer-backup-messages.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 
-/** node | page -> u64 revision | box: what this node keeps for another. */
+/** node | page -> u64 revision | box. The pages that this node stores for other members. */
 const ROW_NAMESPACE = 'kept-for';
-/** node -> u64: how often it had replaced its key when it sent those pages. */
+/** node -> u64. How many times the member had replaced its key when it sent those pages. */
 const KEY_NAMESPACE = 'kept-for-key';
 const CONTEXT = utf8('safekeeping');
 const ROUND_MS = 60_000;
-/** After a change: others follow it mostly, as when a passphrase replaces another. */
+/** Delay after a change, because changes tend to come together, as when one passphrase replaces another. */
 const SETTLE_MS = 1_000;
 const ASK_TIMEOUT_MS = 20_000;
 
@@ -32,13 +32,13 @@ export interface PeerBackupInit {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connected: () => readonly Uint8Array[];
-  /** How often a member has replaced its node key. */
+  /** How many times a member has replaced its node key. */
   readonly keyChangesOf: (node: Uint8Array) => number;
-  /** So many others have to be asked before a page that they do not have counts as new. */
+  /** Number of members that must answer before a page that they lack counts as new. */
   readonly othersNeeded: () => number;
-  /** One request of the peer backup protocol. */
+  /** Sends one request of the peer backup protocol. */
   readonly ask: (node: Uint8Array, request: PeerBackupRequest, signal: AbortSignal) => Promise<Uint8Array>;
-  /** Refuses when so much does not fit on the disk. */
+  /** Rejects if the disk has no room for this many bytes. */
   readonly require: (bytes: number) => Promise<void>;
 }
 
@@ -46,7 +46,7 @@ export interface PeerBackupInit {
 export class PeerBackup {
   readonly #init: PeerBackupInit;
   readonly #task: BackgroundTask;
-  /** Signed by this node itself: another can give an older page, and none that it made. */
+  /** This node signs its pages, so a peer can return an old page but cannot forge one. */
   readonly #boxes: SelfSealer;
   #source: PeerBackupSource | undefined;
   #isSettled = false;
@@ -63,7 +63,7 @@ export class PeerBackup {
     return this.#isSettled;
   }
 
-  /** Whether they have been asked, and something came back. */
+  /** Whether enough members have been asked, and at least one page was restored. */
   get hasRestored(): boolean {
     return this.#isSettled && this.#hasRestored;
   }
@@ -75,7 +75,7 @@ export class PeerBackup {
     return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#source = undefined) };
   }
 
-  /** A member has connected. People may be waiting for accounts that it has. */
+  /** Called when a member connects. Users may be waiting for accounts that it has backed up. */
   wake(): void {
     if (this.#source !== undefined && !this.#isSettled) this.#after(0);
   }
@@ -133,7 +133,9 @@ export class PeerBackup {
     } else this.#after(this.#isSettled ? ROUND_MS : SETTLE_MS);
   }
 
-  /** Brings what is newer here to one other, and takes what is newer there. Gives whether it has answered. */
+  /**
+   * Sends a member the pages that are newer here, and fetches those newer there. Returns whether it answered.
+   */
   async #compare(node: Uint8Array): Promise<boolean> {
     const { ask, logger } = this.#init;
     const signal = this.#task.deadline(ASK_TIMEOUT_MS);
@@ -167,7 +169,7 @@ export class PeerBackup {
       return true;
     } catch (error) {
       if (this.#task.isStopped) return false;
-      // An earlier release keeps nothing for others.
+      // An earlier release does not store peer backups.
       if (error instanceof NetworkError && error.code === 'refused') return true;
       logger.warn({ peer: toHex(node), code: errorCode(error) }, 'accounts-wait');
       return false;

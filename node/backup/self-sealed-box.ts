@@ -1,10 +1,10 @@
 import { CryptoError, openBox, sealBox, type Backend, type NodeKeys } from '#crypto';
 
-/** What a node seals so that it alone can read it again: for its disk, or for others to keep. */
+/** Seals data that only this node can open, for its own disk or for other members to store. */
 export interface SelfSealer {
-  /** @param context what the box must not be moved away from */
+  /** @param context binds the box to its location, so that it cannot be swapped with another */
   seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;
-  /** @throws CryptoError `open-failed`, also for a box that somebody else made */
+  /** @throws CryptoError `open-failed`, including for a box that somebody else sealed */
   open(context: Uint8Array, box: Uint8Array): Uint8Array;
 }
 
