@@ -1,6 +1,9 @@
 import type { ServiceEvent } from '../services/service-types.ts';
 
-/** Passes a node's events to those who watch; a listener that throws does not keep the others from hearing. */
+/**
+ * Publishes a node's events to its subscribers. A listener that throws is removed, and does not affect the
+ * others.
+ */
 export class NodeEventBus {
   readonly #listeners = new Set<(event: ServiceEvent) => void>();
 

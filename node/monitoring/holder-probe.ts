@@ -20,7 +20,7 @@ const MEMBER_FAULTS: ReadonlySet<string> = new Set([
 
 interface Refusal {
   readonly code: string;
-  /** The probe finds this fault, so it also shows when the fault ends. */
+  /** Whether the probe detects this fault, and so also shows when it ends. */
   readonly isProbed: boolean;
   passedProbes: number;
 }
@@ -50,7 +50,7 @@ export class HolderProbe {
     return this.#refusals.get(toHex(node))?.code;
   }
 
-  /** Hears how each real request to a holder ends. */
+  /** Called with the outcome of each real request to a holder. */
   readonly observe = (node: NodeId, error?: unknown): void => {
     const [id, code] = [toHex(node), faultOf(error)];
     if (error === undefined) {
@@ -89,7 +89,7 @@ export class HolderProbe {
       if (before.isProbed || ++before.passedProbes > REAL_REFUSAL_PROBES) this.#refusals.delete(id);
     } catch (error) {
       const code = faultOf(error);
-      // A slow answer is no refusal, and consensus notices a member that has stopped answering.
+      // A slow answer is not a refusal, and consensus notices a member that has stopped answering.
       if (code !== undefined && code !== 'timeout')
         this.#refusals.set(id, { code, isProbed: true, passedProbes: 0 });
     }

@@ -11,7 +11,7 @@ import {
 } from '#consensus/ledger';
 import type { NodeStatus } from '#node/api';
 
-/** How the network keys stand before the block `height`; undefined for a network that can have none. */
+/** The status of the network keys before block `height`; undefined if the network has none. */
 export function networkKeyStatus(get: Get, height: number): NodeStatus['networkKey'] {
   if (rulesAt(get, height) < RULES.networkKey) return undefined;
   const epoch = epochAt(get, height);

@@ -15,7 +15,7 @@ export const OLDER_PROGRAM_DAYS = 30;
 export const OLDER_PROGRAMS_MAX = 200;
 /** So that one account cannot push the others off the list. */
 const ADDRESSES_PER_ACCOUNT_MAX = 8;
-/** Their addresses are those of people's homes. */
+/** The addresses of these roles are those of people's homes, so they are not recorded. */
 const PRIVATE_ROLES: ReadonlySet<string> = new Set(['patient', 'device']);
 
 const programSchema = z.object({

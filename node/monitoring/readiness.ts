@@ -2,7 +2,7 @@
 import { faultBound } from '#consensus';
 import type { NodeStatus } from '#node/api';
 
-/** The requests of which a save consists. */
+/** The requests that make up a save. */
 const SAVING_ROUTES = ['POST /store', 'POST /receipts', 'POST /transactions'];
 
 export const isReady = (status: NodeStatus): boolean =>

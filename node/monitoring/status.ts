@@ -36,9 +36,9 @@ export interface NodeStatusInit {
   mempool: number;
   fork: { height: number; file: Uint8Array } | undefined;
   copies: CopyStatus | undefined;
-  /** What was missing when the node started. */
+  /** The parts that were missing when the node started. */
   lost: readonly LostPart[];
-  /** Whether others gave the accounts back. */
+  /** Whether the accounts were restored from other members. */
   hasAccounts: boolean;
   /** How many folders a restore or a repair has set aside. */
   setAside?: number;
@@ -56,7 +56,10 @@ export interface NodeStatusInit {
   rules: ReturnType<RulesVersionGate['status']> & { heard(node: Uint8Array): PeerVersion | undefined };
 }
 
-/** The node's status as its API and dashboard give it: counts, ids and names of institutions, nothing of people. */
+/**
+ * Builds the status for the API and dashboard. It has counts, ids and institutions' names, but no personal
+ * data.
+ */
 export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
   const { consensus } = init;
   const validators = init.nodes.map((node) => validatorStatus(node, init));
@@ -83,7 +86,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     stateRoot: toHex(init.stateRoot),
     timeMs: init.head.time,
     round: consensus.round,
-    // A node that may have forgotten what it signed is at work in all but its votes; an operator has to see that.
+    // A node that may have lost votes does everything except vote, which the operator needs to see.
     phase: isOutdated || (consensus.abstains && !consensus.syncing) ? 'not-voting' : consensus.phase,
     condition: conditionOf(
       init,
@@ -169,16 +172,17 @@ function conditionOf(
   isOutdated: boolean,
   canDecide: boolean,
 ): NodeStatus['condition'] {
-  // The network went on, this node can not: for whoever uses it that is a stop, and nothing it could catch up with.
+  // The network has moved on to unknown rules. This node cannot catch up, so for its users it has stopped.
   if (isOutdated) return 'stopped';
-  // Without the older blocks it decides, and lacks records and lists.
+  // A node without the older blocks can vote, but lacks records and directory lists.
   if (syncing || joining !== undefined) return 'syncing';
   if (!canDecide || isStalled === true || sinceCommitMs > BLOCK_OVERDUE_MS) return 'stopped';
-  // Until it votes again nobody else can be spared: an operator waits for it before the next disk may fail.
+  // Until this node votes again, the network tolerates one fault fewer, so operators must not see it as
+  // working.
   return recalls ? 'syncing' : 'working';
 }
 
-/** Whether a part that was missing at the start is whole again. */
+/** Whether a part that was missing at start-up has been restored. */
 function isBack(part: LostPart, { consensus, copies, hasAccounts }: NodeStatusInit): boolean {
   switch (part) {
     case 'ledger':

@@ -51,7 +51,7 @@ export class WriteProbe {
     return this.#missing === undefined ? undefined : { part: this.#missing, code: 'ENOENT' };
   }
 
-  /** Hears of every write to the block store that fails. */
+  /** Called for every failed write to the block store. */
   readonly failed = (error: unknown): void => {
     if (!(error instanceof StorageError) || error.code !== 'write-failed') return;
     this.#isStoreSuspect = true;
