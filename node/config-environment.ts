@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** One value of the configuration, under its name in the file (`api.port`) and in the environment (`PHR_API_PORT`). */
+/** One setting, with its name in the file (`api.port`) and in the environment (`PHR_API_PORT`). */
 export interface ConfigSetting {
   readonly name: string;
   readonly variable: string;
@@ -10,7 +10,7 @@ export interface ConfigSetting {
 }
 
 const PREFIX = 'PHR_';
-/** Letters that a misspelt name may be away from the right one. */
+/** Maximum edit distance at which an unknown name counts as a misspelt setting. */
 const TYPO_LETTERS_MAX = 2;
 const Field = z.object({
   type: z.string().optional(),
@@ -19,7 +19,7 @@ const Field = z.object({
   properties: z.record(z.string(), z.unknown()).optional(),
 });
 
-/** Every value that a schema knows, those of its sections included. */
+/** Lists every setting in a schema, including those in nested sections. */
 export function listSettings(schema: z.ZodType): ConfigSetting[] {
   return settingsIn(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), '');
 }
@@ -35,9 +35,10 @@ function settingsIn(schema: unknown, section: string): ConfigSetting[] {
 }
 
 /**
- * What the environment sets, laid over what the file says.
+ * Overlays the environment's settings on the file's.
  *
- * @returns the value to check, the variables that were used by the name of their setting, and misspelt ones
+ * @returns the merged value, the variables that were used (by setting name), and an issue for each misspelt
+ * one
  */
 export function withEnvironment(
   fromFile: unknown,
@@ -63,7 +64,9 @@ export function withEnvironment(
   return { value, variables, issues };
 }
 
-/** Texts are taken as they are, everything else as JSON; a list may also be texts between commas. */
+/**
+ * Strings are used as they are, and other types are parsed as JSON. A list may also be separated by commas.
+ */
 function parseSettingValue({ type }: ConfigSetting, text: string): unknown {
   if (type === 'string') return text;
   try {
@@ -79,7 +82,7 @@ function put(target: Record<string, unknown>, [key = '', ...rest]: string[], val
     return;
   }
   const section = (target[key] ??= {});
-  // Anything else in the place of a section is refused by the schema.
+  // If a section is not an object, the schema rejects it later.
   if (isSection(section)) put(section, rest, value);
 }
 
@@ -87,8 +90,8 @@ const isSection = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /**
- * The setting that a wrong name most likely means. Names that resemble none are somebody else's: Kubernetes, for one, sets
- * `PHR_SERVICE_HOST` beside a service called phr.
+ * The setting that an unknown name most likely means. A name that resembles no setting belongs to another
+ * program: Kubernetes, for example, sets `PHR_SERVICE_HOST` for a service called phr.
  */
 function findMisspelledName(variable: string, settings: readonly ConfigSetting[]): string | undefined {
   const [nearest] = settings
@@ -100,7 +103,7 @@ function findMisspelledName(variable: string, settings: readonly ConfigSetting[]
   return nearest && (isInSection || nearest.letters <= TYPO_LETTERS_MAX) ? nearest.variable : undefined;
 }
 
-/** Levenshtein's distance. */
+/** The Levenshtein distance. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (const [i, letter] of a.split('').entries()) {

@@ -8,8 +8,9 @@ import { withEnvironment } from './config-environment.ts';
 export { listSettings } from './config-environment.ts';
 
 /**
- * The configuration of one node: a JSON file and the environment over it, parsed once to a frozen object. Nothing else
- * reads files of settings or the environment. Unknown keys are refused, so that a misspelt limit is not silently the default.
+ * A node's configuration: a JSON file, overridden by the environment and parsed once into a frozen object. No
+ * other module reads settings files or the environment. Unknown keys are rejected, so that a misspelt limit
+ * does not silently keep its default.
  */
 export const CONFIG_FILE_BYTES_MAX = 64 * 1024;
 export const LISTEN_ADDRESSES_MAX = 8;
@@ -254,10 +255,10 @@ export const configSchema = z
 type ParsedConfig = z.infer<typeof configSchema>;
 type DeepReadonly<T> = T extends object ? { readonly [K in keyof T]: DeepReadonly<T[K]> } : T;
 
-/** A checked configuration; every path is absolute. */
+/** A validated configuration, in which every path is absolute. */
 export type Config = DeepReadonly<ParsedConfig>;
 
-/** What a config file may say: the same with every default left out. */
+/** The contents of a configuration file, in which settings with defaults are optional. */
 export type ConfigInput = z.input<typeof configSchema>;
 
 export const CONFIG_ERROR_CODES = [
@@ -268,7 +269,7 @@ export const CONFIG_ERROR_CODES = [
 ] as const;
 export type ConfigErrorCode = (typeof CONFIG_ERROR_CODES)[number];
 
-/** A configuration that cannot be used. `issues` name fields and what was expected of them, one text each. */
+/** An unusable configuration. Each entry of `issues` names a field and what was expected of it. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   readonly code: ConfigErrorCode;
@@ -281,7 +282,7 @@ export class ConfigError extends Error {
 }
 
 /**
- * Reads and checks a config file, with what the environment sets.
+ * Reads and validates a configuration file, with the environment's overrides.
  *
  * @throws ConfigError `config-unreadable`, `config-malformed` (not JSON, too long), `config-invalid`
  */
@@ -290,7 +291,8 @@ export function loadConfig(file: string): Config {
 }
 
 /**
- * The configuration, and where it comes from: the file's own value, and the variables that took the place of parts of it.
+ * Loads the configuration together with its sources: the file's contents and the variables that override
+ * them.
  *
  * @throws ConfigError as `loadConfig`
  */
@@ -321,10 +323,10 @@ export function traceConfig(file: string): {
 }
 
 /**
- * Checks a configuration value and freezes it, paths resolved against `baseDir`. A wrong field is named with the
- * variable that set it.
+ * Validates and freezes a configuration, resolving paths against `baseDir`. An invalid field is reported with
+ * the variable that set it, if any.
  *
- * @throws ConfigError `config-invalid` with one issue for each wrong field
+ * @throws ConfigError `config-invalid` with one issue for each invalid field
  */
 export function parseConfig(
   value: unknown,
@@ -371,8 +373,8 @@ export function parseConfig(
 }
 
 /**
- * A development network's keys are computed from a public seed: such a genesis or key on a real node, or a real key in
- * a development network, is refused before anything starts.
+ * Refuses to mix development and real networks, because a development network's keys come from a public seed.
+ * The genesis and the node key must both be of the kind that the configuration names.
  *
  * @throws ConfigError `devnet-mismatch`
  */
@@ -392,7 +394,7 @@ export function dataLayout(dataDir: string): {
   ledger: string;
   journal: string;
   blocks: string;
-  /** Wrapped roots of the people who sign in here. */
+  /** The wrapped root keys of the people who sign in here. */
   accounts: string;
 } {
   return {

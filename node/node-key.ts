@@ -43,7 +43,10 @@ export interface NodeKey {
 export interface KeyLineage {
   /** The member's id, which is the hash of its first keys. */
   readonly institution: Uint8Array;
-  /** The roots that it replaced, oldest first, back to the last one that was lost. They sign nothing. */
+  /**
+   * The roots that it replaced, oldest first, back to the last one that was lost. They are never used to
+   * sign.
+   */
   readonly formerRoots: readonly Uint8Array[];
 }
 
@@ -74,7 +77,8 @@ export class NodeKeyError extends Error {
 }
 
 /**
- * Writes a new key file, mode 0600, synced to disk. Never overwrites: a lost key is a lost validator.
+ * Writes a new key file with mode 0600 and syncs it. It never overwrites, since a lost key is a lost
+ * validator.
  *
  * @throws NodeKeyError `key-exists`, `key-unwritable`
  */
@@ -96,7 +100,7 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
     throw new NodeKeyError(exists ? 'key-exists' : 'key-unwritable', file, { cause });
   }
   try {
-    // The umask may have taken owner bits away, never added any for others.
+    // The umask may have removed the owner's bits; it cannot have added any for others.
     chmodSync(file, 0o600);
     writeSync(descriptor, `${text}\n`);
     fsyncSync(descriptor);
@@ -108,16 +112,16 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
     writeFileSync(unusedMarkerPath(file), markerContent(key.root), { mode: 0o600 });
 }
 
-/** Lies beside a key from when it is made until its node starts for the first time. */
+/** A marker file that exists from a key's creation until its node first starts. */
 const unusedMarkerPath = (file: string): string => `${file}.unused`;
 
-/** Names the key without telling it: the mark of another key says nothing of this one. */
+/** Identifies the key without revealing it, so that another key's marker does not count. */
 const markerContent = (root: Uint8Array): string => `${createHash('sha256').update(root).digest('hex')}\n`;
 
 /**
- * True once in the life of a key: at the first start since `createNodeKeyFile` made it, when it can have signed nothing.
- * The mark is gone from the disk before this returns true. Never throws: without a mark, or with one that cannot be
- * removed, the key counts as used.
+ * Returns true only at the first start after `createNodeKeyFile`, when the key cannot have signed anything.
+ * The marker is durably deleted first. Never throws: if the marker is missing or cannot be deleted, the key
+ * counts as used.
  */
 export function consumeUnusedKeyMarker(file: string, root: Uint8Array): boolean {
   try {

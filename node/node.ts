@@ -37,7 +37,10 @@ export type { NodeInit } from './startup/node-context.ts';
 
 /** Watchers get a fresh status at least this often. */
 const STATUS_MS = 1_000;
-/** And after blocks not more often: a busy network makes dozens a second, and a status takes as long as a small one of them. */
+/**
+ * Minimum interval between statuses after blocks. A busy network commits dozens of blocks a second, and
+ * building a status costs as much as a small one.
+ */
 const STATUS_PAUSE_MS = 100;
 /** Indexes and record numbering process the blocks of this interval together. Their readers do not wait for it. */
 const FOLLOW_PAUSE_MS = 200;
@@ -51,8 +54,8 @@ export interface PhrNode {
 }
 
 /**
- * Makes a node: locks and opens its data directory, restores the newest state, wires network, consensus, proxy and
- * services. Nothing is on the network before `start`.
+ * Creates a node: locks and opens its data directory, restores the newest state, and wires up the network,
+ * consensus, proxy and services. It does not touch the network before `start`.
  *
  * @throws StartRefused `not-a-member` | `store-…`; StorageError `locked` and others
  */
@@ -216,7 +219,7 @@ class RunningNode implements PhrNode {
     await network.start();
     await this.#monitor.start();
     this.#work = this.#begin();
-    // The first state may take minutes to come, and people are to see how far it is.
+    // The first snapshot may take minutes, so do not wait for it: the API must be up to show its progress.
     if (application.height > 0) await this.#work;
     else this.#work.catch((error: unknown) => this.#fail(error));
   }
@@ -305,7 +308,7 @@ class RunningNode implements PhrNode {
       oracle.committed(transaction, header.time);
       isAboutBlocks ||= retentionEffects(transaction, hash, application.state).length > 0;
     }
-    // What is to be kept or to go does not wait for other blocks.
+    // Retention handles such a block at once, without the usual batching delay.
     if (isAboutBlocks) retention.wake();
     this.#followChain(isMaintenanceHeight(header.height + 1));
     const proposer = application.validatorsAt(header.height)[header.proposer];
@@ -336,13 +339,13 @@ class RunningNode implements PhrNode {
     repair.committed();
   }
 
-  /** Members in reach, this node included while it is one. */
+  /** The number of reachable members, including this node if it is a member. */
   #inReach(): number {
     const near = [this.#context.keys.id, ...this.#parts.network.connected()];
     return this.#parts.roster.members().filter(({ id }) => near.some((one) => equalBytes(one, id))).length;
   }
 
-  /** Hangs up on whoever left, dials whoever is to join, as soon as the block says so. */
+  /** Disconnects members that have left and dials those that are joining, as soon as a block says so. */
   #followMembers(): void {
     const { network, roster } = this.#parts;
     const peers = roster.peers();
@@ -363,7 +366,7 @@ class RunningNode implements PhrNode {
     const status = (): NodeStatus => this.#status();
     this.#events.emit({
       kind: 'status',
-      // Made for who reads it.
+      // Built only if a listener reads it.
       get status() {
         return status();
       },
