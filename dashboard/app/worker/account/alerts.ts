@@ -129,10 +129,7 @@ export async function pendingAlertKinds(context: WorkerContext): Promise<Alert['
 async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[]> {
   const { client } = context.signedIn();
   const { id: me } = client.keys;
-  const [index, own] = await Promise.all([
-    careIndex(context),
-    stateMark(client, [stateKeys.recovery(me)]),
-  ]);
+  const [index, own] = await Promise.all([careIndex(context), stateMark(client, [stateKeys.recovery(me)])]);
   const flagged = index.patients.filter(({ facts }) => facts.hasSecurityNotice);
   const left = index.patients.filter(({ facts }) => facts.isClosed ?? facts.own?.mayObject);
   const ties = [...index.teams, ...left].map(({ id }) => id).join();
