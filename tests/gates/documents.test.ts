@@ -13,11 +13,18 @@ import {
 } from './document-checks.ts';
 import { ROOT } from './planted-tree.ts';
 
-const DOCUMENTS = ['.', 'docs', 'consensus', 'consensus/ledger', 'crypto', 'tests/vectors/crypto'].flatMap(
-  (folder) =>
-    readdirSync(join(ROOT, folder))
-      .filter((name) => name.endsWith('.md'))
-      .map((name) => join(folder, name)),
+const DOCUMENTS = [
+  '.',
+  'docs',
+  'consensus',
+  'consensus/ledger',
+  'consensus/ledger/spec',
+  'crypto',
+  'tests/vectors/crypto',
+].flatMap((folder) =>
+  readdirSync(join(ROOT, folder))
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => join(folder, name)),
 );
 /** What commands make, and no checkout has. */
 const MADE = /(?:^|\/)(?:node\.key|config\.json|institution\.json)$/;

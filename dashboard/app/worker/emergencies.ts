@@ -145,7 +145,7 @@ export async function tryOpenEmergencyReason(
   }
 }
 
-/** The ledger's rules (LEDGER.md, Kinds), so that no button is shown that it would refuse. */
+/** Mirrors the rules in consensus/ledger/spec/TRANSACTIONS.md, so that no button offers what the ledger refuses. */
 function allowedActions(
   reader: Person,
   one: Emergency & { phase: EmergencyPhase },

@@ -1,7 +1,7 @@
 import { concatBytes, DOMAIN, sha256, utf8 } from '#crypto';
 
 /**
- * The authenticated map as LEDGER.md describes it, written as plainly as possible: no persistence, no caching, every
+ * The authenticated map as STATE.md describes it, written as plainly as possible: no persistence, no caching, every
  * root from scratch. Shares no code with consensus/ledger/map.
  */
 export function naiveRoot(map: ReadonlyMap<string, Uint8Array>): Uint8Array {

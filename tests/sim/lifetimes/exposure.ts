@@ -1,7 +1,7 @@
 /**
  * The other half of the reference model: which entries a person may be able to open with every key that she ever held.
  *
- * "Whoever got a secret reads that generation and all earlier ones for good" (LEDGER.md), so for each scope that is all
+ * Whoever got a secret can always read that generation and all earlier ones (CARE-TEAMS.md), so for each scope that is all
  * entries up to some number. When her right ends, the number is fixed by the next write of somebody with the full scope.
  * Until then "devices and summary teams write under the old keys" (THREAT-MODEL.md).
  */

@@ -59,7 +59,7 @@ export const ACCOUNT_ACTS: Acts = {
       hasAccount(model, name) &&
       hasOffice(model, name) &&
       model.suspended.size < 2 &&
-      // Before version 5 the patient's suspension stops her care (LEDGER.md, "Versions").
+      // Before version 5 the patient's suspension stops her care (consensus/ledger/spec/VERSIONS.md).
       (name !== 'pat' || model.rules >= 5),
     apply: (model, name) => model.suspended.add(name),
     run: (world, _model, name) => world.suspend(name),

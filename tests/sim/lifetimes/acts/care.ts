@@ -10,7 +10,7 @@ function enrol(model: Model, by: string): void {
   Object.assign(model, { patient: 'card-only', hasCard: true, emergencyAccess: 'box', summaryMayLag: true });
   model.registered.add(by);
   model.enrolledBy = by;
-  // LEDGER.md, "Who can read what": the desk reads the generation in which it wrote her name.
+  // CARE-TEAMS.md, "Who can read what": the desk reads the generation in which it wrote her name.
   model.exposure.follow(by, 'full', model.day);
 }
 
@@ -259,7 +259,7 @@ export const CARE_ACTS: Acts = {
     when: (model, by) => model.rules >= 4 && model.readsAll(by) && !model.isClosed,
     apply(model) {
       Object.assign(model, { isClosed: true, hasCard: false });
-      // Before version 5 a deposit outlives the patient (LEDGER.md, "Versions").
+      // Before version 5 a deposit outlives the patient (consensus/ledger/spec/VERSIONS.md).
       if (model.rules < 5 && model.emergencyAccess === 'deposit') return;
       Object.assign(model, { emergencyAccess: 'off', emergency: undefined });
     },

@@ -144,7 +144,7 @@ async function checkNewestFile({ world, model, client }: Reader): Promise<void> 
 async function checkOutsider({ world, model, name, client, isOnNewDevice }: Reader): Promise<void> {
   const found = await unlessRefused(world.read(client, { patient: world.patient, months: monthsOf(model) }));
   must(!found?.tokens.length, 'an outsider reads', found?.tokens.join());
-  // LEDGER.md lets somebody write who is appointed and waits for the keys, or has enrolled her within the hour.
+  // The ledger lets somebody write who is appointed and waits for the keys, or has enrolled her within the hour.
   if (isOnNewDevice || name === 'pat' || name === model.enrolledBy || model.roleOf(name)) return;
   must(!(await unlessRefused(world.write(client, 'allergy', 'zqforbidden'))), 'an outsider writes');
 }

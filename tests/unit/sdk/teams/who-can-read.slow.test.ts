@@ -1,4 +1,4 @@
-/** The table "Who can read what" of LEDGER.md. Each party gets everything that it could see. */
+/** The table "Who can read what" of CARE-TEAMS.md. Each party gets everything that it could see. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { linkOf, sealLockedBox } from '#crypto';
 import { lockedReaders } from '#consensus/ledger';
