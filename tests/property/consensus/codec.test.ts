@@ -75,7 +75,7 @@ const anyMessage: fc.Arbitrary<UnverifiedMessage<BlockBody>> = fc.oneof(
     .map(([vote, block, prepares]) => ({ kind: 'round-change' as const, vote, block, prepares })),
 );
 
-test('a message, a journal record and evidence come back as they were', () => {
+test('a message, a journal record and evidence survive a round trip', () => {
   fc.assert(
     fc.property(anyMessage, anyVote('commit'), (message, vote) => {
       expect(decodeMessage(encodeMessage(message))).toEqual(message);
@@ -88,7 +88,7 @@ test('a message, a journal record and evidence come back as they were', () => {
   );
 });
 
-test('a flipped byte is another message or none, never the same one', () => {
+test('a flipped byte gives a different message or a decoding error', () => {
   fc.assert(
     fc.property(anyMessage, fc.nat(), fc.integer({ min: 1, max: 255 }), (message, at, flip) => {
       const bytes = encodeMessage(message).slice();
@@ -123,7 +123,7 @@ test('random bytes are refused with a code', () => {
   );
 });
 
-test('a signature covers every field of the vote, the chain among them', () => {
+test('a signature covers every field of the vote, and the chain id', () => {
   const [chain, otherChain] = [sha256(new Uint8Array([1])), sha256(new Uint8Array([2]))];
   fc.assert(
     fc.property(anyVote('commit'), hash32, (vote, hash) => {

@@ -16,7 +16,7 @@ import { backend, person, standardConsortium } from '../../unit/ledger/consortiu
 import { naiveRoot } from './naive-map.ts';
 import { fc } from '../../seeded.ts';
 
-/** Steps that may or may not apply, whatever came before. */
+/** Random steps, each of which may or may not apply. */
 const STEPS = [
   ['maria', 'assignment.end', 'alice'],
   ['north-admin-1', 'assignment.create', 'alice'],
@@ -56,7 +56,7 @@ function wireOf(chain: ReturnType<typeof standardConsortium>, one: Step, i: numb
   return chain.sign(sender, kind, { person: person('carol').id, reason: null });
 }
 
-/** Plays the steps on a chain; what is refused is left out. Gives the blocks and their contexts. */
+/** Runs the steps on a chain, skipping those that are refused. Returns the blocks and their contexts. */
 function play(steps: Step[]) {
   const chain = standardConsortium();
   const start = chain.state;
@@ -115,7 +115,7 @@ describe('the ledger', () => {
     );
   });
 
-  test('a proposer selects a block that every validator accepts, from any pile of transactions', () => {
+  test('a proposer selects a block that every validator accepts, from any set of transactions', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 14 }), (steps) => {
         const chain = standardConsortium();
@@ -132,7 +132,7 @@ describe('the ledger', () => {
     );
   });
 
-  test('counted lists have no gaps and nothing behind their end', () => {
+  test('counted lists have no gaps and no items past their end', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const { chain } = play(steps);
@@ -148,7 +148,7 @@ describe('the ledger', () => {
     );
   });
 
-  test('never throws for what is in a transaction, and never applies what was changed after signing', () => {
+  test('never throws on a transaction’s content, and never applies one that was changed after signing', () => {
     const chain = standardConsortium();
     const wire = chain.sign('alice', 'record.anchor', chain.anchor('alice', 'maria', { fuzzed: ['x', 'y'] }));
     fc.assert(

@@ -4,7 +4,7 @@ import { LedgerError, LedgerState, restoreState, verifyProof } from '#consensus/
 import { naiveRoot } from './naive-map.ts';
 import { fc } from '../../seeded.ts';
 
-/** Keys out of few bits at the start, in the middle and at the end, so that many share long prefixes. */
+/** Keys that vary in only a few bits at the start, middle and end, so that many share long prefixes. */
 const key = fc
   .record({ first: fc.nat(3), middle: fc.nat(1), last: fc.nat(7), at: fc.constantFrom(1, 15, 30) })
   .map(({ first, middle, last, at }) => {
@@ -35,7 +35,7 @@ function both(all: Batch[]): { state: LedgerState; map: Map<string, Uint8Array> 
   return { state, map };
 }
 
-/** A state with keys that are there and keys that are not. */
+/** A state, with some keys that are present and some that are absent. */
 const populated = fc
   .record({ all: batches, absent: fc.array(anyKey, { maxLength: 4 }), first: fc.tuple(anyKey, value) })
   .map(({ all, absent, first }) => {
@@ -47,7 +47,7 @@ const populated = fc
   });
 
 describe('the authenticated map', () => {
-  test('has the root and the content of a dumb map, whatever was put and removed', () => {
+  test('has the same root and content as a naive map, after any puts and removals', () => {
     fc.assert(
       fc.property(batches, (all) => {
         const { state, map } = both(all);
@@ -61,7 +61,7 @@ describe('the authenticated map', () => {
     );
   });
 
-  test('does not depend on the order or the batches in which it came about', () => {
+  test('does not depend on the order or batching of its updates', () => {
     fc.assert(
       fc.property(batches, (all) => {
         const { state, map } = both(all);
@@ -74,7 +74,7 @@ describe('the authenticated map', () => {
     );
   });
 
-  test('never changes a version that was handed out', () => {
+  test('never modifies an earlier version', () => {
     fc.assert(
       fc.property(batches, batch, (all, next) => {
         const { state, map } = both(all);
@@ -94,7 +94,7 @@ describe('the authenticated map', () => {
 });
 
 describe('proofs', () => {
-  test('show every key asked for as it is, present or absent, in one proof', () => {
+  test('show each requested key as present or absent, in one proof', () => {
     fc.assert(
       fc.property(populated, ({ state, map, keys, missing }) => {
         const asked = [...keys.slice(0, 8), ...missing];
@@ -106,7 +106,7 @@ describe('proofs', () => {
     );
   });
 
-  test('of the empty state show that nothing is there', () => {
+  test('of the empty state show every key as absent', () => {
     const empty = new LedgerState(null);
     const k = new Uint8Array(32);
     expect(verifyProof(empty.root, empty.prove([k]), [k]).get(toHex(k))).toBeUndefined();
@@ -134,7 +134,7 @@ describe('proofs', () => {
     );
   });
 
-  test('for one set of keys say nothing of another key', () => {
+  test('for one set of keys give no false answer about another key', () => {
     fc.assert(
       fc.property(populated, ({ state, map, keys }) => {
         const [asked, ...others] = keys;
@@ -162,7 +162,7 @@ describe('proofs', () => {
         fc.pre(asked !== undefined && !map.has(toHex(stranger)));
         const hex = toHex(asked);
         const original = map.get(hex);
-        // Whoever shows another state, however near, shows another root.
+        // A proof from any other state, however similar, has another root.
         const without = state.with([[asked, null]]);
         expect(() => verifyProof(state.root, without.prove([asked]), [asked])).toThrow(LedgerError);
         const renamed = without.with([[stranger, original ?? forged]]);
@@ -175,9 +175,9 @@ describe('proofs', () => {
     );
   });
 
-  test('of absence cannot be made out of the honest pieces of the tree', () => {
-    // Every well-formed proof with the right root is some pruning of the one tree. Prune all that can be pruned:
-    // the answer for a present key is its value, or the proof does not cover it; never absence.
+  test('of absence cannot be assembled from real parts of the tree', () => {
+    // Every well-formed proof with the right root is a pruning of the same tree. Try every pruning: a present key
+    // either has its value or is not covered, and is never absent.
     const rows = Array.from({ length: 8 }, (_, i): [Uint8Array, Uint8Array] => {
       const k = new Uint8Array(32);
       k[0] = (i * 37) & 0xff;
@@ -193,7 +193,7 @@ describe('proofs', () => {
     }
   });
 
-  test('a leaf that shows the absence of others never stands for its own key', () => {
+  test('a leaf that proves another key absent does not prove its own key', () => {
     const present = new Uint8Array(32);
     const absent = new Uint8Array(32).fill(1);
     const state = new LedgerState(null).with([[present, Uint8Array.of(5)]]);

@@ -4,7 +4,10 @@ import { epochAt, readEpoch, readPerson, readSchedule, type Epoch } from '#conse
 import { Consortium, INSTITUTIONS, node, person } from '../../unit/ledger/consortium.ts';
 import { fc } from '../../seeded.ts';
 
-/** Any acts of any administrators in any order: who belongs follows from voices counted here anew, and by nothing else. */
+/**
+ * Runs random actions of random administrators, and checks that membership follows only from an independent count of
+ * the votes.
+ */
 const NAMES = [...INSTITUTIONS, 'fifth', 'sixth'] as const;
 type Name = (typeof NAMES)[number];
 
@@ -41,7 +44,7 @@ const rally = fc
       ([1, 2] as const).map((which) => ({ act: { kind: 'vote' as const, of: 0 }, by, which, ahead: 1 })),
     ),
   );
-/** A proposal with the votes right behind it: left to chance, some thirty chains see hardly a change. */
+/** A proposal followed directly by its votes. With purely random steps, thirty chains would see hardly any change. */
 const campaign = fc.tuple(step, rally).map(([{ by, which, ahead }, votes]) => [
   {
     act: { kind: 'admit' as const, of: which === 1 ? ('fifth' as const) : ('sixth' as const) },
@@ -96,7 +99,7 @@ function send(chain: Consortium, told: Told[], { act: one, by, which, ahead }: S
   }
 }
 
-/** Members of the height with two administrators each who have spoken and are active now. */
+/** Counts the members at a height that have the votes of two currently active administrators. */
 function agreeing(
   chain: Consortium,
   voices: ReadonlySet<string>,
@@ -112,7 +115,7 @@ function agreeing(
   return { agree, n: members.length };
 }
 
-test('epochs follow the voices: more than two thirds, one institution at a time, never below four, no index twice', () => {
+test('membership changes only with more than two thirds of the votes, one institution at a time, never below four, and never reuses an index', () => {
   let changes = 0;
   fc.assert(
     fc.property(steps, (all) => {
@@ -125,7 +128,7 @@ test('epochs follow the voices: more than two thirds, one institution at a time,
         if (last.number === before.number) continue;
         changes++;
         expect(last.number).toBe(before.number + 1);
-        // a decision in block d counts from d+2 on, and only when the change before it is in force
+        // A decision in block d takes effect at d+2 at the earliest, and only after the previous change is in force.
         expect(last.fromHeight).toBeGreaterThanOrEqual(chain.height + 2);
         expect(before.fromHeight).toBeLessThanOrEqual(chain.height);
         const [old, now] = [before.members, last.members].map(

@@ -7,11 +7,11 @@ import { fc } from '../../seeded.ts';
 const maria = person('maria').id;
 const idOf = (name: string): Uint8Array => person(name).id;
 
-/** What a device, honest or not, and a doctor beside it may anchor. */
+/** An anchor from a doctor, or from a device that may be dishonest. */
 const step = fc.record({
   by: fc.constantFrom('gateway', 'gateway', 'gateway', 'alice'),
   count: fc.integer({ min: 1, max: 3 }),
-  /** The others replace all that is provisional, or one less, one that stays in its stead, or one twice. */
+  /** The other values replace all provisional records, omit one, name a permanent one instead, or name one twice. */
   how: fc.constantFrom(
     'provisional',
     'provisional',
@@ -24,7 +24,7 @@ const step = fc.record({
   ),
 });
 
-/** A record that the model has, with the tag by which the index has it. */
+/** A record in the model, with the tag under which it is indexed. */
 interface Known {
   readonly by: string;
   readonly record: Uint8Array;
@@ -39,7 +39,7 @@ function replacedIn(how: string, standing: readonly Known[], staying: readonly K
   return how === 'other' ? [...rest, ...staying.slice(0, 1)] : [...standing];
 }
 
-test('whatever is anchored and replaced, just the provisional records of the device go, and all that stays is found', () => {
+test('after any anchors and replacements, only the device’s provisional records are removed and all others can be found', () => {
   const start = standardConsortium();
   start.state = start.state.with([[stateKeys.rules(), encode([3, 1, 3])]]);
   const first: Known = { by: 'gateway', record: recordId('r2', 'gateway'), tag: tag16('a') };
@@ -65,7 +65,7 @@ test('whatever is anchored and replaced, just the provisional records of the dev
         const replaces = named.map(({ record, tag }) => ({ record, tag }));
         const result = chain.send(by, 'record.anchor', replaces.length === 0 ? body : { ...body, replaces });
         const isGood = replaces.length === 0 || (isDevice && how === 'replaces');
-        // Of one alone, the last twice and nothing else is that one.
+        // With a single provisional record, 'twice' names just that record, which is valid.
         if (!isGood && !(isDevice && how === 'twice' && standing.length === 1)) {
           expect(['provisional-wrong', 'duplicate']).toContain(result);
           expect(toHex(chain.state.root)).toBe(root);

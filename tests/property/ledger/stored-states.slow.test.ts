@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { concatBytes, sha256, toHex, utf8 } from '#crypto';
 import { LedgerState, StoredStates, type StateChange } from '#consensus/ledger';
 
-/** Draws that follow from the seed. */
+/** A seeded random number generator. */
 class Draws {
   #state: number;
 
@@ -20,7 +20,7 @@ class Draws {
   }
 }
 
-/** Pages in memory: one that is read after it was said to be obsolete is missed. */
+/** An in-memory page store. Reading a page after it was declared obsolete fails the test. */
 class Pages {
   readonly held = new Map<number, Uint8Array>();
   #last = 0;
@@ -35,10 +35,10 @@ class Pages {
 const KEYS_PROVEN = 20;
 const STEPS = 40;
 
-/** Keys and values in order, brief enough to be compared often. */
+/** A digest of the keys and values in order, which is cheap to compare. */
 const digestOf = (state: LedgerState): string => toHex(sha256(concatBytes(...[...state.entries()].flat())));
 
-/** Some keys have long prefixes in common, as somebody who looks for them could make them, and some values are large. */
+/** Generates changes. Some keys share long prefixes, as an attacker could arrange, and some values are large. */
 class History {
   readonly #draws: Draws;
   readonly #isCrowded: boolean;
@@ -58,7 +58,7 @@ class History {
     return key;
   }
 
-  /** @param removed how many of ten */
+  /** @param removed the share of removals, in tenths */
   changes(count: number, removed: number): StateChange[] {
     const draws = this.#draws;
     const changes = Array.from({ length: count }, (): StateChange => {
@@ -79,13 +79,13 @@ test.each([
   ['two', true, 0],
   ['three', true, 100_000],
   ['four', false, Number.POSITIVE_INFINITY],
-])('a state in pages is the same state, whatever happened to it: %s', (seed, isCrowded, heldWeightMax) => {
+])('a paged state equals the in-memory state after any changes: %s', (seed, isCrowded, heldWeightMax) => {
   const draws = new Draws(seed);
   const history = new History(draws, isCrowded);
   const pages = new Pages();
   const states = new StoredStates(pages, new Uint8Array(0), heldWeightMax);
   let [state, plain] = [states.open(), new LedgerState(null)];
-  /** What is being stored, while newer states come. */
+  /** The state that is being stored while newer states arrive. */
   let storing = plain;
   const expectSame = (one: LedgerState, other: LedgerState): void => {
     expect(toHex(one.root)).toBe(toHex(other.root));
@@ -129,11 +129,11 @@ test.each([
   states.begin(state);
   write(Number.POSITIVE_INFINITY);
   expect(toHex(state.root)).toBe('00'.repeat(32));
-  // Nothing is left behind by all of this.
+  // No page has leaked.
   expect(pages.held.size).toBe(0);
 });
 
-/** The page with the top of the state after these steps, each of which is stored. */
+/** The root page after applying and storing each of these steps. */
 function topPageOf(steps: readonly StateChange[][]): string {
   const pages = new Pages();
   const states = new StoredStates(pages, new Uint8Array(0), 0);
@@ -144,7 +144,7 @@ function topPageOf(steps: readonly StateChange[][]): string {
   return toHex([...pages.held.values()].at(-1) ?? new Uint8Array(0));
 }
 
-test('a page that was changed key by key is the one that all its keys make', () => {
+test('a page that is updated key by key equals one that is built from all its keys', () => {
   const draws = new Draws('key by key');
   for (let round = 0; round < 60; round++) {
     const history = new History(draws, round % 2 === 0);

@@ -6,7 +6,7 @@ import { fc } from '../../seeded.ts';
 
 const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
-test('a leaf is hashed as the SHA-256 of #crypto would hash it', () => {
+test('a leaf’s hash matches the reference implementation', () => {
   fc.assert(
     fc.property(bytes32, fc.uint8Array({ maxLength: 300 }), (key, value) => {
       const { root } = new LedgerState(null).with([[key, value]]);
@@ -16,7 +16,7 @@ test('a leaf is hashed as the SHA-256 of #crypto would hash it', () => {
   );
 });
 
-test('a branch is hashed as the SHA-256 of #crypto would hash it, for every bit', () => {
+test('a branch’s hash matches the reference implementation, for every bit', () => {
   for (let bit = 0; bit < 256; bit++) {
     const left = sha256(Uint8Array.of(bit));
     left[bit >> 3] = (left[bit >> 3] ?? 0) & ~(0x80 >> (bit & 7));

@@ -6,9 +6,9 @@ import type { World } from './world.ts';
 const MEMORY_MAX = 600;
 
 /**
- * A validator that knows everything sent by anyone and says whatever it likes under its own key: it votes for every
- * block to someone, proposes two at once, forges round changes and justifications out of true votes, repeats old
- * messages, alters fields it cannot re-sign, sends bodies under another hash, and lies about the chain.
+ * A Byzantine validator that sees every message and signs anything with its own key. It votes for every block to some
+ * peer, proposes two blocks at once, forges round changes and justifications from real votes, replays old messages,
+ * alters fields that it cannot re-sign, sends bodies under another hash, and lies about the chain.
  */
 export class Adversary {
   readonly #world: World;
@@ -44,7 +44,7 @@ export class Adversary {
 
   receive(payload: Payload): void {
     const { random, settings } = this.#world;
-    // what fellow adversaries say is not answered: two of them would talk for ever
+    // Do not answer other adversaries, or two of them would exchange messages forever.
     if (payload.kind === 'message') {
       const { height, validator } = payload.message.vote;
       if (settings.byzantine.has(this.#world.membersAt(height)[validator] ?? -1)) return;
@@ -54,7 +54,7 @@ export class Adversary {
     if (random.chance(0.15)) this.act();
   }
 
-  /** One misdeed. */
+  /** Performs one random attack. */
   act(): void {
     const deeds = [
       () => this.#vote(),
@@ -71,7 +71,7 @@ export class Adversary {
     this.#world.random.pick(deeds)?.();
   }
 
-  /** Helps every proposal along, to some of the others, so that quorums form where they should not. */
+  /** Votes for every proposal towards some of the peers, so that quorums form where they should not. */
   #echo(vote: SignedVote): void {
     const { random } = this.#world;
     if (vote.hash === null || vote.kind === 'round-change' || random.chance(0.3)) return;
@@ -98,7 +98,7 @@ export class Adversary {
     return this.#world.mint.sign(vote, this.#index);
   }
 
-  /** Its place; one that is no member takes another's, which nobody may believe. */
+  /** Its index in the validator set. A non-member claims another's index, which every node must reject. */
   #placeAt(height: number): number {
     const members = this.#world.membersAt(height);
     const place = members.indexOf(this.#index);
@@ -118,7 +118,7 @@ export class Adversary {
     for (const index of to) this.#world.send({ index: this.#index }, index, { kind: 'message', message });
   }
 
-  /** Where honest nodes are: one of them. */
+  /** The height and round of a random honest node. */
   #where(): { height: number; round: number } {
     const replica = this.#world.random.pick(this.#world.honest());
     return replica === undefined ? { height: 1, round: 0 } : replica.core.status();
@@ -145,7 +145,10 @@ export class Adversary {
     }
   }
 
-  /** The next round that is this validator's to propose in, and what an honest node would have to refuse there. */
+  /**
+   * Sends proposals that an honest node must refuse, usually for the next round in which this validator is the
+   * proposer.
+   */
   #propose(): void {
     const { random } = this.#world;
     const at = this.#where();
@@ -171,7 +174,7 @@ export class Adversary {
     }
   }
 
-  /** Round changes of the round, as many as there are, or too few; sometimes of another round. */
+  /** Picks round changes for a round: all that are known, or too few, and sometimes those of another round. */
   #roundChanges(height: number, round: number): SignedVote[] {
     const { random } = this.#world;
     const n = this.#world.membersAt(height).length;
@@ -189,7 +192,7 @@ export class Adversary {
     return chosen.slice(0, enough);
   }
 
-  /** Prepares for a block, of the round that has most of them; its own always joins. */
+  /** The prepares for a block from the round that has the most, always including its own. */
   #prepares(height: number, hash: BlockHash): SignedVote[] {
     const byRound = new Map<number, Map<number, SignedVote>>();
     for (const vote of this.#votes.values()) {
@@ -225,7 +228,7 @@ export class Adversary {
     if (message !== undefined) this.#tell(message, this.#some());
   }
 
-  /** One field of a true message changed; the signature no longer fits. */
+  /** Changes one field of a real message, so that its signature no longer matches. */
   #alter(): void {
     const { random } = this.#world;
     const message = random.pick(this.#messages);
@@ -239,7 +242,7 @@ export class Adversary {
     this.#tell({ ...message, vote: { ...message.vote, ...random.pick(fields) } }, this.#some());
   }
 
-  /** Votes for many rounds, of this height and the next: room for them is bounded. */
+  /** Sends votes for many rounds of this height or the next, to test the limit on buffered votes. */
   #flood(): void {
     const { random } = this.#world;
     const { height } = this.#where();
@@ -258,7 +261,10 @@ export class Adversary {
     }
   }
 
-  /** Answers a request for blocks with a chain of its own: too few signers, one signer many times, or another's proof. */
+  /**
+   * Answers a request for blocks with a forged certificate: too few signers, a repeated signer, or another block's
+   * certificate.
+   */
   #lie(to: number, height: number): void {
     const { random, oracle } = this.#world;
     const n = this.#world.membersAt(height).length;

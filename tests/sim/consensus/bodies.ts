@@ -1,6 +1,6 @@
 import type { BlockHash, Certificate, Proposal, SignedVote, UnverifiedMessage, Vote } from '#consensus/pbft';
 
-/** The body of a simulated block. `valid` is what the ledger would say of it. */
+/** The body of a simulated block. `valid` is the verdict that the ledger would give. */
 export interface SimBody {
   readonly valid: boolean;
   readonly commands: readonly number[];
@@ -14,7 +14,7 @@ export interface SimDecided {
   readonly certificate: Certificate;
 }
 
-/** What travels between replicas. */
+/** A message between replicas. */
 export type Payload =
   | { readonly kind: 'message'; readonly message: SimMessage }
   | { readonly kind: 'head'; readonly validator: number; readonly height: number }
@@ -24,14 +24,14 @@ export type Payload =
   | { readonly kind: 'range'; readonly from: number; readonly items: readonly SimDecided[] };
 
 /**
- * Cheap stand-ins for signatures and hashes that nobody in the simulation can forge: a vote is genuine when the mint
- * made that very object for its signer, a block when the mint made that very object for its hash.
+ * Cheap, unforgeable stand-ins for signatures and hashes. A vote is genuine if the mint created that exact object for
+ * its signer, and a block is genuine if the mint created that exact object for its hash.
  */
 export class Mint {
   readonly #signers = new WeakMap<SignedVote, number>();
   readonly #blocks = new Map<BlockHash, SimBlock>();
 
-  /** `signer` is the number of a replica, for good; what a vote names is a place in the set of its height. */
+  /** `signer` is a replica's permanent number, whereas `vote.validator` is an index in the set of the vote's height. */
   sign(vote: Vote, signer: number): SignedVote {
     const signed: SignedVote = Object.freeze({ ...vote, signature: NO_BYTES });
     this.#signers.set(signed, signer);
@@ -45,13 +45,13 @@ export class Mint {
     return block;
   }
 
-  /** True when the replica at the vote's place among `members` has signed it. */
+  /** Whether the replica at the vote's index in `members` signed it. */
   isSigned(vote: SignedVote, members: readonly number[]): boolean {
     const signer = this.#signers.get(vote);
     return signer !== undefined && members[vote.validator] === signer;
   }
 
-  /** The replica whose key made this signature, wherever it is counted; undefined for none. */
+  /** The replica that signed this vote, whichever index the vote names; undefined if none did. */
   signerOf(vote: SignedVote): number | undefined {
     return this.#signers.get(vote);
   }

@@ -11,7 +11,7 @@ const EACH = Math.ceil(SCHEDULES / Object.keys(SET_SCENARIOS).length);
 const PLANTED_SCHEDULES_MAX = 600;
 
 describe('validators that join and leave', () => {
-  test.each(Object.entries(SET_SCENARIOS))('%s: every promise is kept', (_, scenario) => {
+  test.each(Object.entries(SET_SCENARIOS))('%s: every invariant holds', (_, scenario) => {
     let passed = 0;
     for (let seed = SEED; seed < SEED + EACH; seed++) {
       const { violation, height, settings } = runSchedule(seed, { settings: scenario(seed) });
@@ -22,7 +22,7 @@ describe('validators that join and leave', () => {
       if (height >= (settings.sets?.at(-1)?.fromHeight ?? 0)) passed++;
     }
     process.stdout.write(`${EACH} schedules, ${passed} of them beyond the last change\n`);
-    // schedules that never reach the change prove nothing
+    // Schedules that never reach the change prove nothing.
     expect(passed).toBeGreaterThan(EACH / 2);
   });
 });

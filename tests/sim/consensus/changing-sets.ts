@@ -1,12 +1,12 @@
 import { Random } from './random.ts';
 import { settingsOf, type Byzantine, type Settings, type SimSet } from './settings.ts';
 
-/** What becomes of the set, beside the faults that the seed chooses. */
+/** A scenario of validator changes, in addition to the faults that the seed chooses. */
 export type SetScenario = (seed: number) => Partial<Settings>;
 
 const FOUR = [0, 1, 2, 3];
 
-/** Blocks enough to pass the changes: commands come one by one over the time before the network heals. */
+/** Produces enough blocks to pass the changes: commands arrive one by one until the network heals. */
 const BUSY: Partial<Settings> = { commands: 14, healsAtMs: 14_000 };
 
 function randomOf(seed: number): Random {
@@ -20,7 +20,7 @@ function byzantineOf(seed: number, candidates: readonly number[]): Map<number, B
   return new Map([[who, random.pick(['twin', 'mutator', 'mutator', 'silent'] as const) ?? 'silent']]);
 }
 
-/** Replica 4 follows from the beginning and decides from some height on. */
+/** Replica 4 follows from the start, and votes from some height on. */
 const joins: SetScenario = (seed) => {
   const fromHeight = randomOf(seed).between(2, 5);
   const sets: SimSet[] = [
@@ -30,7 +30,7 @@ const joins: SetScenario = (seed) => {
   return { ...BUSY, n: 5, sets, byzantine: byzantineOf(seed, [0, 1, 2, 3, 4]) };
 };
 
-/** One of five leaves: every place after its own moves. */
+/** One of five leaves, which shifts every index after its own. */
 const leaves: SetScenario = (seed) => {
   const random = randomOf(seed);
   const fromHeight = random.between(2, 5);
@@ -42,7 +42,7 @@ const leaves: SetScenario = (seed) => {
   return { ...BUSY, n: 5, sets, byzantine: byzantineOf(seed, [0, 1, 2, 3, 4]) };
 };
 
-/** The one who proposes the last height of the old set, and would have proposed the first of the new, leaves. */
+/** The validator that leaves is the proposer of the old set's last height, or would have proposed the next one. */
 const proposerLeaves: SetScenario = (seed) => {
   const fromHeight = randomOf(seed).between(2, 5);
   const leaver = (fromHeight - (seed % 2)) % 5;
@@ -61,7 +61,7 @@ const proposerLeaves: SetScenario = (seed) => {
   };
 };
 
-/** One joins while the network is in two parts, and another leaves a little later. */
+/** One validator joins during a partition, and another leaves a little later. */
 const inPartition: SetScenario = (seed) => {
   const random = randomOf(seed);
   const first = random.between(2, 3);
@@ -73,7 +73,7 @@ const inPartition: SetScenario = (seed) => {
   return { ...BUSY, n: 5, sets, partitions: true, byzantine: byzantineOf(seed, [1, 2, 3, 4]) };
 };
 
-/** The leaver says whatever it likes under its key, before and after it has left. */
+/** The validator that leaves is Byzantine, both before and after it leaves. */
 const leaverLies: SetScenario = (seed) => {
   const random = randomOf(seed);
   const fromHeight = random.between(2, 4);
@@ -86,7 +86,7 @@ const leaverLies: SetScenario = (seed) => {
   return { ...BUSY, n: 5, sets, byzantine: new Map([[leaver, kind]]) };
 };
 
-/** All replaced, one after the other, with two changes as close as the ledger allows. */
+/** Validators are replaced one after another, with changes as close together as the ledger allows. */
 const everybodyIsReplaced: SetScenario = (seed) => {
   const first = randomOf(seed).between(2, 3);
   const members = [

@@ -17,7 +17,7 @@ async function withBlocks(seed: number, away: number, height: number): Promise<D
   return cluster;
 }
 
-/** The backend, and how often it was asked to verify. */
+/** Wraps the backend to count its signature verifications. */
 function counting(): { backend: Backend; count: () => number } {
   let count = 0;
   const { signatures } = backend;
@@ -29,7 +29,7 @@ function counting(): { backend: Backend; count: () => number } {
 }
 
 describe('catching up', () => {
-  test('brings every block about once, not the rest again after each of them', async () => {
+  test('transfers each block about once', async () => {
     const cluster = await withBlocks(21, 0, 60);
     const { blocks } = cluster.node(1).ledger;
     const chainBytes = blocks.reduce(
@@ -44,7 +44,7 @@ describe('catching up', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('a peer that asks for blocks without end gets one answer in a while', async () => {
+  test('rate-limits its answers to a peer that keeps asking for blocks', async () => {
     const cluster = await withBlocks(22, 0, 20);
     cluster.carriedBytes.clear();
     const from = cluster.keys(2).id;
@@ -60,7 +60,7 @@ describe('catching up', () => {
     expect(cluster.carriedBytes.get('range')).toBeLessThan(2 * chainBytes);
   });
 
-  test('blocks that a node has, sent again without end, cost it no check of a signature', async () => {
+  test('verifies no signatures when a peer keeps resending blocks that it already has', async () => {
     const cluster = await withBlocks(23, 0, 20);
     const { blocks } = cluster.node(1).ledger;
     cluster.kill(3);

@@ -21,9 +21,9 @@ async function decides(cluster: DriverCluster, through: number, text: string): P
   return cluster.until(() => cluster.nodes.every(({ ledger }) => !ledger.hasWork()), 30_000);
 }
 
-describe('clocks that are wrong', () => {
+describe('wrong clocks', () => {
   test.each([HOUR_MS, -HOUR_MS])(
-    'one node off by %d ms holds nobody up for long, and says so once',
+    'a node that is off by %d ms delays nobody for long, and reports it once',
     async (offMs) => {
       const cluster = await running(31);
       await cluster.run(3_000);
@@ -39,7 +39,7 @@ describe('clocks that are wrong', () => {
     },
   );
 
-  test('a clock that was far ahead and is set right is heard again within seconds', async () => {
+  test('a node whose clock was far ahead is heard again within seconds of its correction', async () => {
     const cluster = await running(32);
     cluster.clockAheadMs.set(2, HOUR_MS);
     await cluster.run(3_000);
@@ -49,7 +49,7 @@ describe('clocks that are wrong', () => {
     expect(cluster.node(1).driver?.freshness().statements).toBe(4);
   });
 
-  test('a node whose own clock is set back does not take what it heard before for fresh', async () => {
+  test('a node whose clock is set back does not treat earlier statements as fresh', async () => {
     const cluster = await running(33);
     cluster.clockAheadMs.set(0, HOUR_MS);
     await cluster.run(3_500);
@@ -114,7 +114,7 @@ describe('clocks that jump', () => {
   function set(cluster: DriverCluster, nodes: readonly number[], aheadMs: number): void {
     for (const index of nodes) cluster.clockAheadMs.set(index, aheadMs);
   }
-  /** Gives every running node a transaction, and says whether any block follows. */
+  /** Gives every running node a transaction, and returns whether a block follows. */
   async function makesBlock(cluster: DriverCluster, withinMs = 30_000): Promise<boolean> {
     const height = Math.max(...cluster.heights());
     for (const index of ALL) cluster.submit(index, `at ${cluster.now}`);
@@ -130,7 +130,7 @@ describe('clocks that jump', () => {
     expect([...paused(cluster), ...cluster.faults()]).toEqual([]);
   }
 
-  test('three of four that jump together certify nothing, and go on when they are corrected', async () => {
+  test('three of four that jump together certify nothing, and resume when they are corrected', async () => {
     const cluster = await settled(41);
     set(cluster, THREE, YEAR_MS);
     expect(await makesBlock(cluster)).toBe(false);
@@ -153,7 +153,7 @@ describe('clocks that jump', () => {
     ['three of a development network', THREE, (it) => (it.isDevnet = true)],
     ['three, of which one runs an earlier release', THREE, (it) => it.unguarded.add(1)],
     ['three, of which two run an earlier release', THREE, (it) => it.unguarded.add(0).add(1)],
-  ])('%s are no agreement', async (_, nodes, prepare) => {
+  ])('%s do not count as agreement', async (_, nodes, prepare) => {
     const cluster = await settled(42, prepare);
     set(cluster, nodes, YEAR_MS);
     expect(await makesBlock(cluster)).toBe(false);
@@ -205,12 +205,12 @@ describe('clocks that jump', () => {
     await expectRecovery(cluster);
   });
 
-  test('operators confirm a true jump, and the last nodes follow the voters', async () => {
+  test('operators confirm a real jump, and the remaining nodes follow the voters', async () => {
     const cluster = await settled(46);
     set(cluster, ALL, HOUR_MS);
     await cluster.run(2_000);
     cluster.node(0).confirmedMs = cluster.now + HOUR_MS;
-    // A confirmation of another time counts for nothing.
+    // A confirmation of a different time has no effect.
     cluster.node(1).confirmedMs = cluster.now;
     expect(await makesBlock(cluster)).toBe(false);
     expect(paused(cluster)).toEqual([1, 2, 3]);
@@ -220,7 +220,7 @@ describe('clocks that jump', () => {
     expect(paused(cluster)).toEqual([]);
   });
 
-  test('a node that was suspended for an hour votes again, also while another member is down', async () => {
+  test('a node that was suspended for an hour votes again, even while another member is down', async () => {
     let lostMs = 0;
     const cluster = await settled(47, (it) => (it.monotonicLostMs = (index) => (index === 2 ? lostMs : 0)));
     cluster.kill(3);
@@ -233,7 +233,7 @@ describe('clocks that jump', () => {
     ]);
   });
 
-  test('a network that was switched off for a year starts, also if its clocks are set after the boot', async () => {
+  test('a network that was switched off for a year starts, even if its clocks are set after booting', async () => {
     const cluster = await settled(48);
     expect(await makesBlock(cluster)).toBe(true);
     for (const index of ALL) cluster.kill(index);

@@ -66,17 +66,17 @@ export class MemoryJournal {
   }
 }
 
-/** A ledger that only hashes: its state root is the hash of the one before and the transactions. */
+/** A ledger that only hashes: its state root is the hash of the previous root and the transactions. */
 export class HashLedger implements ConsensusApplication {
   blocks: { block: Uint8Array; certificate: Uint8Array }[] = [];
   pending: Uint8Array[] = [];
-  /** A flaw in execution: this node computes other roots. */
+  /** Simulates an execution bug, so that this node computes different roots. */
   diverges = false;
   /** A majority's approvals of a restart, and the block that they name. */
   agreement: { readonly hash: Uint8Array; readonly approvals: readonly RestartApproval[] } | undefined;
   /** A lying proposer leaves the restart out of its blocks. */
   hidesRestart = false;
-  /** The newest version of the rules that this node's program knows, and the one by which a height is judged. */
+  /** The newest version of the rules that this node knows, and the version that applies at each height. */
   rulesKnown = 1;
   rulesAt: (height: number) => number = () => 1;
   /** The validators of a height; fixed unless a test says otherwise. */
@@ -179,12 +179,12 @@ export class DriverCluster {
   readonly nodes: Node[] = [];
   readonly validators: ValidatorSet;
   readonly random: Random;
-  /** Who decides a height; all nodes unless a test says otherwise. */
+  /** The validators of a height; all nodes unless a test says otherwise. */
   validatorsAt: (height: number) => ValidatorSet = () => this.validators;
-  /** Every vote that left a node: `validator/kind/height/round` to what it said. */
+  /** Every vote that a node sent, as a map from `validator/kind/height/round` to its content. */
   readonly said = new Map<string, string>();
   readonly codes: string[] = [];
-  /** How far a node's clock is ahead, in ms; timers run by the true time. */
+  /** How far each node's clock is ahead, in ms. Timers use the true time. */
   readonly clockAheadMs = new Map<number, number>();
   /** Time that a node's monotonic clock has missed while its machine was suspended. */
   monotonicLostMs: (index: number) => number = () => 0;
@@ -192,11 +192,11 @@ export class DriverCluster {
   readonly carriedBytes = new Map<string, number>();
   /** Sees every message that is put on a link. */
   overhear: (from: number, bytes: Uint8Array) => void = () => undefined;
-  /** Links that carry nothing. */
+  /** Whether a link drops all messages. */
   cut: (from: number, to: number) => boolean = () => false;
-  /** How long somebody on the wire holds a message back. */
+  /** How long an attacker on the network delays a message. */
   heldBackMs: (from: number, to: number) => number = () => 0;
-  /** A message takes 1 ms to so many. */
+  /** Each message takes between 1 ms and this many. */
   delayMsMax = 10;
   /** Whether certified blocks are gossiped. Off by default, so that tests of catch-up exercise it. */
   gossips = false;
@@ -236,7 +236,7 @@ export class DriverCluster {
     return this.#keys[index]!;
   }
 
-  /** The first start of all, with keys that were just made, or all again on their disks. */
+  /** Starts every node: with a new key the first time, and from its disk afterwards. */
   async startAll(): Promise<void> {
     for (const index of this.nodes.keys())
       await this.start(index, { isNewKey: this.node(index).journal.durable.length === 0 });
@@ -250,7 +250,7 @@ export class DriverCluster {
     return driver;
   }
 
-  /** SIGKILL: no goodbye; what was not synced is gone. */
+  /** Kills a node as SIGKILL would, losing whatever was not synced. */
   kill(index: number): void {
     const node = this.node(index);
     node.incarnation++;
@@ -265,7 +265,7 @@ export class DriverCluster {
     this.node(index).driver?.notifyWork();
   }
 
-  /** Runs until `done`, or for `withinMs` of virtual time. Says whether it was done. */
+  /** Runs until `done`, or for `withinMs` of virtual time. Returns whether `done` became true. */
   async until(done: () => boolean, withinMs = 60_000): Promise<boolean> {
     const end = this.now + withinMs;
     await settled();
@@ -291,7 +291,7 @@ export class DriverCluster {
     return this.nodes.map(({ ledger }) => ledger.blocks.length);
   }
 
-  /** All chains agree, every certificate is good, and no validator said two things in one slot. */
+  /** Lists violations: chains that disagree, invalid certificates, and two different votes in one slot. */
   faults(): string[] {
     const found: string[] = [];
     const longest = this.nodes.toSorted((a, b) => b.ledger.blocks.length - a.ledger.blocks.length)[0];

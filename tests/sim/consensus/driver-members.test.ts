@@ -5,7 +5,10 @@ import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
 
-/** Five nodes: the first four decide from the beginning, the fifth joins at height 5, the first leaves at height 9. */
+/**
+ * Five nodes. The first four are validators from the start, the fifth joins at height 5, and the first leaves at height
+ * 9.
+ */
 async function changing(seed: number): Promise<DriverCluster> {
   const cluster = new DriverCluster(backend, 5, seed);
   const [first, ...others] = cluster.validators;
@@ -20,7 +23,7 @@ async function changing(seed: number): Promise<DriverCluster> {
   return cluster;
 }
 
-/** One block after the other until every node is at `height`. */
+/** Commits blocks one at a time until every node is at `height`. */
 async function upTo(cluster: DriverCluster, height: number, through = 1): Promise<void> {
   let count = 0;
   while (
@@ -33,7 +36,7 @@ async function upTo(cluster: DriverCluster, height: number, through = 1): Promis
 }
 
 describe('the consensus driver while members change', () => {
-  test('a fifth node follows, then votes; the first one votes, then follows; work goes on', async () => {
+  test('a joining node follows and then votes, a leaving node votes and then follows, and blocks continue', async () => {
     const cluster = await changing(11);
     await upTo(cluster, 14);
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1)).toBe(true);
@@ -52,7 +55,7 @@ describe('the consensus driver while members change', () => {
     expect(cluster.node(1).driver?.freshness().statements).toBe(4);
   });
 
-  test('a node that was down over both changes catches up through sets it did not know, and votes again', async () => {
+  test('a node that was down during both changes catches up through validator sets that it did not know, and votes again', async () => {
     const cluster = await changing(12);
     await upTo(cluster, 3);
     cluster.kill(2);
@@ -66,7 +69,7 @@ describe('the consensus driver while members change', () => {
     expect(heights.some((slot) => Number(slot.split('/')[2]) > before)).toBe(true);
   });
 
-  test('with the newcomer away the four others decide, and it comes in later', async () => {
+  test('the other four decide while the new member is down, and it joins later', async () => {
     const cluster = await changing(13);
     cluster.kill(4);
     await upTo(cluster, 7);
@@ -76,7 +79,7 @@ describe('the consensus driver while members change', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('a node that restarts at the change keeps its votes to the set of their height', async () => {
+  test('a node that restarts during the change votes under the validator set of each height', async () => {
     const cluster = await changing(14);
     for (const height of [4, 5, 8, 9]) {
       await upTo(cluster, height, 3);
@@ -89,10 +92,10 @@ describe('the consensus driver while members change', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('one that works on as if it had not left is behind for good, signs nothing, and changes nothing', async () => {
+  test('a removed node that ignores its removal stays behind, signs nothing and has no effect', async () => {
     const cluster = await changing(15);
     await upTo(cluster, 8);
-    // it works on as if it had not left: its own view of the set never changes
+    // The node behaves as if it had not left: its view of the validator set never changes.
     const { validators, validatorsAt } = cluster;
     cluster.kill(0);
     const stubborn = cluster.node(0).ledger;
@@ -108,7 +111,8 @@ describe('the consensus driver while members change', () => {
     expect(Math.min(...honest)).toBeGreaterThanOrEqual(12);
     for (const { block } of cluster.node(1).ledger.blocks.slice(8))
       expect(decodeBlock(block).header.proposer).toBeLessThan(4);
-    // it can not follow either: what it takes for the set is not the one that signs, so it stays behind and silent
+    // It cannot follow either, because the set that it expects is not the one that signs. So it stays behind and
+    // silent.
     expect(stubborn.blocks).toHaveLength(length);
     const signed = [...cluster.said.keys()].filter((slot) => slot.startsWith('0/'));
     expect(Math.max(...signed.map((slot) => Number(slot.split('/')[2])))).toBe(8);

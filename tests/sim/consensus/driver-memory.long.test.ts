@@ -24,15 +24,15 @@ async function decide(cluster: DriverCluster, text: string): Promise<void> {
 
 interface Lost {
   readonly cluster: DriverCluster;
-  /** Who forgot, and who was away at that time. */
+  /** The node that lost its data, and the node that was down at the time. */
   readonly node: number;
   readonly away: number;
 }
 
 /**
- * Some blocks, then a height at which a node has proposed and voted and nothing is decided: another is down, and it
- * hears nothing. It is killed, what `lose` does happens to its disk, and it comes back with another transaction of its
- * own, before the other does.
+ * Commits some blocks, and then stalls at a height where one node has proposed and voted, because another node is down
+ * and this one receives nothing. The node is killed and `lose` damages its disk. It then restarts with a different
+ * transaction, before the other node returns.
  */
 async function forgetful(
   seed: number,
@@ -61,7 +61,7 @@ async function forgetful(
   return { cluster, node, away };
 }
 
-/** Nothing contradicts what was said before, and with the other back work goes on, the forgetful one voting again. */
+/** Checks that no earlier vote is contradicted, and that the node votes again once the other node is back. */
 async function recovers({ cluster, node, away }: Lost): Promise<void> {
   await cluster.run(20_000);
   expect(cluster.faults()).toEqual([]);
@@ -74,7 +74,7 @@ async function recovers({ cluster, node, away }: Lost): Promise<void> {
   expect(votes).not.toEqual([]);
 }
 
-describe('a node that has forgotten what it signed contradicts nothing', () => {
+describe('a node that has lost its votes never contradicts them', () => {
   test('when its whole data directory is gone', async () => {
     for (let seed = 0; seed < MOMENTS; seed++) {
       const lost = await forgetful(seed, (node) => {
@@ -88,7 +88,7 @@ describe('a node that has forgotten what it signed contradicts nothing', () => {
     }
   });
 
-  test('when its journal is gone and its ledger an old one', async () => {
+  test('when its journal is gone and its ledger is an old copy', async () => {
     for (let seed = 20; seed < 20 + MOMENTS; seed++) {
       await recovers(
         await forgetful(seed, (node, old) => {
@@ -99,7 +99,7 @@ describe('a node that has forgotten what it signed contradicts nothing', () => {
     }
   });
 
-  test('when its whole data directory is an old copy: the others repeat what it said', async () => {
+  test('when its whole data directory is an old copy, because the others send its votes back', async () => {
     for (let seed = 40; seed < 40 + MOMENTS; seed++) {
       const lost = await forgetful(seed, (node, old) => {
         node.ledger.blocks = [...old.blocks];
@@ -122,7 +122,7 @@ describe('a node that has forgotten what it signed contradicts nothing', () => {
     }
   });
 
-  test('when its ledger alone is an old copy, also before anybody is heard', async () => {
+  test('when its ledger alone is an old copy, even before it hears from any peer', async () => {
     for (let seed = 80; seed < 80 + MOMENTS; seed++) {
       await recovers(
         await forgetful(seed, (node, old) => {
@@ -132,7 +132,7 @@ describe('a node that has forgotten what it signed contradicts nothing', () => {
     }
   });
 
-  test('and one that has forgotten nothing votes at once where it stopped', async () => {
+  test('control: a node that has lost nothing resumes voting at once', async () => {
     for (let seed = 100; seed < 100 + MOMENTS; seed++) {
       const { cluster, away } = await forgetful(seed, () => undefined);
       const head = cluster.node(away).ledger.blocks.length;
@@ -145,7 +145,7 @@ describe('a node that has forgotten what it signed contradicts nothing', () => {
 });
 
 describe('in a quiet network', () => {
-  test('disks are lost one after the other, each when all vote again, and it goes on', async () => {
+  test('blocks continue when the nodes lose their disks one at a time, each after all vote again', async () => {
     const cluster = new DriverCluster(backend, 4, 120);
     await cluster.startAll();
     await decide(cluster, 'first');
@@ -163,7 +163,7 @@ describe('in a quiet network', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('a member that always waits for blocks keeps nobody busy', async () => {
+  test('a member that keeps asking for new blocks cannot keep the others busy', async () => {
     const cluster = new DriverCluster(backend, 4, 121);
     await cluster.startAll();
     await decide(cluster, 'first');

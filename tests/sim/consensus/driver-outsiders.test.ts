@@ -23,11 +23,14 @@ import { decodePeerMessage, encodePeerMessage } from '../../../node/consensus/me
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
-/** Its node is gone; somebody has its key. */
+/** The institution whose node is gone and whose key an attacker holds. */
 const OUT = 0;
 const SILENT_MS = 30_000;
 
-/** Five nodes. The first one's institution is a member at the heights that `isMember` says, the others always. */
+/**
+ * Five nodes. The first one's institution is a member at the heights that `isMember` accepts, and the others always
+ * are.
+ */
 async function withKeyOfFirst(
   seed: number,
   isMember: (height: number) => boolean,
@@ -43,8 +46,8 @@ async function withKeyOfFirst(
 }
 
 /**
- * Signs with the first one's key whatever the others say, in real bytes, and brings it to them: at its own place over
- * its own link where it is a member; where it is none, at every place, over the link of whose place it is.
+ * Echoes the others' votes, signed with the first node's key. At heights where it is a member, it uses its own index
+ * and link. At other heights it tries every index, over the link of that index's owner.
  */
 function parrot(cluster: DriverCluster): { sent: number } {
   const counted = { sent: 0 };
@@ -84,7 +87,7 @@ function repeatedBy(
   return { kind: message.kind === 'pre-prepare' ? 'prepare' : message.kind, vote: signed };
 }
 
-/** Blocks until the nodes that are up have `height`. */
+/** Commits blocks until the running nodes reach `height`. */
 async function upTo(cluster: DriverCluster, height: number): Promise<void> {
   for (let i = 0; cluster.node(1).ledger.blocks.length < height; i++) {
     const before = cluster.node(1).ledger.blocks.length;
@@ -96,14 +99,14 @@ async function upTo(cluster: DriverCluster, height: number): Promise<void> {
 const live = (cluster: DriverCluster): number[] =>
   cluster.nodes.flatMap(({ driver }, index) => (driver === undefined ? [] : index));
 
-describe('real votes of an institution that has left, or has not joined', () => {
+describe('validly signed votes', () => {
   test.each([
     ['has left', (height: number) => height < 4, 3],
     ['has not joined', (height: number) => height > 9, 3],
-  ] as const)('of one that %s complete no quorum', async (_, isMember, before) => {
+  ] as const)('of an institution that %s do not complete a quorum', async (_, isMember, before) => {
     const cluster = await withKeyOfFirst(21, isMember);
     await upTo(cluster, before);
-    // four decide, three are a quorum, two are left
+    // There are four validators and the quorum is three. Only two stay up.
     cluster.kill(3);
     cluster.kill(4);
     const counted = parrot(cluster);
@@ -112,16 +115,16 @@ describe('real votes of an institution that has left, or has not joined', () => 
     expect(await cluster.until(() => cluster.node(1).ledger.blocks.length > length, SILENT_MS)).toBe(false);
     expect(counted.sent).toBeGreaterThan(0);
     expect(cluster.codes.some((code) => code.includes('"unverified"'))).toBe(true);
-    // one vote was all that it lacked
+    // One more vote was all that the block needed.
     await cluster.start(3);
     expect(await cluster.until(() => cluster.node(1).ledger.blocks.length > length)).toBe(true);
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('of a member complete it: the same votes by the same hand', async () => {
+  test('control: the same votes complete it if the institution is a member', async () => {
     const cluster = await withKeyOfFirst(22, () => true);
     await upTo(cluster, 3);
-    // five decide, four are a quorum, three are left
+    // There are five validators and the quorum is four. Only three stay up.
     cluster.kill(4);
     expect(live(cluster)).toEqual([1, 2, 3]);
     const { length } = cluster.node(1).ledger.blocks;
@@ -132,7 +135,7 @@ describe('real votes of an institution that has left, or has not joined', () => 
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('of one that has left complete it where nodes take every key that they ever knew', async () => {
+  test('control: those of a former member complete it if nodes accept every key that they ever knew', async () => {
     const cluster = await withKeyOfFirst(23, (height) => height < 4, anyKeyOf);
     await upTo(cluster, 3);
     cluster.kill(3);
@@ -144,7 +147,7 @@ describe('real votes of an institution that has left, or has not joined', () => 
   });
 });
 
-/** The membership check dropped: a signature is good when any node of any time has made it. */
+/** A backend without the membership check: it accepts a signature from any past or present node. */
 function anyKeyOf(cluster: DriverCluster): Backend {
   const { signatures } = backend;
   return {
@@ -158,7 +161,7 @@ function anyKeyOf(cluster: DriverCluster): Backend {
   };
 }
 
-describe('a certificate that a former member helped to make', () => {
+describe('a certificate with a former member’s signature', () => {
   test.each([
     ['is taken by nobody above its epoch', 3, false],
     ['is taken below, where it was a member', 4, true],
@@ -169,7 +172,7 @@ describe('a certificate that a former member helped to make', () => {
     const victim = cluster.node(2);
     expect(await cluster.until(() => victim.ledger.blocks.length === height - 1)).toBe(true);
     for (const index of [1, 3, 4]) cluster.kill(index);
-    // the next block, as the others would make it, signed by one too few of them and by the one that left
+    // Build the next block as the others would, signed by one fewer than a quorum of them and by the former member.
     const [a, b] = [1, 2].map((index) => cluster.keys(index));
     cluster.node(1).ledger.pending = [new TextEncoder().encode('forged')];
     const { hash, certificate: lastCommit } = cluster.node(1).ledger.head();
@@ -182,7 +185,7 @@ describe('a certificate that a former member helped to make', () => {
     const votes = signers.flatMap((keys): SignedVote[] => {
       if (keys === undefined) return [];
       const at = set.findIndex(({ id }) => equalBytes(id, keys.id));
-      // who is no member takes the place of one who did not sign
+      // A non-member uses the index of a member that did not sign.
       const validator = at >= 0 ? at : set.findIndex(({ id }) => equalBytes(id, cluster.keys(3).id));
       const vote = {
         kind: 'commit',
@@ -199,7 +202,7 @@ describe('a certificate that a former member helped to make', () => {
     const whole = { height, round: 0, hash: blockHashOf(blockHash), votes };
     const certificate = commitCertificateOf(whole, set.length, quorum(set.length));
     expect(verifyCertificate(backend, certificate, CHAIN, set)).toBe(isTaken);
-    // every signature in it is good, whoever made it
+    // Every signature in the certificate is valid in itself.
     for (const [i, { signature, validator: _place, ...vote }] of votes.entries()) {
       const key = signers[i]?.publicKey ?? new Uint8Array(32);
       const bytes = signedBytesOf(CHAIN, { ...vote, validator: 0 });

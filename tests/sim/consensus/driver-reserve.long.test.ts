@@ -5,17 +5,17 @@ import { STANDBY_BLOCK_BYTES_MAX, STANDBY_TIMEOUT_MS } from '../../../node/conse
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
-/** Less than any timer but that of the reserve. */
+/** Shorter than every timer except the standby timeout. */
 const SOON_MS = STANDBY_TIMEOUT_MS + 15;
 
 const top = (cluster: DriverCluster): number => Math.max(...cluster.heights());
 const everybody = (cluster: DriverCluster): number[] => [...cluster.nodes.keys()];
 
-/** The validator that proposes so many heights after the next one. */
+/** The validator that proposes `turn` heights after the next one. */
 const inTurn = (cluster: DriverCluster, turn: number): number =>
   (top(cluster) + 1 + turn) % cluster.nodes.length;
 
-/** The next block, at these nodes in time. */
+/** Commits the next block, and expects the nodes `at` to have it in time. */
 async function decide(
   cluster: DriverCluster,
   { at = everybody(cluster), withinMs = SOON_MS, bytes = 0 } = {},
@@ -26,11 +26,13 @@ async function decide(
   expect(await cluster.until(isDone, withinMs), `block ${height}`).toBe(true);
 }
 
-/** Who has said nothing at the newest height. */
+/** The nodes that sent no prepare at the newest height. */
 const silent = (cluster: DriverCluster): number[] =>
   everybody(cluster).filter((index) => !cluster.said.has(`${index}/prepare/${top(cluster)}/0`));
 
-/** Members near each other, after enough quick heights, and right after a tick: no head is stated for a second. */
+/**
+ * A low-latency cluster after enough fast heights, just after a tick, so that no head statement is due for a second.
+ */
 async function quick(n = 4, seed = 1): Promise<DriverCluster> {
   const cluster = new DriverCluster(backend, n, seed);
   cluster.delayMsMax = 2;
@@ -40,34 +42,37 @@ async function quick(n = 4, seed = 1): Promise<DriverCluster> {
   return cluster;
 }
 
-describe('the reserve', () => {
+describe('the standby reserve', () => {
   test.each([
     [3, [2]],
     [4, [3]],
     [7, [5, 6]],
-  ] as const)('of %i are those at turns %j, who have each block a moment later', async (n, turns) => {
-    const cluster = await quick(n);
-    for (let i = 0; i < n; i++) {
-      const expected = turns.map((turn) => inTurn(cluster, turn));
-      const receivers: number[] = [];
-      cluster.cut = (_from, to) => receivers.push(to) < 0;
-      await decide(cluster, { withinMs: 9 });
-      expect(silent(cluster)).toEqual(expected.toSorted((a, b) => a - b));
-      // One message each.
-      expect(receivers.filter((to) => expected.includes(to)).toSorted((a, b) => a - b)).toEqual(
-        silent(cluster),
-      );
-    }
-    expect([cluster.faults(), cluster.codes]).toEqual([[], []]);
-  });
+  ] as const)(
+    'of %i validators is those at turns %j, which get each block shortly afterwards',
+    async (n, turns) => {
+      const cluster = await quick(n);
+      for (let i = 0; i < n; i++) {
+        const expected = turns.map((turn) => inTurn(cluster, turn));
+        const receivers: number[] = [];
+        cluster.cut = (_from, to) => receivers.push(to) < 0;
+        await decide(cluster, { withinMs: 9 });
+        expect(silent(cluster)).toEqual(expected.toSorted((a, b) => a - b));
+        // Each standby validator gets one message.
+        expect(receivers.filter((to) => expected.includes(to)).toSorted((a, b) => a - b)).toEqual(
+          silent(cluster),
+        );
+      }
+      expect([cluster.faults(), cluster.codes]).toEqual([[], []]);
+    },
+  );
 
-  test('is nobody at a large block', async () => {
+  test('is empty for a large block', async () => {
     const cluster = await quick();
     await decide(cluster, { bytes: STANDBY_BLOCK_BYTES_MAX });
     expect(silent(cluster)).toEqual([]);
   });
 
-  test('is nobody among members that are far from each other', async () => {
+  test('is empty when the latency between members is high', async () => {
     const cluster = await quick();
     cluster.heldBackMs = () => Math.ceil(STANDBY_TIMEOUT_MS / 2);
     await decide(cluster, { withinMs: 200 });
@@ -77,7 +82,7 @@ describe('the reserve', () => {
     }
   });
 
-  test('is not one at which somebody waits, nor the next proposer', async () => {
+  test('excludes a node where a client is waiting, and the next proposer', async () => {
     const cluster = await quick();
     const waitAt = (turn: number): void =>
       cluster.node(inTurn(cluster, 0)).driver?.notifyWork(cluster.keys(inTurn(cluster, turn)).id);
@@ -91,7 +96,7 @@ describe('the reserve', () => {
     expect(silent(cluster)).toEqual([]);
   });
 
-  test('steps in for one that has just died, in the same round, and is not waited for again while that one is away', async () => {
+  test('replaces a validator that has just died within the same round, and causes no further delay while it is down', async () => {
     const cluster = await quick();
     const dead = inTurn(cluster, 2);
     const at = everybody(cluster).filter((index) => index !== dead);
@@ -111,7 +116,7 @@ describe('the reserve', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('has the block without its proposer, who died with it', async () => {
+  test('gets the block even if its proposer dies after committing it', async () => {
     const cluster = await quick();
     const [proposer, standby] = [inTurn(cluster, 0), inTurn(cluster, 3)];
     cluster.cut = (from, to) => from === proposer && to === standby;
@@ -120,7 +125,7 @@ describe('the reserve', () => {
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 2_100)).toBe(true);
   });
 
-  test('keeps a block that overtakes the one before it', async () => {
+  test('keeps a block that arrives before its parent', async () => {
     const cluster = await quick(7);
     const [proposer, standby] = [inTurn(cluster, 0), inTurn(cluster, 6)];
     cluster.heldBackMs = (from, to) => (from === proposer && to === standby ? 20 : 0);
@@ -129,11 +134,11 @@ describe('the reserve', () => {
     expect([silent(cluster).includes(standby), cluster.codes]).toEqual([true, []]);
   });
 
-  test('is given the block by a proposer that lost its patience when the others had not', async () => {
+  test('gets the block from a proposer that timed out when the others did not', async () => {
     const cluster = await quick();
     const proposer = inTurn(cluster, 0);
     const [one, other] = [inTurn(cluster, 1), inTurn(cluster, 2)];
-    // All that the reserve says comes too late, so it hears the proposer alone.
+    // Nothing that the reserve sends arrives, so it hears only from the proposer.
     cluster.cut = (from) => from !== proposer && from !== one && from !== other;
     const begun = cluster.now;
     cluster.heldBackMs = () => (cluster.now === begun ? STANDBY_TIMEOUT_MS : 0);
@@ -141,40 +146,43 @@ describe('the reserve', () => {
     expect(silent(cluster)).toEqual([]);
   });
 
-  test.each([4, 7])('changes nothing of what %i agree on, whatever dies, is cut or is late', async (n) => {
-    for (let seed = 1; seed <= 24 / n; seed++) {
-      const cluster = await quick(n, seed);
-      const { random } = cluster;
-      for (let step = 0; step < 8; step++) {
-        const [victim, other, lateMs] = [random.below(n), random.below(n), random.below(60)];
-        cluster.submit(inTurn(cluster, 0), `trouble ${step}`);
-        await cluster.run(random.below(8));
-        const trouble = random.below(3);
-        if (trouble === 0) cluster.kill(victim);
-        else if (trouble === 1) cluster.cut = (from, to) => from === victim && to !== other;
-        else cluster.heldBackMs = (from, to) => (from === victim || to === other ? lateMs : 0);
-        await cluster.run(random.below(80));
-        [cluster.cut, cluster.heldBackMs] = [() => false, () => 0];
-        if (trouble === 0) await cluster.start(victim);
-        const isCalm = (): boolean =>
-          new Set(cluster.heights()).size === 1 &&
-          cluster.nodes.every(
-            ({ ledger, driver }) => !ledger.hasWork() && driver?.status().abstains === false,
-          );
-        expect(await cluster.until(isCalm, 20_000), `seed ${seed}`).toBe(true);
-        for (let i = 0; i < n + 3; i++) await decide(cluster, { withinMs: 5_000 });
+  test.each([4, 7])(
+    'does not affect agreement among %i validators under crashes, cut links and delays',
+    async (n) => {
+      for (let seed = 1; seed <= 24 / n; seed++) {
+        const cluster = await quick(n, seed);
+        const { random } = cluster;
+        for (let step = 0; step < 8; step++) {
+          const [victim, other, lateMs] = [random.below(n), random.below(n), random.below(60)];
+          cluster.submit(inTurn(cluster, 0), `trouble ${step}`);
+          await cluster.run(random.below(8));
+          const trouble = random.below(3);
+          if (trouble === 0) cluster.kill(victim);
+          else if (trouble === 1) cluster.cut = (from, to) => from === victim && to !== other;
+          else cluster.heldBackMs = (from, to) => (from === victim || to === other ? lateMs : 0);
+          await cluster.run(random.below(80));
+          [cluster.cut, cluster.heldBackMs] = [() => false, () => 0];
+          if (trouble === 0) await cluster.start(victim);
+          const isCalm = (): boolean =>
+            new Set(cluster.heights()).size === 1 &&
+            cluster.nodes.every(
+              ({ ledger, driver }) => !ledger.hasWork() && driver?.status().abstains === false,
+            );
+          expect(await cluster.until(isCalm, 20_000), `seed ${seed}`).toBe(true);
+          for (let i = 0; i < n + 3; i++) await decide(cluster, { withinMs: 5_000 });
+        }
+        expect(cluster.faults(), `seed ${seed}`).toEqual([]);
       }
-      expect(cluster.faults(), `seed ${seed}`).toEqual([]);
-    }
-  });
+    },
+  );
 });
 
-test('a node that was too far behind to keep the votes of the newest block has it in a moment, not after the next tick', async () => {
+test('a node that fell too far behind to buffer the newest block’s votes fetches it without waiting for the next tick', async () => {
   const cluster = await quick();
   const late = inTurn(cluster, 3);
   const at = everybody(cluster).filter((index) => index !== late);
   const bytes = STANDBY_BLOCK_BYTES_MAX;
-  // It lacks the commits of the first block, keeps the votes of the second and drops those of the third.
+  // It misses the first block's commits, buffers the second block's votes and drops those of the third.
   const first = inTurn(cluster, 0);
   cluster.cut = (from, to) => to === late && from !== first;
   await decide(cluster, { at, bytes });
@@ -192,7 +200,7 @@ test('a driver that is stopped in the middle of a commit sends nothing afterward
   const [first, last] = [inTurn(cluster, 0), top(cluster) + 2];
   const commit = ledger.commit.bind(ledger);
   let stopped: Promise<void> | undefined;
-  // Next it would ask for the block whose votes it has dropped.
+  // Its next step would be to request the block whose votes it dropped.
   ledger.commit = async (block, certificate) => {
     await commit(block, certificate);
     if (block.header.height === last) stopped = driver?.stop();

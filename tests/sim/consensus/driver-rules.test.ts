@@ -4,10 +4,10 @@ import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
 
-/** The height from which version 2 judges. */
+/** The height from which version 2 applies. */
 const ACTIVATION = 6;
 
-/** Nodes whose programs know version 2, but for those named. */
+/** A cluster whose nodes know version 2, except those in `old`. */
 async function mixed(n: number, seed: number, old: readonly number[]): Promise<DriverCluster> {
   const cluster = new DriverCluster(backend, n, seed);
   for (const [index, { ledger }] of cluster.nodes.entries()) {
@@ -18,7 +18,7 @@ async function mixed(n: number, seed: number, old: readonly number[]): Promise<D
   return cluster;
 }
 
-/** One block after the other, through a node, until it is at `height`. */
+/** Commits blocks one at a time through a node, until that node is at `height`. */
 async function upTo(cluster: DriverCluster, height: number, through: number): Promise<void> {
   const { ledger } = cluster.node(through);
   for (let count = 0; ledger.blocks.length < height; count++) {
@@ -34,7 +34,7 @@ const spoke = (cluster: DriverCluster, index: number): number[] =>
     .filter((slot) => slot.startsWith(`${index}/`))
     .map((slot) => Number(slot.split('/')[2]));
 
-/** An operator installs the newest release and starts the node on the disk that is there. */
+/** Simulates an operator who installs the newest release and restarts the node on its existing disk. */
 async function update(cluster: DriverCluster, index: number): Promise<void> {
   cluster.kill(index);
   cluster.node(index).ledger.rulesKnown = 2;
@@ -42,7 +42,7 @@ async function update(cluster: DriverCluster, index: number): Promise<void> {
 }
 
 describe('the consensus driver when new rules come into force', () => {
-  test('a node that does not know them signs nothing for them, keeps its chain, says so, and goes on after its update', async () => {
+  test('a node that does not know them stops signing, keeps its chain, reports why, and continues after its update', async () => {
     const cluster = await mixed(4, 21, [3]);
     const failed = cluster.node(3).driver!.failure.then(() => 'failed');
     await upTo(cluster, 12, 0);
@@ -60,7 +60,7 @@ describe('the consensus driver when new rules come into force', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('with too few that know them the network stands still and loses nothing until one more is updated', async () => {
+  test('if too few nodes know them, the network stalls without losing anything until one more is updated', async () => {
     const cluster = await mixed(4, 22, [2, 3]);
     await upTo(cluster, ACTIVATION - 1, 0);
     cluster.submit(0, 'too early');
@@ -71,7 +71,7 @@ describe('the consensus driver when new rules come into force', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('under kills at any moment, while members change, nobody forks, and all agree once all are updated', async () => {
+  test('random crashes during a change of members cause no fork, and all nodes agree once they are updated', async () => {
     for (let seed = 30; seed < 42; seed++) {
       const cluster = await mixed(5, seed, [2, 4]);
       const [first, ...others] = cluster.validators;

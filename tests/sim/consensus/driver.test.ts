@@ -27,10 +27,10 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('sends no block to those whose vote for it came when it was decided, if they go on', async () => {
+  test('does not send a block to validators whose votes arrive just after the decision, if they keep up', async () => {
     const cluster = await running(4);
     for (let i = 0; i < 20; i++) {
-      // So large that all vote.
+      // The block is so large that no validator is on standby.
       for (const index of cluster.nodes.keys())
         cluster.submit(index, `transaction ${i}`.padEnd(STANDBY_BLOCK_BYTES_MAX));
       expect(await cluster.until(() => cluster.nodes.every(({ ledger }) => !ledger.hasWork()))).toBe(true);
@@ -39,7 +39,7 @@ describe('the consensus driver', () => {
     expect(cluster.carriedBytes.get('range')).toBeUndefined();
   });
 
-  test('lets others have their turn after every block that it catches up with', async () => {
+  test('yields to other tasks after each block while it catches up', async () => {
     const cluster = await running(3);
     cluster.cut = (from, to) => from === 0 || to === 0;
     const heightOf = (index: number): number => cluster.node(index).ledger.blocks.length;
@@ -69,7 +69,7 @@ describe('the consensus driver', () => {
     expect(cluster.node(1).driver?.freshness().statements).toBe(3);
   });
 
-  test('is not talked into blocks by a notice of work that no block can take', async () => {
+  test('makes no blocks when it is notified of work that no block can include', async () => {
     const cluster = await running(13);
     for (let i = 0; i < 20; i++) {
       cluster.node(i % 4).driver?.notifyWork();
@@ -78,10 +78,11 @@ describe('the consensus driver', () => {
     expect(cluster.heights()).toEqual([0, 0, 0, 0]);
   });
 
-  test('takes no statement for fresh that somebody on the wire held back', async () => {
+  test('does not treat a head statement as fresh if it was delayed in transit', async () => {
     const cluster = await running(2);
     await cluster.run(20_000);
-    // Whoever delays all that comes to a node delays blocks and statements alike: it would never notice.
+    // An attacker who delays all of a node's incoming traffic delays blocks and statements equally, so the node sees no
+    // gap.
     cluster.heldBackMs = (_from, to) => (to === 0 ? 60_000 : 0);
     await cluster.run(120_000);
     expect(cluster.node(0).driver?.freshness().statements).toBe(1);
@@ -99,7 +100,7 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('commits nothing with two of four down, and goes on within seconds when one returns', async () => {
+  test('commits nothing with two of four down, and resumes within seconds when one returns', async () => {
     const cluster = await running(4);
     cluster.submit(0, 'first');
     await cluster.until(() => cluster.heights().every((height) => height > 0));
@@ -127,7 +128,7 @@ describe('the consensus driver', () => {
     }
   });
 
-  test('killed and cut at random, the cluster never forks and always goes on', async () => {
+  test('never forks and always recovers under random crashes and cut links', async () => {
     for (let seed = 1; seed <= 15; seed++) {
       const cluster = await running(seed);
       const random = new Random(seed);
@@ -149,7 +150,7 @@ describe('the consensus driver', () => {
     }
   });
 
-  test('a node that was away long fetches what it missed and votes again', async () => {
+  test('a node that was down for a long time fetches what it missed and votes again', async () => {
     const cluster = await running(5);
     cluster.kill(0);
     for (let i = 0; i < 70; i++) {
@@ -159,7 +160,7 @@ describe('the consensus driver', () => {
     expect(cluster.node(1).ledger.blocks.length).toBeGreaterThan(64);
     await cluster.start(0);
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 20_000)).toBe(true);
-    // it listens for what it may have said before it signs
+    // Before it signs, it listens for votes that it may have cast earlier.
     await cluster.until(() => cluster.node(0).driver?.status().abstains === false, 5_000);
     expect(cluster.node(0).driver?.status()).toMatchObject({ syncing: false, abstains: false });
     cluster.kill(3);
@@ -254,7 +255,7 @@ describe('the consensus driver', () => {
     await expect(cluster.start(0)).rejects.toMatchObject({ code: 'journal-foreign' });
   });
 
-  test('a disk that fails stops the node before anything it signed leaves', async () => {
+  test('a disk failure stops the node before it sends anything that it signed', async () => {
     const cluster = await running(9);
     const { driver, journal } = cluster.node(1);
     journal.fails = true;
@@ -264,19 +265,19 @@ describe('the consensus driver', () => {
     expect([...cluster.said.keys()].filter((slot) => slot.startsWith('1/'))).toEqual([]);
   });
 
-  test('a node whose state differs from the quorum stops instead of signing on', async () => {
+  test('a node whose state differs from the quorum’s stops instead of continuing to sign', async () => {
     const cluster = await running(10);
     cluster.node(0).ledger.diverges = true;
     cluster.submit(1, 'one');
     let failure: unknown;
     void cluster.node(0).driver?.failure.then((error) => (failure = error));
-    // the others may have the block before it does
+    // The others may commit the block before this node does.
     await cluster.until(() => failure !== undefined && cluster.heights().join() === '0,1,1,1');
     expect(failure).toMatchObject({ code: 'state-diverged' });
     expect(cluster.heights()).toEqual([0, 1, 1, 1]);
   });
 
-  test('a single validator decides alone, also after a restart', async () => {
+  test('a single validator decides alone, before and after a restart', async () => {
     const cluster = await running(12, 1);
     cluster.submit(0, 'one');
     expect(await cluster.until(() => cluster.heights()[0] === 1)).toBe(true);
@@ -296,7 +297,7 @@ describe('the consensus driver', () => {
     }
     cluster.submit(0, 'one');
     expect(await cluster.until(() => cluster.heights().every((height) => height === 1))).toBe(true);
-    // logged when the count doubles: 1, 2, 4 ... 256
+    // It is logged each time the count doubles: 1, 2, 4 ... 256.
     expect(cluster.codes.filter((code) => code.includes('message-refused')).length).toBe(9);
   });
 });

@@ -2,22 +2,22 @@ import { qbftRules, type JournalRecord, type Rules } from '#consensus/pbft';
 import type { SimBody, SimDecided } from './bodies.ts';
 import type { SimSet } from './settings.ts';
 
-/** Bugs to plant: each entry replaces one thing a correct node does. Empty in the schedules that must hold. */
+/** Bugs to plant. Each entry replaces one behaviour of a correct node. Schedules that must pass have none. */
 export interface Faults {
   readonly rules?: (rules: Rules) => Rules;
-  /** What the journal gives back at restart. */
+  /** Filters the records that the journal returns at restart. */
   readonly restore?: (records: readonly JournalRecord<SimBody>[]) => readonly JournalRecord<SimBody>[];
   readonly sendsBeforeSync?: boolean;
-  /** Goes on before the block is durable: a crash takes the newest one away. */
+  /** Continues before the block is durable, so that a crash loses the newest one. */
   readonly forgetsCommitted?: boolean;
   readonly believesBodies?: boolean;
   readonly believesCertificates?: (decided: SimDecided) => boolean;
   readonly believesLedger?: boolean;
-  /** The height whose set a node takes for that of `height`: for its own place, for votes, for certificates. */
+  /** The height whose validator set a node uses in place of `height`'s, for its own index, votes and certificates. */
   readonly setOf?: (height: number) => number;
-  /** The same for certificates of fetched blocks alone. */
+  /** Like `setOf`, but only for the certificates of fetched blocks. */
   readonly certificateSetOf?: (height: number) => number;
-  /** Whose signature is taken for that of the place it names, beside the member's there. */
+  /** Accepts this signer's signature for any index, in addition to that index's real owner. */
   readonly countsSigner?: (signer: number, height: number, sets: readonly SimSet[]) => boolean;
   readonly startsSilent?: boolean;
   readonly neverSyncs?: boolean;

@@ -8,7 +8,7 @@ import { CHAIN, DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
 
-/** Four nodes with three blocks, and what each reports of forks. */
+/** Four nodes with three blocks, and the forks that each node reports. */
 async function running(seed: number): Promise<{ cluster: DriverCluster; forks: Fork[][] }> {
   const cluster = new DriverCluster(backend, 4, seed);
   const forks: Fork[][] = [[], [], [], []];
@@ -22,7 +22,7 @@ async function running(seed: number): Promise<{ cluster: DriverCluster; forks: F
   return { cluster, forks };
 }
 
-/** Another block of a height, certified by whom we say. */
+/** A conflicting block at `height`, certified by `signers`. */
 function another(cluster: DriverCluster, height: number, signers: readonly number[]): CertifiedBytes {
   const { block } = cluster.node(0).ledger.blockAt(height)!;
   const own = decodeBlock(block);
@@ -62,7 +62,7 @@ test('a second certified block of a height is reported once, with both blocks', 
   expect(forks[0]).toHaveLength(1);
 });
 
-test('the same block again, or another with too few signatures, is no fork', async () => {
+test('the same block again, or another with too few signatures, is not a fork', async () => {
   const { cluster, forks } = await running(72);
   for (const height of [1, 2, 3]) show(cluster, cluster.node(1).ledger.blockAt(height)!, 1, 0);
   show(cluster, another(cluster, 2, [0, 1]), 3, 0);
@@ -77,13 +77,13 @@ test('the same block again, or another with too few signatures, is no fork', asy
 });
 
 test.each([2, 3])(
-  'a node on another branch from height %i on is found out by its head statements',
+  'a node that is on another branch from height %i is detected through its head statements',
   async (height) => {
     const { cluster, forks } = await running(73);
     expect(forks.flat()).toEqual([]);
     cluster.kill(3);
     const { ledger } = cluster.node(3);
-    // What the ledger in memory of the tests holds: a dishonest quorum gave node 3 another block.
+    // Edit the in-memory ledger, as if a dishonest quorum had given node 3 a different block.
     ledger.blocks = [...ledger.blocks.slice(0, height - 1), another(cluster, height, [0, 1, 3])];
     (await cluster.start(3)).onFork((fork) => forks[3]!.push(fork));
     const seen = await cluster.until(() => forks.slice(0, 3).every((list) => list.length === 1), 120_000);

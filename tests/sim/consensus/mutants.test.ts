@@ -18,7 +18,7 @@ describe('every planted bug is found', () => {
     expect(invariants).toContain(found);
   });
 
-  test('the settings that show them break no promise of the correct core', () => {
+  test('control: the correct core breaks no invariant under the same settings', () => {
     for (const { settings } of MUTANTS) {
       if (settings === undefined) continue;
       for (let seed = SEED; seed < SEED + 100; seed++) {

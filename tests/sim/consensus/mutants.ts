@@ -3,12 +3,12 @@ import type { Rules, SignedVote } from '#consensus/pbft';
 import type { Faults } from './faults.ts';
 import type { Settings } from './settings.ts';
 
-/** One planted bug, and the settings it needs to show (the number of validators, for a wrong quorum). */
+/** One planted bug, and the settings that reveal it (such as the number of validators, for a wrong quorum). */
 export interface Mutant {
   readonly name: string;
   readonly faults: Faults;
   readonly settings?: Partial<Settings>;
-  /** The promises it may be seen to break. */
+  /** The invariants that it may break. */
   readonly invariants: readonly string[];
 }
 

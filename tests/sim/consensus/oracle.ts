@@ -2,7 +2,7 @@ import type { SignedVote } from '#consensus/pbft';
 import { GENESIS, type Mint, type SimDecided, type SimMessage } from './bodies.ts';
 import type { Replica } from './replica.ts';
 
-/** A broken promise of the protocol. */
+/** A violated invariant of the protocol. */
 export class Violation extends Error {
   readonly invariant: string;
 
@@ -13,7 +13,7 @@ export class Violation extends Error {
   }
 }
 
-/** Things a good set of schedules has met. */
+/** Situations that a good set of schedules must reach. */
 export const SIGHTS = [
   'crash',
   'round change',
@@ -28,16 +28,19 @@ export const SIGHTS = [
 export type SimSight = Sight | 'set changed' | 'vote of an outsider refused' | 'vote of a parrot counted';
 export type Sight = (typeof SIGHTS)[number];
 
-/** Most messages a core may hold per validator: 2 + 8 + 8 + 4 at its height, 4 kinds of 2 rounds at the next. */
+/**
+ * Maximum number of messages that a core may hold per validator: 2 + 8 + 8 + 4 at its height, and 4 kinds of 2 rounds
+ * at the next.
+ */
 const BUFFERED_PER_VALIDATOR_MAX = 30;
 
 /**
- * The promises, checked by code that shares nothing with the core: no rules, no ballots, its own counting. It sees
- * what honest nodes send and decide, as an outside observer would.
+ * Checks the invariants with its own counting, and shares no rules or ballots with the core. Like an outside observer,
+ * it sees only what honest nodes send and decide.
  */
 export class Oracle {
   readonly chain: SimDecided[] = [];
-  /** What happened how often: schedules that reach nothing hard prove nothing. */
+  /** How often each situation occurred. Schedules that reach no hard case prove nothing. */
   readonly seen = new Map<SimSight, number>();
   readonly #n: number;
   readonly #mint: Mint;
@@ -62,7 +65,7 @@ export class Oracle {
     this.#isByzantine = isByzantine;
   }
 
-  /** Takes note of a proposal of anyone that its round changes allow, by its own reading of the rule. */
+  /** Records any proposal that its round changes justify, using an independent implementation of the rule. */
   observed(message: SimMessage): void {
     if (message.kind !== 'pre-prepare' || message.vote.round === 0) return;
     const { vote, roundChanges, prepares } = message;
@@ -85,7 +88,7 @@ export class Oracle {
       this.#justified.add(`${height}/${round}/${hash}`);
   }
 
-  /** Genuine votes of so many validators that two such sets share more than f: 2 size - n > f. */
+  /** Whether enough validators signed that any two such sets share more than f: 2 size - n > f. */
   #isEnough(height: number, votes: readonly SignedVote[]): boolean {
     const members = this.#membersAt(height);
     const genuine = votes.filter((vote) => this.#mint.isSigned(vote, members));
@@ -97,7 +100,10 @@ export class Oracle {
     this.seen.set(sight, (this.seen.get(sight) ?? 0) + 1);
   }
 
-  /** No honest node signs two values for one (kind, h, r); once it committed in round r, its round changes say so. */
+  /**
+   * Checks that no honest node signs two values for one (kind, h, r), and that its round changes reflect an earlier
+   * commit.
+   */
   sent(replica: Replica, message: SimMessage): void {
     if (!replica.honest) return;
     const { vote } = message;
@@ -125,7 +131,7 @@ export class Oracle {
     }
   }
 
-  /** Agreement, linkage, validity, a good certificate, and every command once. */
+  /** Checks agreement, linkage, validity and the certificate, and that each command is committed only once. */
   decided(replica: Replica, decided: SimDecided): void {
     if (!replica.honest) return;
     const { block } = decided;
@@ -156,7 +162,7 @@ export class Oracle {
     this.chain.push(decided);
   }
 
-  /** What was committed is there after any crash. */
+  /** Checks that committed blocks survive a crash. */
   started(replica: Replica): void {
     const decided = this.#decidedHeight.get(replica) ?? 0;
     if (replica.honest && replica.ledger.length < decided) {
@@ -189,7 +195,7 @@ export class Oracle {
     this.saw('equivocation caught');
   }
 
-  /** Buffers stay within bounds; a lock of a height never goes back. */
+  /** Checks that buffers stay within their limits, and that a height's lock never moves to an earlier round. */
   afterStep(replica: Replica): void {
     if (!replica.honest) return;
     const { height, lockedRound, buffered } = replica.core.status();

@@ -6,9 +6,9 @@ import type { World } from './world.ts';
 const MESSAGES_KEPT = 24;
 
 /**
- * The key of an institution that has left, or is yet to join, in somebody's hands. It signs everything that a member
- * says once more with this key: where the institution is a member, at its own place, so that its votes are as good as
- * any; where it is none, at every place there is, beside proposals and certificates of its own making.
+ * An attacker with the key of an institution that has left or has not joined yet. It signs a copy of every member's
+ * vote with this key. At heights where the institution is a member, it uses its own index, so its votes are valid. At
+ * other heights it tries every index, and also forges proposals and certificates.
  */
 export class Outsider {
   readonly #world: World;
@@ -33,12 +33,12 @@ export class Outsider {
     if (this.#isNew(`height ${vote.height}`)) this.#deceive(vote.height, message);
   }
 
-  /** What is sent to it alone says nothing that it has not seen already. */
+  /** It already sees every vote, so it answers only requests for blocks. */
   receive(payload: Payload): void {
     if (payload.kind === 'sync') this.#offer(payload.from, payload.height);
   }
 
-  /** Once more what some may have missed. */
+  /** Resends messages that some replicas may have missed. */
   act(): void {
     for (const message of this.#told) this.#tell(message, 'again');
   }
@@ -66,7 +66,7 @@ export class Outsider {
     this.#tell({ kind, vote: this.#sign({ ...vote, kind }, place) });
   }
 
-  /** A proposal of its own for the round after, allowed by nothing but this key's word at every place. */
+  /** Forges a proposal for the next round, justified only by this key's signatures at every index. */
   #deceive(height: number, { vote: { round } }: SimMessage): void {
     const { mint, oracle } = this.#world;
     const n = this.#world.membersAt(height).length;
@@ -93,7 +93,7 @@ export class Outsider {
     for (const to of this.#world.everybody) this.#offer(to, height);
   }
 
-  /** A block that this key alone certified, with as many signatures as a quorum has. */
+  /** Offers a block whose certificate has a quorum of signatures, all made with this key. */
   #offer(to: number, height: number): void {
     const { mint, oracle } = this.#world;
     const members = this.#world.membersAt(height);

@@ -16,7 +16,7 @@ const BUSY: Partial<Settings> = { commands: 14, healsAtMs: 14_000 };
 const between = (seed: number, least: number, most: number): number =>
   new Random(Math.imul(seed, 0x85ebca6b) ^ 0x165667b1).between(least, most);
 
-/** Replica 4 is a key without a node: what of it is good where the institution is a member, and nowhere else. */
+/** Replica 4 is a key without a node. Its signatures must count only at heights where its institution is a member. */
 const SCENARIOS: Readonly<Record<string, (seed: number) => readonly SimSet[]>> = {
   'that has left': (seed) => [
     { fromHeight: 1, members: FIVE },
@@ -39,8 +39,8 @@ const run = (seed: number, sets: readonly SimSet[], faults: Faults = {}): Outcom
     settings: { ...BUSY, n: 5, sets, byzantine: new Map([[4, 'outsider']]) },
   });
 
-describe('votes and certificates, validly signed, of an institution', () => {
-  test.each(Object.entries(SCENARIOS))('%s break no promise', (_, scenario) => {
+describe('validly signed votes and certificates of an institution', () => {
+  test.each(Object.entries(SCENARIOS))('%s break no invariant', (_, scenario) => {
     let met = 0;
     let counted = 0;
     for (let seed = SEED; seed < SEED + SCHEDULES / 3; seed++) {
@@ -51,15 +51,15 @@ describe('votes and certificates, validly signed, of an institution', () => {
       if ((seen.get('vote of a parrot counted') ?? 0) > 0) counted++;
     }
     process.stdout.write(`refused in ${met}, counted as a member in ${counted} schedules\n`);
-    // schedules that never bring such a vote to anybody, before or after, prove nothing
+    // Schedules in which no such vote reaches a node, inside and outside its membership, prove nothing.
     expect(met).toBeGreaterThan(SCHEDULES / 4);
     expect(counted).toBeGreaterThan(SCHEDULES / 6);
   });
 });
 
 /**
- * One vote is missing for a quorum, for good, and the key has it: two of the four members are silent, two are honest.
- * Where the key's institution is the third, work goes on; where it is none, nothing is ever decided.
+ * Two of the four members are honest, so a quorum always depends on the outsider's key. If its institution is a member,
+ * blocks continue. If it is not, nothing is ever decided.
  */
 describe('a quorum that lacks one vote', () => {
   const byzantine = new Map<number, Byzantine>([
@@ -100,7 +100,7 @@ describe('a quorum that lacks one vote', () => {
   test.each(SEEDS)('does not get it from one that has left, seed %i', (seed) => {
     const { violation, height, seen } = lacking(seed, leaves);
     expect(violation?.invariant).toBe('liveness');
-    // every height of its own epoch is decided with its vote, and none after
+    // Every height of its own epoch is decided with its vote, and no later one is.
     expect(height).toBe(LAST);
     expect(seen.get('vote of an outsider refused') ?? 0).toBeGreaterThan(0);
   });
@@ -115,13 +115,13 @@ describe('a quorum that lacks one vote', () => {
   test.each([
     ['has left', leaves],
     ['has not joined yet', joins],
-  ] as const)('a node that does not ask who is a member takes it from one that %s', (_, sets) => {
+  ] as const)('control: a node that skips the membership check accepts it from one that %s', (_, sets) => {
     const found = SEEDS.map((seed) => lacking(seed, sets, { countsSigner: () => true }).violation?.invariant);
     for (const invariant of found) expect(FORGED).toContain(invariant);
   });
 });
 
-/** How a forged quorum shows to an observer who counts for himself. */
+/** The invariants that a forged quorum can break, as the oracle sees it. */
 const FORGED = ['certificate', 'agreement', 'unjustified', 'evidence', 'two-values', 'lock-lost', 'linkage'];
 
 const fromHeights = (signer: number, sets: readonly SimSet[]): number[] =>
@@ -149,7 +149,7 @@ const PLANTED: readonly { name: string; scenario: string; faults: Faults }[] = [
   },
 ];
 
-describe('every planted bug about who counts is found', () => {
+describe('every planted bug in the membership check is found', () => {
   test.each(PLANTED)('$name', ({ scenario, faults }) => {
     let found: string | undefined;
     let schedules = 0;

@@ -1,4 +1,4 @@
-/** A binary heap of things to happen, by virtual time and, at the same time, by the order they were put in. */
+/** A binary heap of events, ordered by virtual time and then by insertion. */
 export class Queue<T> {
   readonly #heap: { readonly at: number; readonly order: number; readonly item: T }[] = [];
   #order = 0;

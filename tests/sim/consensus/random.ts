@@ -1,4 +1,4 @@
-/** The simulator's own chance (splitmix32): the same seed gives the same schedule on every machine. */
+/** The simulator's random number generator (splitmix32). The same seed gives the same schedule on every machine. */
 export class Random {
   #state: number;
 

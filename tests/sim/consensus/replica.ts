@@ -76,7 +76,7 @@ export class Replica {
     this.#work();
   }
 
-  /** The process is gone. Of what was not synced, any first part may have reached the disk. */
+  /** Kills the process. Any prefix of the unsynced records may have reached the disk. */
   crash(): void {
     this.alive = false;
     this.incarnation++;
@@ -97,7 +97,7 @@ export class Replica {
     if (this.#pending.size > 0) this.feed({ kind: 'work' });
   }
 
-  /** Once a second of virtual time: say where one is, ask for what one lacks. */
+  /** Runs once a second of virtual time, to announce this node's height and request missing blocks. */
   tick(): void {
     if (!this.alive) return;
     if (this.#seatAt(this.head.height + 1).self >= 0)
@@ -115,7 +115,7 @@ export class Replica {
     this.#world.send(this, request.validator, { kind: 'sync', from: this.index, height: request.from });
   }
 
-  /** This node's place among those whom it believes to decide a height. */
+  /** This node's seat in the validator set that it believes applies at a height. */
   #seatAt(height: number): Seat {
     const members = this.#world.believedAt(height);
     return { self: members.indexOf(this.index), validatorCount: members.length };
@@ -125,7 +125,7 @@ export class Replica {
     if (!this.alive) return;
     switch (payload.kind) {
       case 'message': {
-        // the set of a height further on is not settled here
+        // This node does not know the validator set of a height that far ahead.
         const { height } = payload.message.vote;
         if (height > this.head.height + 2) return this.#catchUp.claim(from, height - 1);
         const message = this.#world.verify(payload.message);
@@ -178,7 +178,7 @@ export class Replica {
     this.#running = false;
   }
 
-  /** As the driver does: every event that waits, one group sync, then what others can see. */
+  /** Works like the driver: steps every waiting event, syncs once, and then carries out the visible effects. */
   #drain(): void {
     const { faults, oracle } = this.#world;
     while (this.alive) {

@@ -26,7 +26,7 @@ class Site {
     this.cluster.overhear = (_from, bytes) => void (this.sent.at(-1) === bytes || this.sent.push(bytes));
   }
 
-  /** Each node makes a backup at another height; then come more blocks, and the disaster strikes in the middle of one. */
+  /** Backs up each node at a different height, commits more blocks, and stops in the middle of one. */
   async work(): Promise<void> {
     await this.cluster.startAll();
     for (const index of this.shuffled(this.all)) {
@@ -63,7 +63,7 @@ class Site {
     await this.cluster.run(6_000);
   }
 
-  /** What the administrators of these nodes sign. */
+  /** The restart approvals that these nodes' administrators sign. */
   agreement(approvers: readonly number[], term: number) {
     const { cluster } = this;
     expect(new Set(approvers.map((index) => cluster.heights()[index])).size).toBe(1);
@@ -125,7 +125,7 @@ class Site {
 
 describe('after more disks are lost than the network tolerates', () => {
   test.each(seeds(100))(
-    'nothing is certified until the members agree, and then it goes on (seed %i)',
+    'nothing is certified until the members agree, and then blocks resume (seed %i)',
     async (seed) => {
       const site = new Site(seed % 4 === 3 ? 7 : 4, seed);
       const { cluster, all } = site;
@@ -185,7 +185,8 @@ describe('after more disks are lost than the network tolerates', () => {
       const old = [...site.sent];
       await site.restore(all);
       const from = cluster.heights()[0]!;
-      // It proposes first in the new term, hides the restart, and shows the old branch to whoever has joined the restart.
+      // The liar proposes first in the new term, hides the restart, and shows the old branch to nodes that have joined
+      // it.
       const liar = (from + 1) % 4;
       const honest = all.filter((index) => index !== liar);
       cluster.node(liar).ledger.hidesRestart = true;
@@ -233,7 +234,7 @@ describe('after more disks are lost than the network tolerates', () => {
   });
 
   test.each(seeds(600))(
-    'a restart that a returning member overtakes is given up for its newer blocks (seed %i)',
+    'a restart is abandoned when a member returns with newer blocks (seed %i)',
     async (seed) => {
       const site = new Site(4, seed);
       const { cluster, all } = site;
@@ -249,7 +250,7 @@ describe('after more disks are lost than the network tolerates', () => {
       const newest = [...cluster.node(late).ledger.blocks];
       await cluster.start(late);
       await cluster.run(30_000);
-      // Votes that were on their way may complete one more block of the old term.
+      // Votes that were in flight may complete one more block of the old term.
       expect(cluster.heights()).toEqual(all.map(() => cluster.heights()[late]));
       expect(await site.decides(all, 10_000)).toBe(false);
       await site.deliver(site.agreement(others, 1), all);

@@ -10,7 +10,7 @@ const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(1_000, 2_000));
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 describe('a whole cluster from one seed', () => {
-  test('keeps every promise of the protocol under crashes, loss, partitions and Byzantine validators', () => {
+  test('keeps every invariant of the protocol under crashes, loss, partitions and Byzantine validators', () => {
     const count = ONLY ? 1 : SCHEDULES;
     print(`simulation: ${count} schedules from SIM_SEED=${SEED}`);
     const seen = new Map<SimSight, number>();
@@ -28,7 +28,7 @@ describe('a whole cluster from one seed', () => {
     }
     print(`validators: ${[...sizes].map(([n, times]) => `${times} x ${n}`).join(', ')}`);
     print(SIGHTS.map((sight) => `${sight}: ${seen.get(sight) ?? 0}`).join(', '));
-    // hardly any of these happen in a mild schedule: a simulator that no longer meets them finds nothing
+    // Mild schedules rarely reach these situations. A simulator that stopped reaching them would find no bugs.
     if (count >= 1_000)
       for (const sight of SIGHTS) expect(seen.get(sight) ?? 0, sight).toBeGreaterThan(count / 200);
   });

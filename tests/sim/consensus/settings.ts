@@ -1,20 +1,20 @@
 import { faultBound, type VoteKind } from '#consensus';
 import { Random } from './random.ts';
 
-/** An 'outsider' is no node any more: somebody has its key and votes with it, see `Outsider`. */
+/** An 'outsider' has no node: an attacker holds its key and votes with it. See `Outsider`. */
 export type Byzantine = 'twin' | 'mutator' | 'silent' | 'outsider';
 
-/** From this height on these replicas decide, in this order. */
+/** The replicas that are validators from this height on, in order. */
 export interface SimSet {
   readonly fromHeight: number;
   readonly members: readonly number[];
 }
 
-/** What one schedule does to the cluster; all of it follows from the seed (swarm testing: features on or off). */
+/** The faults of one schedule, all derived from the seed. As in swarm testing, each feature is either on or off. */
 export interface Settings {
-  /** Replicas, those included that join later or have left. */
+  /** The number of replicas, including those that join later or leave. */
   readonly n: number;
-  /** Ascending by height, from 1; all replicas always, when absent. */
+  /** Validator sets in ascending order of height, from 1. If absent, all replicas are always validators. */
   readonly sets?: readonly SimSet[];
   /** By replica; at most f of every set. */
   readonly byzantine: ReadonlyMap<number, Byzantine>;

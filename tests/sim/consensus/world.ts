@@ -16,7 +16,7 @@ import { Random } from './random.ts';
 import { Replica } from './replica.ts';
 import type { Settings } from './settings.ts';
 
-/** After the network healed, everything asked for must be decided everywhere within this much virtual time. */
+/** After the network heals, every node must commit all commands within this much virtual time. */
 export const HEALED_WITHIN_MS = 240_000;
 const STEPS_MAX = 400_000;
 
@@ -64,13 +64,13 @@ export class World {
     }
   }
 
-  /** Who decides a height. */
+  /** The validators of a height. */
   membersAt(height: number): readonly number[] {
     const sets = this.settings.sets ?? [];
     return sets.findLast(({ fromHeight }) => fromHeight <= height)?.members ?? this.everybody;
   }
 
-  /** Who a node believes to decide a height. */
+  /** The validators that a node believes a height has, which a planted bug can change. */
   believedAt(height: number): readonly number[] {
     return this.membersAt(this.faults.setOf?.(height) ?? height);
   }
@@ -79,7 +79,7 @@ export class World {
     return this.replicas.filter((replica) => replica.honest);
   }
 
-  /** Runs the schedule to its end. Throws Violation when a promise is broken. */
+  /** Runs the schedule to its end. Throws Violation if an invariant is broken. */
   run(): void {
     const { settings, random } = this;
     const { healsAtMs } = settings;
@@ -134,7 +134,7 @@ export class World {
   #inject(): void {
     const command = this.#commands++;
     const sets = this.settings.sets ?? [];
-    // who is no member can not propose what only it was told; gossip, which would spread it, is not simulated
+    // Give commands only to permanent members: a non-member cannot propose, and transaction gossip is not simulated.
     const always = this.honest().filter(({ index }) => sets.every(({ members }) => members.includes(index)));
     const honest = this.random.shuffled(always);
     for (const replica of honest.slice(0, this.random.between(1, honest.length))) replica.command(command);
@@ -215,7 +215,7 @@ export class World {
     replica.receive(from, payload);
   }
 
-  /** The production check over the mint's signatures; the answer for one message is the same everywhere. */
+  /** Runs the production check on the mint's signatures. The result is the same for every replica, so it is cached. */
   verify(message: SimMessage): Message<SimBody> | undefined {
     let verified = this.#verified.get(message);
     if (verified === undefined) {
@@ -235,7 +235,7 @@ export class World {
     return this.faults.believesBodies === true || this.mint.isGenuine(block);
   }
 
-  /** What the driver checks of a block from a peer before the core hears of it. */
+  /** The checks that the driver runs on a peer's block before passing it to the core. */
   certificateHolds(decided: SimDecided): boolean {
     if (this.faults.believesCertificates !== undefined) return this.faults.believesCertificates(decided);
     const { block, certificate } = decided;
@@ -260,7 +260,7 @@ export class World {
     );
   }
 
-  /** Signed by the member at its place; a planted bug lets others count as well. */
+  /** Whether the member at the vote's index signed it. A planted bug accepts other signers too. */
   #counts(vote: SignedVote, members: readonly number[]): boolean {
     if (this.mint.isSigned(vote, members)) return true;
     const signer = this.mint.signerOf(vote);

@@ -71,7 +71,7 @@ const holds = (certificate: CommitCertificate): boolean =>
   verifyCertificate(nobleBackend, certificate, CHAIN, validators);
 
 describe('quorums', () => {
-  test('two of them always share an honest validator, and the honest alone make one', () => {
+  test('any two share an honest validator, and the honest validators alone form one', () => {
     for (let n = 1; n <= 64; n++) {
       expect(2 * quorum(n) - n).toBeGreaterThan(faultBound(n));
       expect(quorum(n)).toBeLessThanOrEqual(n - faultBound(n));
@@ -80,7 +80,7 @@ describe('quorums', () => {
 });
 
 describe('a commit certificate', () => {
-  test('holds with a quorum of commits for exactly its block', () => {
+  test('is valid with a quorum of commits for exactly its block', () => {
     expect(holds(certificateOf([0, 1, 2]))).toBe(true);
     expect(holds(certificateOf([0, 1, 2, 3]))).toBe(true);
   });
@@ -96,15 +96,15 @@ describe('a commit certificate', () => {
     ['a bit outside the set', { ...certificateOf([0, 1, 2, 3]), bitmap: new Uint8Array([0b11110000]) }],
     ['a longer bitmap', { ...certificateOf([0, 1, 2]), bitmap: new Uint8Array([7, 0]) }],
     ['fewer signatures than bits', { ...certificateOf([0, 1, 2]), bitmap: bitmapOf([0, 1, 2, 3], 4) }],
-  ])('does not hold with %s', (_, certificate) => {
+  ])('is invalid with %s', (_, certificate) => {
     expect(holds(certificate)).toBe(false);
   });
 });
 
-describe('canonical bytes', () => {
+describe('canonical encodings', () => {
   const block = blockOf([new Uint8Array([1]), new Uint8Array([2, 3])]);
 
-  test('give back exactly what went in', () => {
+  test('survive a round trip', () => {
     expect(decodeHeader(encodeHeader(block.header))).toEqual(block.header);
     expect(decodeBlock(encodeBlock(block))).toEqual(block);
     const certificate = certificateOf([0, 1, 2]);
@@ -131,7 +131,7 @@ describe('canonical bytes', () => {
     expect(hashes.size).toBe(changed.length + 1);
   });
 
-  test('a body that its header does not commit to is seen', () => {
+  test('a body that does not match its header is detected', () => {
     expect(bodyMatchesHeader(block)).toBe(true);
     expect(bodyMatchesHeader({ ...block, transactions: [] })).toBe(false);
     expect(bodyMatchesHeader({ ...block, lastCommit: certificateOf([0, 1, 2]) })).toBe(false);
@@ -153,7 +153,7 @@ describe('canonical bytes', () => {
 describe('the transaction tree', () => {
   const transactions = Array.from({ length: 13 }, (_, i) => new Uint8Array([i]));
 
-  test('proves every transaction of every count, and only at its place', () => {
+  test('proves every transaction for every count, and only at its own index', () => {
     for (let count = 1; count <= transactions.length; count++) {
       const list = transactions.slice(0, count);
       const root = txRootOf(list);

@@ -10,7 +10,7 @@ test('one liar makes a node ask for proof, but not abstain', () => {
   expect(catchUp.next(0)).toEqual({ validator: 2, from: 1 });
 });
 
-test('f+1 others beyond the height it works on make it abstain until it is there', () => {
+test('a node abstains while f+1 others are beyond its height', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.claim(1, 2);
   catchUp.claim(2, 2);
@@ -19,7 +19,7 @@ test('f+1 others beyond the height it works on make it abstain until it is there
   expect(catchUp.isBehind()).toBe(false);
 });
 
-test('one request is under way at a time; silence or a lie passes it on', () => {
+test('only one request is in flight, and a timeout or a bad answer moves it to the next peer', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.claim(1, 5);
   catchUp.claim(3, 5);
@@ -30,7 +30,7 @@ test('one request is under way at a time; silence or a lie passes it on', () => 
   expect(catchUp.next(SYNC_REQUEST_TIMEOUT_MS + 1)).toEqual({ validator: 1, from: 1 });
 });
 
-test('a peer that gives little and late is asked in its turn only', () => {
+test('a slow peer that sends little is asked only in its turn', () => {
   const catchUp = new CatchUp(0, FOUR);
   const slow = 2;
   let nowMs = 0;
@@ -38,7 +38,7 @@ test('a peer that gives little and late is asked in its turn only', () => {
   for (const peer of [1, 2, 3]) catchUp.claim(peer, 1_000_000);
   while (head < 64 * 20) {
     const { validator } = catchUp.next(nowMs)!;
-    // just in time to be asked again, were it not for the others
+    // The slow peer answers just before the timeout, so it never counts as failed.
     nowMs += validator === slow ? SYNC_REQUEST_TIMEOUT_MS - 1 : 100;
     head += validator === slow ? 1 : 64;
     catchUp.reached(head, nowMs);
@@ -46,7 +46,7 @@ test('a peer that gives little and late is asked in its turn only', () => {
   expect(nowMs).toBeLessThan(11 * SYNC_REQUEST_TIMEOUT_MS);
 });
 
-test('who failed is left out for a while, unless nobody else is ahead', () => {
+test('a peer that failed is skipped for a while, unless nobody else is ahead', () => {
   const catchUp = new CatchUp(0, FOUR);
   for (const peer of [1, 2, 3]) catchUp.claim(peer, 1_000);
   expect(catchUp.next(0)?.validator).toBe(1);
@@ -79,7 +79,7 @@ test('a clock that was set back does not keep it waiting for a peer that is gone
   expect(catchUp.next(0)).toEqual({ validator: 2, from: 2 });
 });
 
-test('being one block behind is the ordinary course of votes, for a while', () => {
+test('a node that is one block behind waits briefly before it asks', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.reached(7, 100);
   catchUp.claim(1, 8);
@@ -87,7 +87,7 @@ test('being one block behind is the ordinary course of votes, for a while', () =
   expect(catchUp.next(100 + SYNC_PATIENCE_MS)).toEqual({ validator: 1, from: 8 });
 });
 
-test('who joined since and who left say nothing about being behind, but can be asked', () => {
+test('peers that are not current voters cannot make a node abstain, but can be asked for blocks', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.claim(4, 9);
   catchUp.claim(5, 9);

@@ -14,7 +14,7 @@ import {
   type Vote,
 } from '#consensus/pbft';
 
-/** Helpers to speak to one core directly: validator 0 of 4, at height 4, where round r belongs to validator r mod 4. */
+/** Helpers that drive one core directly, with 4 validators at height 4, where validator r mod 4 proposes in round r. */
 export const RULES = qbftRules({ roundTimeoutMs: 1_000, resendMs: 500 });
 export const PARENT = 'parent' as BlockHash;
 export const HEIGHT = 4;
@@ -68,7 +68,7 @@ export function roundChange(
   return verified({ kind: 'round-change', vote: made, prepares: prepared?.proof ?? [], block: withBody });
 }
 
-/** A core with a driver that signs and validates at once and remembers everything. */
+/** A core with a driver that signs and validates immediately, and records every effect. */
 export class Bench {
   readonly core: PbftCore<string>;
   readonly effects: Effect<string>[] = [];
@@ -80,7 +80,7 @@ export class Bench {
     this.core = new PbftCore(RULES, { self: 3, validatorCount: 4, head, records: [], ...init });
   }
 
-  /** Steps one event after the other; returns what came of them. */
+  /** Feeds the events in order, and returns their effects. */
   feed(...events: Event<string>[]): Effect<string>[] {
     const from = this.effects.length;
     for (const event of events) this.#step(event);

@@ -15,7 +15,7 @@ import {
 
 const timeout = (round: number) => ({ kind: 'timeout', height: HEIGHT, round }) as const;
 
-describe('the ordinary course', () => {
+describe('the normal case', () => {
   test('prepares a valid proposal, commits when a quorum prepared it, decides when a quorum committed it', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'));
@@ -30,7 +30,7 @@ describe('the ordinary course', () => {
     expect(decided).toMatchObject({ certificate: { height: HEIGHT, round: 0, hash: 'A' } });
   });
 
-  test('everything a vote rests on is persisted before the vote is sent', () => {
+  test('persists everything that a vote depends on before sending the vote', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'));
     const order = bench.effects.flatMap((effect) => {
@@ -63,7 +63,7 @@ describe('refuses', () => {
     expect(bench.said()).toEqual(['prepare 0 A']);
   });
 
-  test('a second proposal of the same round, and shows the two as evidence', () => {
+  test('a second proposal in the same round, and reports the two as evidence', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), proposal(0, 'B'));
     expect(bench.said()).toEqual(['prepare 0 A']);
@@ -86,13 +86,13 @@ describe('refuses', () => {
     expect(bench.said()).toEqual([]);
   });
 
-  test('commits of different rounds added up', () => {
+  test('to combine commits of different rounds', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), commit(0, 0, 'A'), commit(1, 1, 'A'), commit(2, 2, 'A'));
     expect(bench.kinds()).not.toContain('decided');
   });
 
-  test('a round change that claims a preparation it cannot show', () => {
+  test('a round change that claims a prepared block without valid proof', () => {
     const bench = new Bench({ self: 1 });
     const short = { round: 0, name: 'A', proof: prepares(0, 'A', [0, 1]) };
     const twice = { round: 0, name: 'A', proof: prepares(0, 'A', [0, 1, 1]) };
@@ -100,9 +100,9 @@ describe('refuses', () => {
     const mixed = { round: 0, name: 'A', proof: [...prepares(0, 'A', [0, 1]), vote(2, 'prepare', 0, 'B')] };
     for (const claim of [short, twice, later, mixed]) bench.feed(roundChange(2, 1, claim));
     bench.feed(roundChange(0, 1), roundChange(3, 1));
-    expect(bench.core.status().round).toBe(1); // the two honest ones made it follow
+    expect(bench.core.status().round).toBe(1); // The two honest round changes made it follow.
     const built = bench.effects.filter(({ kind }) => kind === 'build');
-    expect(built).toHaveLength(1); // free to build: nothing was proven prepared
+    expect(built).toHaveLength(1); // It may build a new block, because none was proven prepared.
   });
 });
 
@@ -114,7 +114,7 @@ describe('a proposal above round 0', () => {
     vote(2, 'round-change', 2, null),
   ];
 
-  test('is taken with a quorum of round changes for exactly that round', () => {
+  test('is accepted with a quorum of round changes for exactly that round', () => {
     const bench = new Bench();
     bench.feed(proposal(1, 'C', free));
     expect(bench.said()).toEqual(['prepare 1 C']);
@@ -138,7 +138,7 @@ describe('a proposal above round 0', () => {
     expect(bench.said()).toEqual([]);
   });
 
-  test('is taken when it is the block of the highest prepared round', () => {
+  test('is accepted if it is the block of the highest prepared round', () => {
     const bench = new Bench();
     bench.feed(proposal(2, 'B', bound, prepares(1, 'B', [0, 1, 2])));
     expect(bench.said()).toEqual(['prepare 2 B']);
@@ -146,7 +146,7 @@ describe('a proposal above round 0', () => {
 });
 
 describe('rounds', () => {
-  test('a timeout asks for the next round, with what was prepared', () => {
+  test('a timeout sends a round change with the prepared block', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'), timeout(0));
     expect(bench.sent().at(-1)).toMatchObject({
@@ -157,7 +157,7 @@ describe('rounds', () => {
     });
   });
 
-  test('the timer starts with work, and above round 0 only when a quorum is there', () => {
+  test('the timer starts when there is work, and above round 0 only once a quorum has reached the round', () => {
     const bench = new Bench();
     const rounds = () =>
       bench.effects.flatMap((effect) =>
@@ -175,7 +175,7 @@ describe('rounds', () => {
     expect(rounds()).toEqual([0, 1]);
   });
 
-  test('f+1 others in higher rounds make it follow, one alone does not', () => {
+  test('a node follows f+1 others to a higher round, but not a single one', () => {
     const bench = new Bench();
     bench.feed(roundChange(0, 7));
     expect(bench.core.status().round).toBe(0);
@@ -184,7 +184,7 @@ describe('rounds', () => {
     expect(bench.said()).toEqual(['round-change 5 null']);
   });
 
-  test('after it asked for a round it votes in no lower one', () => {
+  test('a node never votes in a lower round after sending a round change', () => {
     const bench = new Bench();
     bench.feed({ kind: 'work' }, timeout(0), proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'));
     expect(bench.said()).toEqual(['round-change 1 null']);
@@ -220,7 +220,7 @@ describe('rounds', () => {
 });
 
 describe('after a restart', () => {
-  test('it repeats the stored messages and makes no other of their kind and round', () => {
+  test('it resends its stored messages and signs no others of the same kind and round', () => {
     const before = new Bench();
     before.feed(proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'));
     const after = new Bench({ records: before.journal });
@@ -243,7 +243,7 @@ describe('after a restart', () => {
     });
   });
 
-  test('records of other heights are nothing to it', () => {
+  test('it ignores journal records of other heights', () => {
     const before = new Bench();
     before.feed(proposal(0, 'A'));
     const after = new Bench({ records: before.journal, head: { height: HEIGHT, hash: 'A' as BlockHash } });
@@ -252,7 +252,7 @@ describe('after a restart', () => {
 });
 
 describe('while it abstains', () => {
-  test('it signs nothing, and still decides what the others do', () => {
+  test('it signs nothing, but still follows the others’ decision', () => {
     const bench = new Bench();
     bench.feed(
       { kind: 'abstain', on: true },
@@ -266,14 +266,14 @@ describe('while it abstains', () => {
     expect(bench.kinds()).toContain('decided');
   });
 
-  test('it takes up its vote when it may', () => {
+  test('it votes as soon as it stops abstaining', () => {
     const bench = new Bench();
     bench.feed({ kind: 'abstain', on: true }, proposal(0, 'A'), { kind: 'abstain', on: false });
     expect(bench.said()).toEqual(['prepare 0 A']);
   });
 });
 
-test('one that is heights behind is answered, one that is ahead is asked', () => {
+test('a node answers a peer that is behind, and syncs from one that is ahead', () => {
   const bench = new Bench();
   const old = { ...vote(1, 'prepare', 0, 'Z'), height: 2 };
   const ahead = { ...vote(1, 'prepare', 0, 'Z'), height: 9 };
@@ -283,7 +283,7 @@ test('one that is heights behind is answered, one that is ahead is asked', () =>
   expect(bench.feed(told(ahead))).toEqual([{ kind: 'syncFrom', validator: 1, height: 9 }]);
 });
 
-test('votes for the next height wait, in bounds, and count when it begins', () => {
+test('votes for the next height are buffered up to a limit, and count when it begins', () => {
   const bench = new Bench();
   for (let round = 0; round < 100; round++) {
     const made = { ...vote(1, 'commit', round, 'N'), height: HEIGHT + 1 };

@@ -58,14 +58,14 @@ describe('evidence that nodes put into a block', () => {
     const slot = hash(DOMAIN.evidence, encode(['commit', 7, 0]));
     expect(readEvidence(get, node('east').id, slot)).toMatchObject({ kind: 'equivocation', reporter });
     expect(applied.state.root).not.toEqual(chain.state.root);
-    // A person who brings the same in that block comes too late, and a block with both is refused.
+    // A transaction with the same evidence comes too late, so a block with both is refused.
     const same = chain.sign('ada', 'evidence.equivocation', {
       votes: encodeEvidence(vote('east', 'a'), vote('east', 'b')),
     });
     expect(apply([item], [same])).toMatchObject({ ok: false, code: 'evidence-known', index: 0 });
   });
 
-  test('makes the block invalid when it proves nothing, or the same twice', () => {
+  test('makes the block invalid if it proves nothing or repeats a fault', () => {
     expect(
       apply([
         encodeNodeEvidence({
@@ -79,7 +79,7 @@ describe('evidence that nodes put into a block', () => {
     expect(apply([twice('east'), twice('east', 8)]).ok).toBe(true);
   });
 
-  test('a proposer’s selection and everybody’s execution give one root', () => {
+  test('gives the same root in the proposer’s selection and in a validator’s execution', () => {
     const items = [twice('east'), twice('west')];
     const wire = chain.sign('maria', 'emergency.share', chain.deposit('maria'));
     const executed = apply(items, [wire]);
@@ -88,7 +88,7 @@ describe('evidence that nodes put into a block', () => {
     expect(apply(items)).toMatchObject({ ok: true, state: { root: none.state.root } });
   });
 
-  test('takes a false conversion as the transaction does, and not an honest one', async () => {
+  test('accepts a false conversion as the transaction does, and refuses an honest one', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     const answer = await world.ask('east', access);
@@ -114,7 +114,7 @@ describe('evidence that nodes put into a block', () => {
     expect(early).toEqual({ ok: false, code: 'evidence-invalid' });
   });
 
-  test('has one form: what does not re-encode, or has a part too many, is none', () => {
+  test('must be canonical and have no extra fields', () => {
     const item = twice('east');
     expect(decodeNodeEvidence(item)).toMatchObject({ kind: 'equivocation' });
     const parts = decode(item, item.length) as unknown[];

@@ -121,7 +121,7 @@ export class Story {
     return grantIdOf(idOf(by), this.patient, body.nonce);
   }
 
-  /** Throws unless these are the grounds on which a person stands. */
+  /** Throws unless the person has exactly these grounds. */
   stands(name, ...grounds) {
     deepStrictEqual(standing(this.chain.get, this.patient, idOf(name), this.chain).grounds, grounds, name);
   }

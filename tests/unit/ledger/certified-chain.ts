@@ -17,7 +17,7 @@ import {
 import { chainIdOf, type Genesis, type SetChange } from '#consensus/ledger';
 import { backend, node } from './consortium.ts';
 
-/** A set of institutions by name, from a height on. */
+/** The names of the institutions that are members from a height on. */
 export interface NamedSet {
   readonly fromHeight: number;
   readonly names: readonly string[];
@@ -28,11 +28,11 @@ export interface Head {
   readonly certificate: Uint8Array;
 }
 
-/** Certified heads of a chain whose sets a test lays out; anybody can be made to sign anything. */
+/** Builds certified heads for validator sets that a test defines. Any node can be made to sign anything. */
 export class CertifiedChain {
   readonly chainId: Uint8Array;
   readonly sets: readonly NamedSet[];
-  /** Tells one branch from another. */
+  /** Distinguishes the headers of different branches. */
   readonly branch: string;
 
   constructor(genesis: Genesis, sets: readonly NamedSet[], branch = 'true') {

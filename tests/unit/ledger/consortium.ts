@@ -45,7 +45,7 @@ import {
 } from '#consensus/ledger';
 import { depositBody } from './deposit-body.ts';
 
-/** A consortium of four institutions with a ledger, for tests: every actor by name, every block of one transaction. */
+/** A test consortium of four institutions with a ledger. Actors have names, and each transaction gets its own block. */
 export const backend = await createNativeBackend();
 export const INSTITUTIONS = ['north', 'east', 'south', 'west'] as const;
 export type InstitutionName = (typeof INSTITUTIONS)[number];
@@ -53,7 +53,7 @@ export const GRANT_NONCE = 1;
 export const START_MS = 1_790_000_000_000;
 export const DAY_MS = 24 * 3_600_000;
 
-// Without chance, proofs of possession are the same in every run.
+// A backend without randomness, so that proofs of possession are the same in every run.
 const steady = { ...backend, random: (length: number) => new Uint8Array(length) };
 const people = new Map<string, PersonKeys>();
 const nodes = new Map<string, NodeKeys>();
@@ -77,13 +77,13 @@ export function node(name: string): NodeKeys {
 }
 
 export const id32 = (name: string): Uint8Array => sha256(utf8(name));
-/** The id of a record that `anchor` made; the standard ones by their writers. */
+/** The id of a record that `anchor` made. The standard records default to their own writers. */
 export const recordId = (
   name: string,
   writer = { r2: 'gateway', t1: 'tom' }[name] ?? 'alice',
   patient = name === 't1' ? 'tom' : 'maria',
 ): Uint8Array => recordIdOf(person(patient).id, person(writer).id, id32(name));
-/** What an honest holder finds in the headers of these. */
+/** The record ids and headers that an honest node signs a receipt for. */
 export const storedOf = (
   records: readonly { nonce: Uint8Array; header: CID }[],
   sender: string,
@@ -94,7 +94,7 @@ export const storedOf = (
     header,
   }));
 export const tag16 = (name: string): Uint8Array => id32(`tag ${name}`).slice(0, 16);
-/** As an anchor shows it: short, of a name that begins with `~`. */
+/** A tag as it appears in an anchor. A name that begins with `~` gives a short tag. */
 const shown = (name: string): Uint8Array => (name.startsWith('~') ? tag16(name).slice(0, 8) : tag16(name));
 export const link = (name: string): CID => linkOf('dag-cbor', utf8(name));
 
@@ -165,7 +165,7 @@ export class Consortium {
     return readNonce(this.get, person(name).id);
   }
 
-  /** What a mempool says of a transaction, with what this node has verified before. */
+  /** Checks a transaction as a mempool would, using this node's cache of verified transactions. */
   check(wire: Uint8Array, verified: NonNullable<BlockContext['verified']>): string {
     const decode = (bytes: Uint8Array) => this.#decoder.decode(bytes);
     const applied = applyTransactions(backend, this.state, { ...this.context(), verified, decode }, [wire]);
@@ -192,7 +192,7 @@ export class Consortium {
     return signTransaction(backend, transaction, keys.sign.secretKey);
   }
 
-  /** Applies wire transactions as one block: 'ok', or the code of the refusal, which leaves everything as it was. */
+  /** Applies wire transactions as one block. Returns 'ok', or a refusal code, in which case nothing changes. */
   apply(...transactions: Uint8Array[]): string {
     const context = this.context();
     const applied = applyTransactions(backend, this.state, context, transactions);
@@ -216,7 +216,7 @@ export class Consortium {
     return this.apply(this.sign(sender, kind, body, changed));
   }
 
-  /** `send` that must succeed; gives the transaction's hash. */
+  /** Like `send`, but throws on a refusal. Returns the transaction's hash. */
   must<K extends TransactionKind>(sender: string, kind: K, body: Bodies[K]): Uint8Array {
     const result = this.send(sender, kind, body);
     if (result !== 'ok') throw new Error(`${kind} by ${sender}: ${result} ${JSON.stringify(this.lastFacts)}`);
@@ -234,7 +234,7 @@ export class Consortium {
     });
   }
 
-  /** Registered and approved by as many administrators as the role needs. */
+  /** Registers a person, and has as many administrators approve her as her role needs. */
   admit(name: string, role: PersonRole, home: InstitutionName): void {
     this.register(name, role, home);
     const needed = ['doctor', 'staff', 'administrator'].includes(role) ? 2 : 1;
@@ -243,7 +243,7 @@ export class Consortium {
     }
   }
 
-  /** A doctor who is a custodian of a patient. */
+  /** Makes a doctor a custodian of a patient. */
   assign(patient: string, doctor: string, home: InstitutionName): void {
     const body = { patient: person(patient).id, doctor: person(doctor).id };
     this.must(`${home}-admin-1`, 'assignment.create', body);
@@ -262,7 +262,7 @@ export class Consortium {
     }));
   }
 
-  /** An anchor of records by name, each with its tags, at the next places of the sender's lane. */
+  /** An anchor of named records with their tags, at the next sequence numbers of the sender's lane. */
   anchor(sender: string, patient: string, records: Record<string, string[]>): Bodies['record.anchor'] {
     const patientId = person(patient).id;
     const next = readNextSequence(this.get, patientId, person(sender).id);
@@ -297,7 +297,7 @@ export class Consortium {
     };
   }
 
-  /** A deposit for emergencies; what is in the parts no ledger sees. */
+  /** An emergency deposit. Its boxes are placeholders, because the ledger never sees their content. */
   deposit(patient: string, nonce = 1): Bodies['emergency.share'] {
     const shares = nodesOf(this.genesis).map(({ id }) => ({ node: id, box: link(`part ${toHex(id)}`) }));
     return depositBody(person(patient).id, nonce, shares);
@@ -309,7 +309,7 @@ export class Consortium {
     return { ...body, commitments: body.commitments.slice(0, 1) };
   }
 
-  /** The application of an institution that is none yet, by name, with two administrators of its own. */
+  /** The application of a new institution, with two administrators of its own. */
   application(
     name: string,
     fromHeight = this.height + 50,
@@ -329,7 +329,7 @@ export class Consortium {
     return { ...applicant, signature, fromHeight };
   }
 
-  /** A proposal by the first administrator of an institution, with the voices of both of each named one. */
+  /** Has both administrators of each named institution vote for a proposal. */
   agree(proposal: Uint8Array, ...institutions: string[]): void {
     for (const name of institutions) {
       for (const i of [1, 2]) {
@@ -340,7 +340,10 @@ export class Consortium {
     }
   }
 
-  /** One joins and another leaves, by the voices of all but that; gives the first height without it. */
+  /**
+   * Admits one institution and removes another, with the votes of all the rest. Returns the first height without the
+   * leaver.
+   */
   exchange(joiner: string, leaver: InstitutionName): number {
     const voices = INSTITUTIONS.filter((name) => name !== leaver);
     const by = `${voices[0]}-admin-1`;
@@ -353,7 +356,7 @@ export class Consortium {
     return fromHeight;
   }
 
-  /** Blocks with nothing in them, until the chain is at `height`. */
+  /** Advances the chain to `height`, as if by empty blocks. */
   advance(height: number): void {
     this.timeMs += 1000 * (height - this.height);
     this.height = height;

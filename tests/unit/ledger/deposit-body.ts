@@ -1,12 +1,12 @@
 import { linkOf, nobleBackend, sha256, utf8 } from '#crypto';
 import type { Bodies } from '#consensus/ledger';
 
-/** Of r and of b: two polynomials of degree two. */
+/** Commitments to r and b: two polynomials of degree two. */
 const COMMITMENTS = [1, 4].map((first) =>
   [0, 1, 2].map((k) => nobleBackend.group.multiplyBase(new Uint8Array(32).fill(first + k, 0, 31))),
 );
 
-/** A deposit for emergencies, three of the holders; what is in the parts no ledger sees. */
+/** An emergency deposit with a threshold of three. The ledger never sees what its boxes contain. */
 export function depositBody(
   patient: Uint8Array,
   nonce: number,

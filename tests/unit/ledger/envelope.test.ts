@@ -43,7 +43,7 @@ describe('the envelope of every transaction', () => {
     expect(chain.send('maria', 'access.report', report, { chainId })).toBe('other-chain');
   });
 
-  test('refuses what is signed by another, unsigned or changed after signing', () => {
+  test('refuses a transaction that is signed by somebody else, unsigned or changed after signing', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'access.report', report, { sender: person('maria').id, nonce: 3 })).toBe(
       'signature-invalid',
@@ -59,25 +59,25 @@ describe('the envelope of every transaction', () => {
     expect(chain.apply(encode([other.signedBytes, signature]))).toBe('signature-invalid');
   });
 
-  test('refuses an unknown sender, also one that is not there yet', () => {
+  test('refuses an unknown sender', () => {
     expect(standardConsortium().send('nobody', 'access.report', report)).toBe('sender-unknown');
   });
 
-  test('keeps to the nonce: used is refused for good, ahead is not applied', () => {
+  test('refuses a nonce that is used or ahead', () => {
     const chain = standardConsortium();
     const nonce = decodeTransaction(chain.sign('maria', 'access.report', report)).transaction.nonce;
     expect(chain.send('maria', 'access.report', report, { nonce: nonce - 1 })).toBe('nonce-used');
     expect(chain.send('maria', 'access.report', report, { nonce: nonce + 1 })).toBe('nonce-ahead');
   });
 
-  test('a forged transaction is found out before its nonce is called too high', () => {
+  test('reports a forged signature before a nonce that is ahead', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'access.report', report, { sender: person('maria').id, nonce: 50 })).toBe(
       'signature-invalid',
     );
   });
 
-  test('applies up to its expiry height, which may not be too far', () => {
+  test('applies up to its expiry height, which must not be too far ahead', () => {
     const chain = standardConsortium();
     const next = chain.height + 1;
     expect(chain.fork().send('maria', 'access.report', report, { expiresAtHeight: next - 1 })).toBe(
@@ -91,7 +91,7 @@ describe('the envelope of every transaction', () => {
     );
   });
 
-  test('refuses what is too large, before anything else', () => {
+  test('refuses an oversized transaction before any other check', () => {
     const huge = encode([new Uint8Array(TRANSACTION_BYTES_MAX), new Uint8Array(64)]);
     expect(() => decodeTransaction(huge)).toThrow(LedgerError);
   });
@@ -124,7 +124,7 @@ describe('the envelope of every transaction', () => {
     expect(chain.apply(encode([encode(envelope), signature]))).toBe('signature-invalid');
   });
 
-  test('refuses encodings that are not the canonical one', () => {
+  test('refuses non-canonical encodings', () => {
     const chain = standardConsortium();
     const wire = chain.sign('maria', 'access.report', report);
     const { signedBytes, signature } = decodeTransaction(wire);
@@ -137,7 +137,7 @@ describe('the envelope of every transaction', () => {
     expect(chain.apply(wire)).toBe('ok');
   });
 
-  test('only what takes rights away, emergencies and restarts have priority', () => {
+  test('gives priority only to revocations, emergencies and restarts', () => {
     expect(TRANSACTION_KINDS.filter(isPriority).toSorted()).toEqual([
       'assignment.end',
       'card.block',
@@ -161,7 +161,7 @@ describe('the envelope of every transaction', () => {
   });
 });
 
-describe('verification once', () => {
+describe('the verification cache', () => {
   test('a transaction that passed is not verified again; one that failed is', () => {
     const chain = standardConsortium();
     let verifications = 0;
@@ -194,8 +194,8 @@ describe('verification once', () => {
   });
 });
 
-describe('decoding once', () => {
-  test('gives the same as decoding anew, one object for the same bytes, and refuses what is malformed each time', () => {
+describe('the decoding cache', () => {
+  test('matches uncached decoding, returns one object for equal bytes, and refuses malformed bytes every time', () => {
     const chain = standardConsortium();
     const decoder = new TransactionDecoder();
     const wire = chain.sign('maria', 'access.report', report);
@@ -219,7 +219,7 @@ describe('decoding once', () => {
     expect(decoder.peek(wire)).toBe(decoded);
   });
 
-  test('what is remembered is bounded in bytes, and the oldest goes first', () => {
+  test('is limited in bytes, and evicts the oldest entry first', () => {
     const chain = standardConsortium();
     const wires = [0, 1, 2].map((ahead) =>
       chain.sign('maria', 'access.report', report, { nonce: 20 + ahead }),
@@ -233,7 +233,7 @@ describe('decoding once', () => {
     expect(again(a)).not.toBe(a);
   });
 
-  test('what was forgotten makes room, and is decoded anew', () => {
+  test('frees the space of a forgotten transaction, and decodes it again', () => {
     const chain = standardConsortium();
     const [a, b, c] = [1, 2, 3].map((nonce) => chain.sign('maria', 'access.report', report, { nonce }));
     const decoder = new TransactionDecoder(2 * a!.length);
@@ -245,7 +245,7 @@ describe('decoding once', () => {
     expect(decoder.decode(b!)).toEqual(second);
   });
 
-  test('a block decoded from memory gives the same state as one decoded anew', () => {
+  test('gives a block the same state as uncached decoding does', () => {
     const chain = standardConsortium();
     const decoder = new TransactionDecoder();
     const wire = chain.sign('maria', 'access.report', report);
@@ -264,7 +264,7 @@ describe('decoding once', () => {
   });
 });
 
-describe('entries that are remembered', () => {
+describe('cached state entries', () => {
   const entryOf = (id: number, approvals: Uint8Array[] = []): Uint8Array => {
     const chain = standardConsortium();
     const maria = readPerson(chain.get, person('maria').id);
@@ -272,7 +272,7 @@ describe('entries that are remembered', () => {
     return STATE.person.encode({ ...maria, id: new Uint8Array(32).fill(id), approvals });
   };
 
-  test('are the same as decoded anew, one object for the same bytes and another for others', () => {
+  test('match uncached decoding, with one object for equal bytes and another for different bytes', () => {
     const bytes = entryOf(1);
     const first = STATE.person.decode(bytes);
     expect(STATE.person.decode(bytes.slice())).toBe(first);
@@ -282,14 +282,14 @@ describe('entries that are remembered', () => {
     expect(() => STATE.person.decode(bytes.subarray(1))).toThrow(LedgerError);
   });
 
-  test('cannot be changed by who has one', () => {
+  test('cannot be modified by a caller', () => {
     const entry = STATE.person.decode(entryOf(3, [new Uint8Array(32).fill(9)]));
     expect(() => (entry.status = 'revoked')).toThrow(TypeError);
     expect(() => entry.approvals.push(new Uint8Array(32))).toThrow(TypeError);
     expect(STATE.person.decode(entryOf(3, [new Uint8Array(32).fill(9)])).approvals).toHaveLength(1);
   });
 
-  test('are bounded: the oldest are decoded anew', () => {
+  test('are limited in number, and the oldest are decoded again', () => {
     let decoded = 0;
     const codec = remembering(
       {
@@ -307,7 +307,7 @@ describe('entries that are remembered', () => {
 });
 
 describe('selection for a proposer', () => {
-  test('drops what does not apply, and the block of the rest always applies', () => {
+  test('drops refused transactions, and the remaining block always applies', () => {
     const chain = standardConsortium();
     const first = chain.sign('maria', 'access.report', report);
     const nonce = decodeTransaction(first).transaction.nonce;

@@ -12,7 +12,9 @@ import { addCareScene, card, teamChange } from './care-teams.ts';
 import { backend, Consortium, genesisOf, id32, INSTITUTIONS, person } from './consortium.ts';
 import { settleNetworkKey } from './network-key.ts';
 
-/** The blocks that the nodes send until a fifth member holds its share, and how much else they would have to re-share. */
+/**
+ * Counts the blocks that nodes send until a fifth member holds its share, and the other items that they must re-share.
+ */
 function joinCost(chain) {
   const fromHeight = chain.height + 14;
   chain.agree(
@@ -33,7 +35,7 @@ const growing = new Consortium(genesisOf('test', RULES_KNOWN));
 settleNetworkKey(growing);
 const { practice: team } = addCareScene(growing);
 
-/** A copy of the ledger after the practice has grown to so many patients with emergency access. */
+/** A copy of the ledger after the practice has grown to `count` patients with emergency access. */
 function withPatients(count) {
   const { seal } = card('first card').publicKeys;
   for (let i = readCount(growing.get, 'team-patients', team); i < count; i++) {

@@ -78,7 +78,7 @@ function certify(chain: Consortium, header: Header, signers = 3): CommitCertific
 }
 
 describe('a certified head', () => {
-  test('is believed with nothing but the genesis', () => {
+  test('is verified with nothing but the genesis', () => {
     const chain = standardConsortium();
     const header = headerOf(chain, []);
     const bytes = [encodeHeader(header), encodeCertificate(certify(chain, header))] as const;
@@ -137,7 +137,7 @@ describe('a certified head', () => {
     }
   });
 
-  test('a transaction is shown to be in its block, and no other is', () => {
+  test('proves the inclusion of its own transactions, and of no others', () => {
     const transactions = Array.from({ length: 7 }, (_, i) => id32(`transaction ${i}`));
     const header = headerOf(new Consortium(), transactions);
     for (const [i, transaction] of transactions.entries()) {
@@ -158,7 +158,7 @@ describe('the genesis', () => {
     expect(nodes.map(({ id }) => toHex(id))).toEqual(nodes.map(({ id }) => toHex(id)).toSorted());
   });
 
-  test('makes administrators who can act, two for each institution', () => {
+  test('creates two active administrators for each institution', () => {
     const chain = new Consortium();
     expect(() => verifyGenesis(backend, chain.genesis)).not.toThrow();
     for (const name of ['north-admin-1', 'north-admin-2', 'west-admin-1', 'west-admin-2']) {
@@ -173,7 +173,7 @@ describe('the genesis', () => {
     );
   });
 
-  test('refuses what is not sound', () => {
+  test('is refused if it is invalid', () => {
     const genesis = genesisOf();
     const [first, ...rest] = genesis.institutions;
     if (first === undefined) throw new Error('no institution');

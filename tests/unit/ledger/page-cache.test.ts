@@ -5,7 +5,7 @@ import { HAS_PAGES } from '../../../consensus/ledger/map/page.ts';
 const PAGE_BYTES = 4_000;
 const [OF_PAGES, OF_ROWS] = [0, 1];
 
-/** Gives each page as a part of a larger array, as the file of pages does. */
+/** A cache whose store returns each page as a view of a larger buffer, as the page file does. */
 function cacheOf(): PageCache {
   const room = new Uint8Array(16 * PAGE_BYTES);
   new DataView(room.buffer).setUint32(0, HAS_PAGES);
@@ -14,11 +14,11 @@ function cacheOf(): PageCache {
   return new PageCache({ read, add: () => 0 });
 }
 
-test('a page that stays in memory keeps no neighbours there, and one that is read once is not copied', () => {
+test('a long-lived page is copied out of its shared buffer, and a page that is read once is not', () => {
   const cache = cacheOf();
   const heldBy = (number: number): number => cache.page(number, 0).bytes.buffer.byteLength;
   expect([heldBy(OF_PAGES), heldBy(OF_ROWS)]).toEqual([PAGE_BYTES, 16 * PAGE_BYTES]);
-  // It is asked for again and again while a generation of others goes by.
+  // Keep reading the page while a whole generation of other pages passes through the cache.
   for (let number = 2; number < 4_000; number += 1) for (const one of [number, OF_ROWS]) cache.page(one, 0);
   expect(heldBy(OF_ROWS)).toBe(PAGE_BYTES);
 });

@@ -35,7 +35,10 @@ const CANARIES = [
 const [NAME, MRN, DIAGNOSIS, CODE, REASON, EMERGENCY, PURPOSE] = CANARIES;
 const DAY_MS = 24 * 3_600_000;
 
-/** The forms in which a text is looked for: as it is, lower case, in UTF-16, as hash (unsalted), as hex and base64 text. */
+/**
+ * The encodings of a text to search for: as it is, in lower and upper case, in UTF-16, as an unsalted hash, and in hex
+ * and base64.
+ */
 function formsOf(text: string): Uint8Array[] {
   const plain = [text, text.toLowerCase(), text.toUpperCase()].map(utf8);
   const wide = Uint8Array.from({ length: 2 * text.length }, (_, i) =>
@@ -51,7 +54,7 @@ function found(bytes: Uint8Array): string[] {
   return CANARIES.filter((canary) => formsOf(canary).some((form) => haystack.includes(toHex(form))));
 }
 
-/** Everything in a decoded value that is text, keys of maps left out. */
+/** All strings in a decoded value, except map keys. */
 function textsIn(value: unknown): string[] {
   if (typeof value === 'string') return [value];
   if (value instanceof Uint8Array || CID.asCID(value) !== null) return [];
@@ -119,7 +122,7 @@ function fail(): never {
   throw new Error('nothing there');
 }
 
-describe('the whole ledger of a played scenario', () => {
+describe('the whole ledger after a scenario', () => {
   let clinic: Clinic;
   let blocks: Uint8Array[] = [];
   let rows: (readonly [Uint8Array, Uint8Array])[] = [];
@@ -137,7 +140,7 @@ describe('the whole ledger of a played scenario', () => {
     for (const [key, value] of rows) expect([...found(key), ...found(value)]).toEqual([]);
   });
 
-  it('is taken away as a whole, in every format of the audit, without a word of it', async () => {
+  it('can be exported in every audit format without revealing any of them', async () => {
     const { network, maria } = clinic;
     const file = await maria.audit.export(maria.keys.id);
     const audit = verifyAudit(network.backend, network.genesisBytes, file);
@@ -152,18 +155,18 @@ describe('the whole ledger of a played scenario', () => {
     for (const format of AUDIT_FORMATS) {
       const bytes = await buffer(renderAudit(given, counted, format));
       expect(bytes.length).toBeGreaterThan(1000);
-      // The months of the lines' own times are there to be read.
+      // The month also appears in the audit lines' own timestamps.
       expect(found(bytes).filter((canary) => canary !== NOVEMBER)).toEqual([]);
     }
   });
 
-  it('is scanned by a search that finds what is there', () => {
+  it('control: the scan finds a planted canary in every form', () => {
     for (const canary of CANARIES) {
       for (const form of formsOf(canary)) expect(found(encode({ deep: [form, 1] }))).toContain(canary);
     }
   });
 
-  it('holds no text but words of fixed lists', () => {
+  it('holds no text except values from fixed lists', () => {
     const words = new Set<string>([
       ...TRANSACTION_KINDS,
       ...PERSON_ROLES,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { utf8 } from '#crypto';
 import { carryOverReads, readsOf, restoreState } from '#consensus/ledger';
 
-it('what was read of a state stands after a block, but for what that block changed, and the former state stays as it was', () => {
+it('the read cache carries over to the next state with the block’s changes, and the old state is unaffected', () => {
   const [kept, changed, removed, added] = [1, 2, 3, 4].map((byte) => new Uint8Array(32).fill(byte)) as [
     Uint8Array,
     Uint8Array,
@@ -26,7 +26,7 @@ it('what was read of a state stands after a block, but for what that block chang
     undefined,
     utf8('new'),
   ]);
-  // By the very array its decoded entry is found.
+  // The array is identical, which is how its decoded entry is found.
   expect(next(kept)).toBe(first[0]);
   for (const get of [former, readsOf(before)])
     expect([kept, changed, removed, added].map(get)).toEqual([

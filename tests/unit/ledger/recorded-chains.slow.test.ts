@@ -29,7 +29,7 @@ const FOLDER = new URL('../../vectors/chains/', import.meta.url);
 interface Summary {
   /** The state root after the last block. */
   root: string;
-  /** For each version of the rules: the first block that it judges, and how many transaction kinds it commits. */
+  /** For each version of the rules: the first block under it, and the number of transaction kinds that it commits. */
   versions: Record<number, { from: number; kinds: number }>;
   refusals: number;
 }
@@ -119,7 +119,7 @@ function chainOf(name: string) {
   return { genesis, chainId: chainIdOf(genesis), blocks, refusals };
 }
 
-/** Runs a block on the state before it; the code of the refusal, or the state after it. */
+/** Runs a block on its parent state. Returns the refusal code, or the new state. */
 function run(chain: ReturnType<typeof chainOf>, state: LedgerState, block: Block): LedgerState | string {
   const { height, time: timeMs, proposer } = block.header;
   const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
@@ -193,11 +193,11 @@ describe('the recorded chains of releases', () => {
     );
   });
 
-  test('control: a block of which one transaction had no effect does not replay', () => {
+  test('control: a block with one transaction left out does not replay', () => {
     const chain = chainOf('rules-1.chain');
     const blocks = chain.blocks.map(({ block }) => decodeBlock(block));
     const at = blocks.findIndex(({ transactions }) => transactions.length > 0);
-    // Blocks with nothing in them change nothing.
+    // The blocks before it are empty, so the state is still that of the genesis.
     const before = genesisState(chain.genesis);
     const block = blocks[at]!;
     const rootOf = (transactions: readonly Uint8Array[]): string => {

@@ -14,7 +14,7 @@ import { linkShape, listShape } from '../../../consensus/ledger/shape.ts';
 import { id32, link, person } from './consortium.ts';
 import { bodyOf, createMatrixFixture } from './permissions/matrix-fixture.ts';
 
-test('no two entries lie in one place', () => {
+test('no two entries have the same key', () => {
   const ids = ['a', 'b', 'c'].map(id32);
   const { audit: _, auditCount: __, ...others } = stateKeys;
   const lists = Object.values(LIST).flatMap(({ count, item }) => [count.key, item.key]);
@@ -22,7 +22,7 @@ test('no two entries lie in one place', () => {
   expect(new Set(keys).size).toBe(keys.length);
 });
 
-test('a key is the same when `map` asks for it, and stays when its id is changed afterwards', () => {
+test('a key ignores the extra arguments of `map`, and is unaffected by later changes to its id', () => {
   const [a, b] = [id32('a'), id32('b')];
   const keys = [stateKeys.record(a), stateKeys.record(b)];
   expect([a, b].map(stateKeys.record)).toEqual(keys);
@@ -31,7 +31,7 @@ test('a key is the same when `map` asks for it, and stays when its id is changed
   expect(keys[0]).not.toEqual(keys[1]);
 });
 
-test('whatever a transaction links is kept by all and goes with its patient, headers of records aside', () => {
+test('every linked block except a record header is stored by all nodes and erased with its patient', () => {
   const played = createMatrixFixture();
   const { chain } = played;
   const rows = TRANSACTION_KINDS.flatMap((kind) => {
@@ -83,7 +83,7 @@ test('whatever a transaction links is kept by all and goes with its patient, hea
   `);
 });
 
-test('a kind with a link does not compile before it says whom that is about', () => {
+test('a kind with a link must declare `about` to compile', () => {
   // @ts-expect-error The gate of types fails when this compiles.
   expect(declare({ by: [], body: { boxes: listShape(linkShape, 1, 2) } }).about).toBeUndefined();
 });

@@ -21,7 +21,7 @@ function followed(changes: readonly SetChange[] = chain.changes()): ValidatorHis
   return history;
 }
 
-/** The field that a head or change fails on; undefined when it holds. */
+/** The field on which a head or change fails; undefined if it is valid. */
 function faultOf(act: () => unknown): unknown {
   try {
     act();
@@ -35,7 +35,7 @@ const headFault = (history: ValidatorHistory, { header, certificate }: Head): un
   faultOf(() => history.verifyHead(header, certificate));
 
 describe('a verifier that follows the members from the genesis', () => {
-  test('believes a quorum of the members of each height, old heights included, in any order', () => {
+  test('accepts a quorum of the members of each height, including old heights, in any order', () => {
     const history = followed();
     for (const height of [45, 5, 39, 40, 9, 10, 25, 29, 30]) {
       expect(history.verifyHead(...bytesOf(chain.head(height))).height).toBe(height);
@@ -45,13 +45,13 @@ describe('a verifier that follows the members from the genesis', () => {
     expect(verifyHead(backend, genesis, ...bytesOf(chain.head(45)), chain.changes()).height).toBe(45);
   });
 
-  test('does not believe members whose admission it has not seen', () => {
+  test('rejects members whose admission it has not seen', () => {
     const history = followed(chain.changes().slice(0, 3));
     expect(headFault(history, chain.head(45))).toBe('validatorsHash');
     expect(headFault(new ValidatorHistory(backend, genesis), chain.head(12))).toBe('validatorsHash');
   });
 
-  test('takes a change again, and refuses one that is out of order, skipped, empty or contradictory', () => {
+  test('accepts a repeated change, and refuses one that is out of order, skipped, empty or contradictory', () => {
     const [first, second, third] = chain.changes() as [SetChange, SetChange, SetChange];
     const history = followed([first, second]);
     history.follow(first);
@@ -69,7 +69,7 @@ describe('a verifier that follows the members from the genesis', () => {
     expect(faultOf(() => history.follow(other.change(10)))).toBe('nextValidatorsHash');
   });
 
-  test('takes only the set that the certified header promises', () => {
+  test('accepts only the set to which the certified header commits', () => {
     const change = chain.change(10);
     const wrong = [FIRST, [...FIRST, 'sixth'], [...FIRST, 'fifth', 'sixth']];
     for (const names of wrong)
@@ -79,7 +79,7 @@ describe('a verifier that follows the members from the genesis', () => {
     expect(followed([unsorted]).setAt(10)).toEqual(setOf([...FIRST, 'fifth']));
   });
 
-  test('takes no change that too few, or the newcomers themselves, have certified', () => {
+  test('refuses a change that too few, or only the new members, have certified', () => {
     const few = {
       ...chain.head(9, {}, { signers: ['north', 'east'] }),
       validators: setOf([...FIRST, 'fifth']),
@@ -94,7 +94,7 @@ describe('a chain forged by validators that were removed', () => {
   /** West and south left; with north, still a member, they were a quorum of the first set. */
   const forged = new CertifiedChain(genesis, [{ fromHeight: 1, names: FIRST }], 'forged');
 
-  test('is refused at every height after their time by whoever followed the changes', () => {
+  test('is refused at every height after their removal by a verifier that followed the changes', () => {
     const history = followed();
     for (const height of [10, 15, 25, 41, 1000]) {
       const head = forged.head(height, {}, { signers: ['west', 'south', 'north'] });
@@ -102,7 +102,7 @@ describe('a chain forged by validators that were removed', () => {
     }
   });
 
-  test('is refused from the promised height on also before the change itself was shown', () => {
+  test('is refused from the announced height on, even before the verifier has seen the change itself', () => {
     const history = new ValidatorHistory(backend, genesis);
     history.verifyHead(...bytesOf(chain.head(9)));
     expect(headFault(history, forged.head(10))).toBe('validatorsHash');
@@ -110,7 +110,7 @@ describe('a chain forged by validators that were removed', () => {
     expect(headFault(history, chain.head(8))).toBeUndefined();
   });
 
-  test('cannot lead to other members once one change is known, whatever it promises', () => {
+  test('cannot introduce other members once one change is known', () => {
     const own = new CertifiedChain(
       genesis,
       [
@@ -123,10 +123,10 @@ describe('a chain forged by validators that were removed', () => {
     expect(faultOf(() => followed([chain.change(10), own.change(50)]))).toBe('validatorsHash');
   });
 
-  test('does pass with who knows the genesis alone: that is why clients remember, and compare fingerprints', () => {
+  test('is accepted by a verifier that knows only the genesis, which is why clients remember sets and compare fingerprints', () => {
     const history = new ValidatorHistory(backend, genesis);
     expect(headFault(history, forged.head(1000))).toBeUndefined();
-    // and from then on the true changes are the ones that fit, but nothing after them that the forgers signed
+    // The real changes are still accepted afterwards, and then the forged heads are not.
     for (const change of chain.changes()) history.follow(change);
     expect(headFault(history, forged.head(1000))).toBe('validatorsHash');
   });

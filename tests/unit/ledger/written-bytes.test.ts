@@ -21,7 +21,7 @@ import { unlockEvidence } from './network-key.ts';
 
 const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
 
-/** The state root after each kind, sent by the first actor who may. */
+/** The state root after each kind, sent by the first actor who is allowed to. */
 function rowsOf(played: MatrixFixture, kinds: readonly TransactionKind[]): string[] {
   return kinds.flatMap((kind) => {
     for (const name of Object.values(ACTORS)) {
@@ -33,7 +33,7 @@ function rowsOf(played: MatrixFixture, kinds: readonly TransactionKind[]): strin
   });
 }
 
-/** What the scene has no place for. */
+/** The kinds that the fixture cannot exercise. */
 function later(): string[] {
   const chain = standardConsortium();
   const maria = person('maria').id;
@@ -57,8 +57,8 @@ function later(): string[] {
 }
 
 /**
- * The recorded chains have half of the kinds. A root has in it every key, field and byte that a transaction wrote: when one
- * changes here, so did a format, and that needs a version.
+ * The recorded chains cover only half of the kinds. A root commits to every key, field and byte that a transaction
+ * wrote, so a changed root here means a changed format, which needs a new version.
  */
 test('kinds write the bytes that they wrote when they were released', () => {
   const rows = rowsOf(createMatrixFixture(), TRANSACTION_KINDS);

@@ -48,9 +48,9 @@ export type Patient = keyof typeof HOMES;
 export interface MatrixFixture {
   chain: Consortium;
   requests: Record<Patient, Uint8Array>;
-  /** Waiting for the countersignature, and over. */
+  /** One emergency that is waiting for its countersignature, and one that is over. */
   emergencies: Record<Patient, { waiting: Uint8Array; over: Uint8Array }>;
-  /** Open proposals to admit: made by another institution, and by this administrator itself. */
+  /** Open admission proposals: one from another institution, and one from this administrator. */
   proposals: Record<Patient, Uint8Array>;
   /** Updates of each patient's home that are ready to be finished; unknown ids before version 4. */
   updates: Record<Patient, Uint8Array>;
@@ -103,7 +103,7 @@ function agreeOnUpdate(chain: Consortium, home: string): Uint8Array {
   return proposal;
 }
 
-/** Both patients with everything that a kind can be about. */
+/** Sets up both patients with everything that a transaction can refer to. */
 export function createMatrixFixture(chain = standardConsortium()): MatrixFixture {
   chain.admit('dan', 'doctor', 'east');
   chain.assign('tom', 'dan', 'east');
@@ -134,8 +134,9 @@ export function createMatrixFixture(chain = standardConsortium()): MatrixFixture
 }
 
 /**
- * Adds what the kinds of version 4 need. Each patient's custodian is a reader, and her guardian and cover are none. She has
- * a running grant that waits for its second part, an erasure request, and a recovery that a suspended doctor disputes.
+ * Adds what the kinds of version 4 need. Each patient's custodian is a reader, but her guardian and cover are not. She
+ * has a running grant that waits for its second part, an erasure request, and a recovery that a suspended doctor
+ * disputes.
  */
 export function addVersion4(played: MatrixFixture): MatrixFixture {
   const { chain } = played;
@@ -154,7 +155,7 @@ export function addVersion4(played: MatrixFixture): MatrixFixture {
   return played;
 }
 
-/** The scene under the newest version of the rules; `scene()` is under the first. */
+/** The fixture under the newest version of the rules. `createMatrixFixture()` uses the first. */
 export const newestScene = (rules = RULES_KNOWN): MatrixFixture =>
   addVersion4(createMatrixFixture(addStandardActors(new Consortium(genesisOf('test', rules)))));
 
@@ -163,7 +164,7 @@ const CUSTODIAN = { maria: 'alice', tom: 'dan' } as const;
 const DEVICE = { maria: 'gateway', tom: 'watch' } as const;
 const RECORD = { maria: 'r1', tom: 't1' } as const;
 
-/** A body of the kind that concerns `patient`, in order but for who sends it. */
+/** A body of this kind about `patient`, valid in everything except possibly its sender. */
 export function bodyOf(
   chain: Consortium,
   kind: TransactionKind,

@@ -11,10 +11,13 @@ import {
 } from './matrix-fixture.ts';
 
 /**
- * Every role, every kind, towards the patient it belongs to (maria, north) and towards another (tom, east), with bodies
- * that are otherwise in order: a change of any right shows here as a changed cell. The delegate holds a grant of both.
+ * Sends every kind from every role, about the sender's own patient (maria, north) and about another (tom, east). The
+ * bodies are otherwise valid, so a change to any right shows as a changed cell. The delegate holds a grant for both
+ * patients.
  */
-/** `+` applies; every other word stands for one code. */
+/**
+ * The matrix's abbreviations. `+` means that the transaction applies, and every other word stands for one refusal code.
+ */
 const WORDS: Record<string, string> = {
   ok: '+',
   'sender-unknown': 'unknown',
@@ -66,7 +69,7 @@ function matrixOf(played: MatrixFixture): string {
   return `\n${table.join('\n')}\n`;
 }
 
-test('who may do what under version 1: towards the own patient / towards another', () => {
+test('permissions under version 1, for the sender’s own patient / for another', () => {
   expect(matrixOf(createMatrixFixture())).toMatchInlineSnapshot(`
     "
                           stranger      applicant     patient       guardian      device        custodian     cover         doctor        delegate      researcher    auditor       administrator suspended
@@ -172,7 +175,7 @@ test('who may do what under version 1: towards the own patient / towards another
   `);
 });
 
-test('who may do what under the newest rules: towards the own patient / towards another', () => {
+test('permissions under the newest rules, for the sender’s own patient / for another', () => {
   expect(matrixOf(newestScene())).toMatchInlineSnapshot(`
     "
                           stranger      applicant     patient       guardian      device        custodian     cover         doctor        delegate      researcher    auditor       administrator suspended

@@ -22,8 +22,8 @@ import {
 import { careBodies } from '../care-teams.ts';
 
 /**
- * Beside `role-matrix.test.ts` (own and other patients): every role in every state of its own, and everybody towards a
- * patient, person, grant or request that there is none of.
+ * Complements `role-matrix.slow.test.ts`. It covers every role in every account status, and transactions about a
+ * patient, person, grant or request that does not exist.
  */
 const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;
 const STATES = ['pending', 'refused', 'suspended', 'active'] as const;
@@ -44,7 +44,7 @@ function cast(rules: number): Consortium {
   return chain;
 }
 
-/** Bodies in order but for what they name, which does not exist. */
+/** Bodies that are valid except that what they refer to does not exist. */
 function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
   const nobody = person('nobody at all').id;
   const untilMs = chain.timeMs + DAY_MS;
@@ -208,7 +208,7 @@ test.each([1, RULES_KNOWN])('under version %i, only active people act, whatever 
         inactive,
         asSuspended,
       ]);
-      // An active one is stopped by nothing but role and rule.
+      // An active sender is stopped only by the role check or by the rule.
       const isAddedLater =
         ['emergency.share', 'emergency.unshare'].includes(kind) &&
         role === 'doctor' &&
@@ -237,7 +237,7 @@ function answersTowardsNobody(rules: number): string[] {
   return answers;
 }
 
-test('who may do what towards nobody: each kind has one answer, and changes nothing', () => {
+test('each kind gives one consistent answer about a nonexistent subject, and changes nothing', () => {
   const answers = answersTowardsNobody(1);
   expect(`\n${answers.join('\n')}\n`).toMatchInlineSnapshot(`
     "
@@ -343,7 +343,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
   `);
 });
 
-test('the answers towards nobody that differ under the newest rules', () => {
+test('the answers about a nonexistent subject that differ under the newest rules', () => {
   const first = new Set(answersTowardsNobody(1));
   const changed = answersTowardsNobody(RULES_KNOWN).filter((answer) => !first.has(answer));
   expect(`\n${changed.join('\n')}\n`).toMatchInlineSnapshot(`

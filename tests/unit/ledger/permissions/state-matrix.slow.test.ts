@@ -5,12 +5,12 @@ import { person, type Consortium } from '../consortium.ts';
 import { ACTORS, bodyOf, createMatrixFixture, newestScene, type MatrixFixture } from './matrix-fixture.ts';
 
 /**
- * Every kind towards a patient in every state she can be in: who of one of each role may still do it. A right that
- * outlives a suspension or an erasure, or comes before an approval, shows as a changed cell. `-`: names no person, so
- * that it cannot be about one who never was active.
+ * Sends every kind about a patient in each status, and lists the roles that succeed. A right that survives a suspension
+ * or an erasure, or precedes an approval, shows as a changed cell. `-` marks a body that names no person, and so cannot
+ * be about somebody who was never active.
  */
 const MARIA = person('maria').id;
-/** Somebody who never was active in the place of Maria. */
+/** Stands in for Maria in the statuses of somebody who was never active. */
 const PIA = 'pia';
 
 const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
@@ -34,14 +34,14 @@ const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
   },
 };
 
-/** About Maria, also where the other matrix takes somebody in another state. */
+/** A body about Maria, even for kinds where the role matrix uses somebody in another status. */
 function bodyAbout(chain: Consortium, kind: TransactionKind, sender: string, played: MatrixFixture): unknown {
   if (kind === 'recovery.start') return { person: MARIA, ...chain.keyChange('maria', 'recovered once more') };
   const isDecision = /^person\.(approve|refuse|suspend|reinstate)$/.test(kind);
   return isDecision ? { person: MARIA, reason: null } : bodyOf(chain, kind, sender, 'maria', played);
 }
 
-/** The same about another; undefined when it names nobody. */
+/** The same body about another person; undefined if it does not name Maria. */
 function aboutAnother(body: unknown, id: Uint8Array): unknown {
   let replaced = 0;
   const swap = (value: unknown): unknown => {
@@ -62,13 +62,13 @@ function aboutAnother(body: unknown, id: Uint8Array): unknown {
 }
 
 function matrixOf(played: MatrixFixture): string {
-  // Nothing of hers is under way that would hide who may begin it.
+  // Veto her open recovery, which would hide who may start one.
   played.chain.must('gwen', 'recovery.veto', { person: MARIA });
   const chains = Object.values(STATES).map((enter) => {
     const chain = played.chain.fork();
     return { chain, target: enter(chain) };
   });
-  // Erased is called revoked, as a device is that was shut out.
+  // An erased patient has the status `revoked`, like a revoked device.
   expect(chains.map(({ chain, target }) => readPerson(chain.get, target)?.status)).toEqual([
     'active',
     'suspended',
@@ -93,7 +93,7 @@ function matrixOf(played: MatrixFixture): string {
   return `\n${table.join('\n')}\n`;
 }
 
-test('who may do what towards a patient under version 1, in every state of hers', () => {
+test('permissions under version 1, for each status of the patient', () => {
   expect(matrixOf(createMatrixFixture())).toMatchInlineSnapshot(`
     "
      | active | suspended | erased | pending | refused
@@ -199,7 +199,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
   `);
 });
 
-test('who may do what towards a patient under the newest rules, in every state of hers', () => {
+test('permissions under the newest rules, for each status of the patient', () => {
   expect(matrixOf(newestScene())).toMatchInlineSnapshot(`
     "
      | active | suspended | erased | pending | refused

@@ -19,7 +19,7 @@ const pair = (patient: string, doctor: string) => ({
 });
 
 describe('assignments', () => {
-  test('the doctor, the patient or her guardian asks; the home proposes; only consent makes a custodian', () => {
+  test('the doctor, the patient or her guardian requests one, the home proposes it, and only consent makes a custodian', () => {
     for (const asking of ['carol', 'maria']) {
       const chain = standardConsortium();
       const hash = chain.must(asking, 'assignment.request', pair('maria', 'carol'));
@@ -36,7 +36,7 @@ describe('assignments', () => {
     }
   });
 
-  test('nobody asks for another, twice, or over a running assignment; a request can be turned down and made anew', () => {
+  test('refuses a request for somebody else, a duplicate or one for an active assignment, and allows a new one after a rejection', () => {
     const chain = standardConsortium();
     const ask = (by: string, patient: string, doctor: string): string =>
       chain.send(by, 'assignment.request', pair(patient, doctor));
@@ -71,7 +71,7 @@ describe('assignments', () => {
     expect(readCustodians(chain.get, person('maria').id)).toEqual([person('alice').id, person('carol').id]);
   });
 
-  test('an ended assignment takes the right away at once, and can be made anew', () => {
+  test('an ended assignment removes the right at once, and can be created again', () => {
     const chain = standardConsortium();
     const banked = chain.sign('alice', 'grant.create', chain.grant('maria', 'bob', 2));
     chain.must('maria', 'assignment.end', pair('maria', 'alice'));
@@ -83,7 +83,7 @@ describe('assignments', () => {
     expect(readCount(chain.get, 'assignments-of', person('maria').id)).toBe(1);
   });
 
-  test('refuses an assignment twice, of no doctor, of no patient, of who is not active', () => {
+  test('refuses a duplicate assignment, and one for a non-doctor, a non-patient or an inactive person', () => {
     const chain = standardConsortium();
     const create = (patient: string, doctor: string): string =>
       chain.send('north-admin-1', 'assignment.create', pair(patient, doctor));
@@ -105,7 +105,7 @@ describe('assignments', () => {
     expect(chain.send('maria', 'assignment.accept', pair('maria', 'carol'))).toBe('person-not-active');
   });
 
-  test('what was never proposed can be neither accepted nor ended', () => {
+  test('an assignment that was never proposed can be neither accepted nor ended', () => {
     const chain = standardConsortium();
     expect(chain.send('maria', 'assignment.accept', pair('maria', 'bob'))).toBe('assignment-unknown');
     expect(chain.send('maria', 'assignment.end', pair('maria', 'bob'))).toBe('assignment-unknown');
@@ -131,7 +131,7 @@ describe('keyring', () => {
     entries: recipients.map((name) => ({ recipient: person(name).id, box: link(`box for ${name}`) })),
   });
 
-  /** Who sealed what lies in the recipient's three places. */
+  /** The sealer of the box in each of the recipient's three slots. */
   const placesOf = (chain: Consortium, recipient: string): (string | undefined)[] =>
     KEYRING_PLACES.map((place) => {
       const by = readKeyring(chain.get, person('maria').id, person(recipient).id, place)?.by;
@@ -148,7 +148,7 @@ describe('keyring', () => {
     expect(readKeyring(chain.get, person('tom').id, gateway, 'patient')).toBeUndefined();
   });
 
-  test('nobody writes over what a recipient sealed to herself, and no custodian over the patient’s', () => {
+  test('nobody overwrites a recipient’s own box, and no custodian overwrites the patient’s', () => {
     const chain = standardConsortium();
     const all = ['maria', 'alice', 'gateway'];
     chain.must('maria', 'keyring.update', update(all));
@@ -164,7 +164,7 @@ describe('keyring', () => {
       ['alice', 'maria', undefined],
       [undefined, 'maria', 'alice'],
     ]);
-    // A second custodian replaces what the first sealed to others, never what is theirs.
+    // A second custodian replaces the boxes that the first sealed to others, but never their own.
     chain.assign('maria', 'carol', 'north');
     chain.must('carol', 'keyring.update', update([...all, 'carol']));
     expect([...all, 'carol'].map((name) => placesOf(chain, name))).toEqual([
@@ -175,13 +175,16 @@ describe('keyring', () => {
     ]);
   });
 
-  test.each(['bob', 'carol', 'rita', 'tom', 'nobody', 'north-admin-1'])('never to %s', (name) => {
-    expect(standardConsortium().send('maria', 'keyring.update', update(['alice', name]))).toBe(
-      'recipient-not-allowed',
-    );
-  });
+  test.each(['bob', 'carol', 'rita', 'tom', 'nobody', 'north-admin-1'])(
+    'refuses %s as a recipient',
+    (name) => {
+      expect(standardConsortium().send('maria', 'keyring.update', update(['alice', name]))).toBe(
+        'recipient-not-allowed',
+      );
+    },
+  );
 
-  test('never to a revoked device or a suspended custodian', () => {
+  test('refuses a revoked device or a suspended custodian as a recipient', () => {
     const chain = standardConsortium();
     chain.must('maria', 'device.revoke', { device: person('gateway').id });
     expect(chain.send('maria', 'keyring.update', update(['gateway']))).toBe('recipient-not-allowed');
@@ -189,7 +192,7 @@ describe('keyring', () => {
     expect(chain.send('maria', 'keyring.update', update(['alice']))).toBe('recipient-not-allowed');
   });
 
-  test('each recipient once, and no more than the bound', () => {
+  test('refuses duplicate recipients, and too many or too few', () => {
     const chain = standardConsortium();
     expect(chain.send('maria', 'keyring.update', update(['alice', 'alice']))).toBe('duplicate');
     const many = update(Array.from({ length: KEYRING_ENTRIES_MAX + 1 }, () => 'alice'));

@@ -47,29 +47,32 @@ const unlock = (sender, reader, scope) => chain.send(sender, 'key.request', keyR
 test.each([
   [4, INSTITUTION_PERIODS_BEFORE_V5_MAX],
   [5, INSTITUTION_PERIODS_MAX],
-])('under rules %i one institution gets %i of her teams, which leaves places for others', (rules, max) => {
-  const region = addStandardActors(new Consortium(genesisOf('test', rules)));
-  settleNetworkKey(region);
-  addCareScene(region);
-  const referTo = (name, home) =>
-    region.send(
-      'gp',
-      'care.open',
-      referral(region, addTeam(region, name, home, [`${name} lead`, `${name} nurse`])),
-    );
-  const answers = Array.from({ length: max + 1 }, (_, i) => referTo(`unit ${i}`, 'east'));
-  expect(answers).toEqual([...Array.from({ length: max }, () => 'ok'), 'too-many-teams']);
-  expect(referTo('clinic', 'south')).toBe('ok');
-});
+])(
+  'under rules %i one institution can have %i of a patient’s teams, which leaves room for others',
+  (rules, max) => {
+    const region = addStandardActors(new Consortium(genesisOf('test', rules)));
+    settleNetworkKey(region);
+    addCareScene(region);
+    const referTo = (name, home) =>
+      region.send(
+        'gp',
+        'care.open',
+        referral(region, addTeam(region, name, home, [`${name} lead`, `${name} nurse`])),
+      );
+    const answers = Array.from({ length: max + 1 }, (_, i) => referTo(`unit ${i}`, 'east'));
+    expect(answers).toEqual([...Array.from({ length: max }, () => 'ok'), 'too-many-teams']);
+    expect(referTo('clinic', 'south')).toBe('ok');
+  },
+);
 
 describe('a team', () => {
-  test('takes no lead or member from its administrators', () => {
+  test('cannot be given a new lead or member by its administrators', () => {
     expect(chain.send('north-admin-1', 'team.set', teamSettings('practice', 'alice'))).toBe('not-in-team');
     for (const sender of ['alice', 'practice nurse'])
       expect(chain.send(sender, 'team.change', teamChange(chain, practice, [sender]))).toBe('not-a-lead');
   });
 
-  test('loses a lead whose account they recover', () => {
+  test('loses a lead whose account the administrators recover', () => {
     chain.recover('gp', 'stolen');
     const send = (kind, body) => chain.apply(chain.signWith('stolen', 'gp', kind, body));
     expect(send('key.request', keyRequest(chain, practice))).toBe('not-in-care');
@@ -77,7 +80,7 @@ describe('a team', () => {
     expect(send('care.open', referral(chain, ward))).toBe('not-permitted');
   });
 
-  test('keeps two members, none of whom deposits her root', () => {
+  test('keeps two members, and no member can deposit her root key', () => {
     expect(chain.send('north-admin-1', 'team.remove', { team: practice, person: person('gp').id })).toBe(
       'team-too-small',
     );
@@ -89,7 +92,7 @@ describe('a team', () => {
     );
   });
 
-  test('shuts a removed nurse out from that block on, even with a request in hand', () => {
+  test('locks a removed nurse out at once, even if her key request is already committed', () => {
     refer();
     const id = chain.must('night nurse', 'key.request', keyRequest(chain, ward));
     const isAnswered = () => isUnlockable(chain.get, readKeyRequest(chain.get, id), chain);
@@ -112,7 +115,7 @@ describe('a team', () => {
 });
 
 describe('a card’s consent', () => {
-  test('works once, for one sender and one body, and only for a team of her own', () => {
+  test('works once, for one sender and one body, and only for the sender’s own team', () => {
     const body = admission(chain, 'day nurse', ward);
     expect(chain.send('night nurse', 'care.open', body)).toBe('consent-invalid');
     expect(chain.send('day nurse', 'care.open', { ...body, untilMs: body.untilMs + 1 })).toBe(
@@ -122,7 +125,7 @@ describe('a card’s consent', () => {
     expect([1, 2].map(() => chain.send('day nurse', 'care.open', body))).toEqual(['ok', 'consent-invalid']);
   });
 
-  test('gives at most 92 days, and never the home team’s place', () => {
+  test('gives at most 92 days, and never makes a home team', () => {
     expect(
       chain.send(
         'day nurse',
@@ -189,12 +192,12 @@ describe('a card’s consent', () => {
 });
 
 describe('a referral', () => {
-  test('comes from a doctor, with the keys', () => {
+  test('must come from a doctor and include the keys', () => {
     expect(chain.send('practice nurse', 'care.open', referral(chain, ward))).toBe('not-permitted');
     expect(chain.send('gp', 'care.open', referral(chain, ward, { locked: [] }))).toBe('readers-changed');
   });
 
-  test('in a circle lasts no longer than the consent, and ends with a bar of its source', () => {
+  test('cannot outlast the consent by going in a circle, and ends when its source is barred', () => {
     admit({ untilMs: chain.timeMs + 90 * DAY_MS });
     chain.timeMs += 60 * DAY_MS;
     chain.must('consultant', 'care.open', referral(chain, clinic));
@@ -219,7 +222,7 @@ describe('boxes', () => {
     expect(chain.send('day nurse', 'keyring.seal', own)).toBe('too-many-boxes');
   });
 
-  test('of one lock go to no carer and to no unclaimed patient', () => {
+  test('with a single lock cannot be sealed to a carer or an unclaimed patient', () => {
     for (const recipient of [person('gp').id, patient]) {
       expect(
         chain.send('gp', 'keyring.update', {
@@ -250,7 +253,7 @@ test('the desk starts one generation, and teams a limited number a day', () => {
   expect(start('gp')).toBe('ok');
 });
 
-test('two administrators neither replace a card nor close a record; with her doctor they do', () => {
+test('two administrators cannot replace a card or close a record without the patient’s doctor', () => {
   for (const [kind, body] of [
     ['card.set', { patient, card: card('second card').publicKeys }],
     ['person.close', { patient, closure: { reason: 'death', survivor: null } }],
@@ -271,7 +274,7 @@ test('two administrators neither replace a card nor close a record; with her doc
   expect(readCare(chain.get, patient)).toMatchObject({ card: null, emergency: null });
 });
 
-test('a recovered patient neither restarts past her team nor gives access', () => {
+test('a recovered patient can neither restart her keys while she has a team nor give access', () => {
   const maria = person('maria').id;
   chain.must('maria', 'keyring.start', chain.generation('maria', 'maria'));
   chain.must('maria', 'care.open', referral(chain, ward, { patient: maria }));

@@ -54,7 +54,7 @@ test('nobody renames a professional, a patient of another institution, or an era
   expect(correct('north-admin-1', 'maria')).toBe('person-not-active');
 });
 
-test('a founder names herself; an administrator whose name two others approved does not', () => {
+test('a founder can correct her own name, but an approved administrator cannot', () => {
   const chain = consortium();
   const rename = (name: string) => chain.send(name, 'person.correct', correction(name));
   expect([rename('north-admin-1'), rename('north-admin-1')]).toEqual(['ok', 'ok']);

@@ -30,7 +30,7 @@ function covered(): Consortium {
 }
 
 describe('cover', () => {
-  test('from before version 4 enters the doctor’s list as soon as he can be mailed', () => {
+  test('from before version 4 is added to the doctor’s list once the patient consents to alerts', () => {
     const chain = covered();
     const listed = (): number => readCount(chain.get, 'covered-by', person('bob').id);
     const fromHeight = chain.height + 40;
@@ -46,7 +46,7 @@ describe('cover', () => {
     expect(listed()).toBe(1);
   });
 
-  test('lets several doctors act for a patient by one act, and receive keys', () => {
+  test('lets several doctors act for a patient and receive keys, with one transaction', () => {
     const chain = standardConsortium();
     expect(chain.send('carol', 'grant.create', chain.grant('maria', 'rita', 2))).toBe('not-permitted');
     chain.must('alice', 'cover.create', cover(chain, ['bob', 'carol']));
@@ -71,7 +71,7 @@ describe('cover', () => {
     expect(at(untilMs)).toBe('not-permitted');
   });
 
-  test('reaches no further than the right of whoever named it', () => {
+  test('lasts only as long as the right of the person who named it', () => {
     const ended = covered();
     ended.must('maria', 'assignment.end', { patient: maria, doctor: person('alice').id });
     const report = { patient: maria, records: [], action: 'open' } as const;
@@ -85,12 +85,12 @@ describe('cover', () => {
     expect(ofMaria.send('carol', 'access.report', report)).toBe('ok');
   });
 
-  test('names no further cover', () => {
+  test('cannot name further cover', () => {
     const chain = covered();
     expect(chain.send('bob', 'cover.create', cover(chain, ['alice']))).toBe('not-permitted');
   });
 
-  test('refuses who is no doctor, not active, oneself, twice, and times that do not fit', () => {
+  test('refuses a non-doctor, an inactive doctor, the sender, a duplicate and an invalid end time', () => {
     const chain = standardConsortium();
     const create = (doctors: string[], days = 14): string =>
       chain.send('alice', 'cover.create', cover(chain, doctors, days));
@@ -111,14 +111,14 @@ describe('cover', () => {
     expect(create(['bob'])).toBe('person-not-active');
   });
 
-  test('is bounded for one patient, and what is over makes room', () => {
+  test('is limited for each patient, and expired cover frees its slot', () => {
     const chain = standardConsortium();
     const names = Array.from({ length: 17 }, (_, i) => `cover ${i}`);
     for (const name of names) chain.admit(name, 'doctor', 'east');
     chain.must('alice', 'cover.create', cover(chain, names.slice(0, 16)));
     chain.must('maria', 'cover.create', cover(chain, names.slice(0, 16)));
     expect(chain.send('alice', 'cover.create', cover(chain, names.slice(16)))).toBe('too-many-covers');
-    // Naming the same doctors again renews, and takes no more room.
+    // Naming the same doctors again renews their cover, and uses no more slots.
     expect(chain.send('alice', 'cover.create', cover(chain, names.slice(0, 16), 20))).toBe('ok');
     chain.timeMs += 15 * DAY_MS;
     expect(chain.send('alice', 'cover.create', cover(chain, names.slice(16)))).toBe('ok');

@@ -110,7 +110,7 @@ test('a guardian deposits only after he was given the keys', () => {
 });
 
 describe('a renewal', () => {
-  test('by the patient’s own client revives nothing, and is of the newest generation', () => {
+  test('by the patient’s own client cannot revive a withdrawn deposit, and must be for the newest generation', () => {
     const chain = turnedOn();
     const renewFor = (renewsFor: number) =>
       chain.send('maria', 'emergency.share', { ...deposit(chain), renewsFor });
@@ -124,7 +124,7 @@ describe('a renewal', () => {
     );
   });
 
-  test('waits while an emergency waits or is open', () => {
+  test('is refused while an emergency is waiting or open', () => {
     const chain = turnedOn();
     const emergency = request(chain);
     expect(renew(chain)).toBe('emergency-open');
@@ -161,7 +161,7 @@ describe('a renewal', () => {
     expect(renew(chain)).toBe('emergency-open');
   });
 
-  test('waits one hour for requests that nobody countersigns, and then takes them along', () => {
+  test('waits one hour for requests that nobody countersigns, and then moves them to the new deposit', () => {
     const chain = turnedOn();
     request(chain);
     chain.timeMs += COUNTERSIGN_WINDOW_MS / 2;

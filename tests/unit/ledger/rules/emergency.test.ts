@@ -30,7 +30,7 @@ function shared(): Consortium {
   return chain;
 }
 
-/** Bob (east) has asked for Maria (north); opened when countersigned. */
+/** Bob (east) has requested emergency access to Maria (north). `opened` also countersigns it. */
 function asked(): { chain: Consortium; emergency: Uint8Array } {
   const chain = shared();
   return { chain, emergency: chain.must('bob', 'emergency.request', chain.emergency('maria')) };
@@ -45,8 +45,8 @@ function opened(): { chain: Consortium; emergency: Uint8Array } {
 const isOpen = (chain: Consortium, emergency: Uint8Array, timeMs = chain.timeMs): boolean =>
   readReleasable(chain.get, emergency, { timeMs, height: chain.height }) !== undefined;
 
-describe('deposits for emergencies', () => {
-  test('are kept with their id, and a new one takes the place of the old', () => {
+describe('emergency deposits', () => {
+  test('are stored with their id, and a new one replaces the old', () => {
     const chain = shared();
     const first = readSharing(chain.get, maria);
     expect(first).toMatchObject({ issuer: maria, threshold: 3, endedHeight: null });
@@ -57,7 +57,7 @@ describe('deposits for emergencies', () => {
     );
   });
 
-  test('need a part for every institution, in order, and a threshold of the consortium', () => {
+  test('need a share for every institution, in order, and a valid threshold', () => {
     const chain = standardConsortium();
     const deposit = chain.deposit('maria');
     const share = (changed: object): string =>
@@ -86,7 +86,7 @@ describe('deposits for emergencies', () => {
     expect(chain.send('tom', 'emergency.unshare', { patient: maria })).toBe('not-permitted');
   });
 
-  test('taken back, they open nothing, running emergencies included', () => {
+  test('open nothing once withdrawn, even for running emergencies', () => {
     const { chain, emergency } = opened();
     const waiting = asked();
     chain.must('maria', 'emergency.unshare', { patient: maria });
@@ -122,7 +122,7 @@ describe('emergencies', () => {
     expect(readCount(chain.get, 'emergencies-of', maria)).toBe(1);
   });
 
-  test('lapse without a countersignature in time, and are asked for anew', () => {
+  test('lapse if they are not countersigned in time, and can be requested again', () => {
     const { chain, emergency } = asked();
     const requestedMs = chain.timeMs;
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('emergency-open');
@@ -138,7 +138,7 @@ describe('emergencies', () => {
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('ok');
   });
 
-  test('expire by block time from the countersignature on', () => {
+  test('expire by block time, counted from the countersignature', () => {
     const { chain, emergency } = opened();
     const expiresAtMs = chain.timeMs + HOUR_MS;
     expect(readEmergency(chain.get, emergency)).toMatchObject({ expiresAtMs });
@@ -150,7 +150,7 @@ describe('emergencies', () => {
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('ok');
   });
 
-  test('are for one patient and one doctor, active both', () => {
+  test('are for one patient and one doctor, who must both be active', () => {
     const { chain, emergency } = opened();
     expect(readReleasable(chain.get, emergency, chain)).toMatchObject({
       patient: maria,
@@ -167,7 +167,7 @@ describe('emergencies', () => {
     }
   });
 
-  test('of a patient who did not opt in, or is none, or is not active, are refused', () => {
+  test('are refused for a patient who did not opt in, a non-patient or an inactive patient', () => {
     const chain = shared();
     const request = (patient: string): string =>
       chain.send('bob', 'emergency.request', chain.emergency(patient));
@@ -219,13 +219,13 @@ describe('emergencies', () => {
     (by: string, verdict: 'justified' | 'not-justified' = 'justified'): string =>
       chain.send(by, 'emergency.review', { emergency, verdict, text: null });
 
-  test('are reviewed when they are over, by others than the institution that vouched, and by the patient', () => {
+  test('are reviewed once they are over, by the patient and by institutions other than the one that vouched', () => {
     const { chain, emergency } = opened();
     const review = reviewing(chain, emergency);
     expect(review('ada')).toBe('wrong-status');
     expect(review('maria')).toBe('wrong-status');
     chain.timeMs += HOUR_MS;
-    // East's doctor, and so nobody of east, whether he countersigned or not.
+    // The doctor belongs to east, so nobody from east may review, even an administrator who did not countersign.
     for (const by of ['east-admin-1', 'east-admin-2']) expect(review(by)).toBe('own-case');
     expect(review('tom')).toBe('not-permitted');
     expect(review('alice')).toBe('role-not-allowed');
@@ -244,7 +244,7 @@ describe('emergencies', () => {
     expect([verdictOf(reviews.slice(0, 2)), verdictOf([])]).toEqual(['justified', null]);
   });
 
-  test('are reviewed by a guardian too, and institutions leave places for the patient’s side', () => {
+  test('can be reviewed by a guardian too, and some reviews are reserved for the patient’s side', () => {
     const { chain, emergency } = opened();
     chain.admit('gwen', 'patient', 'south');
     const guardianship = { patient: maria, guardian: person('gwen').id };
@@ -271,7 +271,7 @@ describe('emergencies', () => {
     expect(review('maria')).toBe('ok');
   });
 
-  test('of a doctor and patient of one institution are on the list of all, and any other reviews them', () => {
+  test('within one institution are listed for the whole network, and any other institution can review them', () => {
     const chain = shared();
     const emergency = chain.must('carol', 'emergency.request', chain.emergency('maria'));
     expect(readCount(chain.get, 'emergencies-about', node('north').id)).toBe(0);
@@ -283,7 +283,7 @@ describe('emergencies', () => {
     expect(review('west-admin-1')).toBe('ok');
   });
 
-  test('of a doctor whose institution was removed open nothing from its last block on', () => {
+  test('open nothing once the doctor’s institution has been removed', () => {
     const { chain, emergency } = opened();
     const end = chain.exchange('fifth', 'east');
     const at = (height: number) => readReleasable(chain.get, emergency, { timeMs: chain.timeMs, height });
@@ -295,7 +295,7 @@ describe('emergencies', () => {
     ]);
   });
 
-  test('that nobody knows are no emergencies', () => {
+  test('with an unknown id are refused', () => {
     const chain = shared();
     const emergency = id32('none');
     expect(chain.send('east-admin-1', 'emergency.countersign', { emergency })).toBe('emergency-unknown');
@@ -304,7 +304,7 @@ describe('emergencies', () => {
     expect(chain.send('ada', 'emergency.review', review)).toBe('emergency-unknown');
   });
 
-  test('every step is in the patient’s list, and those in charge are told', () => {
+  test('leave an audit line at every step, and notify those in charge', () => {
     const { chain, emergency } = opened();
     expect(chain.last?.events[0]?.persons.map(toHex)).toEqual(
       expect.arrayContaining([maria, person('bob').id, person('alice').id].map(toHex)),

@@ -26,7 +26,7 @@ const GRANT = grantIdOf(person('alice').id, maria, new Uint8Array(16).fill(1));
 const erase = (...names: string[]) => ({ patient: maria, records: names.map((name) => recordId(name)) });
 
 describe('erasure', () => {
-  test('leaves a tombstone: the record stays counted and found, and is never asked for again', () => {
+  test('leaves a tombstone: the record is still counted and indexed, but cannot be requested', () => {
     const chain = standardConsortium();
     const request = (name: string) => ({
       grant: GRANT,
@@ -43,7 +43,7 @@ describe('erasure', () => {
     expect(line).toMatchObject({ kind: 'record.erase', actor: maria, records: [recordId('r1')] });
   });
 
-  test('an erased record is amended no more, and its id and header stay taken', () => {
+  test('an erased record cannot be amended, and its id and header stay taken', () => {
     const chain = standardConsortium();
     chain.must('maria', 'record.erase', erase('r1'));
     const body = chain.anchor('alice', 'maria', { r9: [] });
@@ -54,14 +54,14 @@ describe('erasure', () => {
     );
   });
 
-  test('what was opened before may still be reported', () => {
+  test('an earlier access to an erased record can still be reported', () => {
     const chain = standardConsortium();
     chain.must('maria', 'record.erase', erase('r1'));
     const report = { ...erase('r1'), action: 'open' } as const;
     expect(chain.send('alice', 'access.report', report)).toBe('ok');
   });
 
-  test('only by the patient’s side, of her own records, each once, all or none', () => {
+  test('is atomic, and only for the patient’s side and distinct records of that patient', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'record.erase', erase('r1'))).toBe('not-permitted');
     expect(chain.send('alice', 'record.erase', erase('r1'))).toBe('role-not-allowed');
@@ -107,7 +107,7 @@ describe('writer kits', () => {
     expect(readKitSerial(chain.get, person('tom').id)).toBe(0);
   });
 
-  test('a superseded one is good for the grace and not a block longer', () => {
+  test('a superseded serial is accepted until exactly the end of its grace period', () => {
     const chain = standardConsortium();
     expect(anchor(chain, 'ahead', 1)).toBe('kit-serial-wrong');
     renew(chain, 1);
@@ -121,13 +121,13 @@ describe('writer kits', () => {
     expect(at(superseded + KIT_GRACE_HEIGHTS, 0)).toBe('ok');
     expect(at(superseded + KIT_GRACE_HEIGHTS + 1, 0)).toBe('kit-superseded');
     expect(at(superseded + KIT_GRACE_HEIGHTS + 1, 1)).toBe('ok');
-    // The grace of a serial counts from its own end, whatever came after.
+    // A serial's grace period counts from when it was superseded, regardless of later serials.
     renew(chain, 2);
     expect(at(superseded + KIT_GRACE_HEIGHTS, 0)).toBe('ok');
     expect(at(superseded + KIT_GRACE_HEIGHTS + 1, 1)).toBe('ok');
   });
 
-  test('an anchor without a serial is of an older format', () => {
+  test('an anchor without a serial is malformed', () => {
     const chain = standardConsortium();
     const { kitSerial, ...rest } = chain.anchor('gateway', 'maria', { r9: [] });
     expect(kitSerial).toBe(0);
@@ -145,7 +145,7 @@ describe('identifiers of patients', () => {
       identifiers: [identifier],
     });
 
-  test('a second registration of the same human is found at home, whatever became of the first', () => {
+  test('a second registration of the same person at one institution is detected, whatever the first one’s status', () => {
     const chain = standardConsortium();
     for (const name of ['pia', 'pia again']) chain.register(name, 'patient', 'north');
     expect(approve(chain, 'pia', id32('keyed hash'))).toBe('ok');
@@ -155,7 +155,7 @@ describe('identifiers of patients', () => {
     expect(approve(chain, 'pia again', id32('another'))).toBe('ok');
   });
 
-  test('another institution’s hashes are its own', () => {
+  test('each institution has its own set of identifiers', () => {
     const chain = standardConsortium();
     chain.register('pia', 'patient', 'north');
     chain.register('pia in the east', 'patient', 'east');

@@ -42,7 +42,7 @@ const report = (chain: Consortium, first: SignedVote, second: SignedVote, by = '
   chain.send(by, 'evidence.equivocation', { votes: encodeEvidence(first, second) });
 
 describe('evidence of equivocation', () => {
-  test('is two votes of one validator that exclude each other', () => {
+  test('consists of two conflicting votes of one validator', () => {
     const chain = standardConsortium();
     expect(report(chain, vote(chain, 'east'), vote(chain, 'east', { hash: id32('another') }))).toBe('ok');
     expect(readCount(chain.get, 'evidence-of', node('east').id)).toBe(1);
@@ -53,7 +53,7 @@ describe('evidence of equivocation', () => {
       expect(readCount(chain.get, 'evidence-of', node(name).id)).toBe(0);
   });
 
-  test('is recorded once for one height and round, whoever brings it in whatever order', () => {
+  test('is recorded once for a height and round, whoever submits it and in whichever order', () => {
     const chain = standardConsortium();
     const [a, b] = [vote(chain, 'east'), vote(chain, 'east', { hash: id32('another') })];
     expect(report(chain, a, b)).toBe('ok');
@@ -76,7 +76,7 @@ describe('evidence of equivocation', () => {
     expect(report(chain, vote(chain, 'east', first), vote(chain, 'east', second))).toBe('evidence-invalid');
   });
 
-  test('never counts votes of two validators, of another chain, or that others signed', () => {
+  test('refuses votes of two validators, of another chain, or with somebody else’s signature', () => {
     const chain = standardConsortium();
     const another = { hash: id32('another') };
     expect(report(chain, vote(chain, 'east'), vote(chain, 'west', another))).toBe('evidence-invalid');
@@ -93,7 +93,7 @@ describe('evidence of equivocation', () => {
     expect(chain.send('ada', 'evidence.equivocation', { votes: new Uint8Array(1025) })).toBe('malformed');
   });
 
-  test('two round changes with other prepared rounds are', () => {
+  test('includes two round changes with different prepared rounds', () => {
     const chain = standardConsortium();
     const changed = (prepared: number | null): SignedVote =>
       vote(chain, 'west', {
@@ -113,7 +113,7 @@ describe('evidence against a proxy', () => {
     signature,
     item: 0,
   });
-  /** The answer with something changed, signed by the node of that name. */
+  /** The answer with some fields changed, signed by the named node. */
   const lie = (
     answer: UnverifiedProxyAnswer,
     changed: object,
@@ -140,7 +140,7 @@ describe('evidence against a proxy', () => {
     expect(chain.send('bob', 'evidence.proxy', { ...bodyOf(answer), item: 1 })).toBe('evidence-invalid');
   });
 
-  test('is a conversion that it signed and that the grant’s commitments refute', async () => {
+  test('consists of a signed conversion that contradicts the grant’s commitments', async () => {
     const { chain, answer } = await world();
     const [item] = answer.items;
     const false1 = { proof: item?.proof.toReversed() };
@@ -150,7 +150,7 @@ describe('evidence against a proxy', () => {
     expect(chain.send('ada', 'evidence.proxy', lie(answer, false1))).toBe('evidence-known');
   });
 
-  test('is nothing unless that node signed it, for a request and in a form that the ledger knows', async () => {
+  test('is refused unless that node signed it, in a valid form and for a known request', async () => {
     const { chain, answer } = await world();
     const wrong = { proof: new Uint8Array(64) };
     const send = (body: ReturnType<typeof bodyOf>): string => chain.send('bob', 'evidence.proxy', body);

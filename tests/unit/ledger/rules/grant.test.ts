@@ -31,7 +31,7 @@ const access = (...names: string[]) => ({ grant: GRANT, items: items(...names), 
 const request = { patient: maria, to: person('alice').id, message: null };
 
 describe('requests for a grant', () => {
-  test('one open request for a patient; refused or granted it makes room', () => {
+  test('a sender has one open request for each patient, until it is refused or granted', () => {
     const chain = standardConsortium();
     const first = chain.must('rita', 'grant.request', request);
     expect(chain.send('rita', 'grant.request', request)).toBe('request-open');
@@ -45,7 +45,7 @@ describe('requests for a grant', () => {
     expect(readCount(chain.get, 'requests-from', person('rita').id)).toBe(3);
   });
 
-  test('goes to the patient or a custodian, and is refused by them only', () => {
+  test('go to the patient or a custodian, and only they can refuse one', () => {
     const chain = standardConsortium();
     expect(chain.send('rita', 'grant.request', { ...request, to: person('carol').id })).toBe(
       'recipient-not-allowed',
@@ -84,7 +84,7 @@ describe('requests for a grant', () => {
 });
 
 describe('grants', () => {
-  test('a grant is made once, listed for both sides, and kept whole', () => {
+  test('a grant is created once, listed for both sides, and stored in full', () => {
     const chain = standardConsortium();
     expect(chain.send('alice', 'grant.create', chain.grant('maria', 'bob'))).toBe('grant-exists');
     expect(readItem(chain.get, 'grants-to', person('bob').id, 0)).toEqual(GRANT);
@@ -97,7 +97,7 @@ describe('grants', () => {
       shares: shares.map(({ node, box }) => ({ node, boxes: [box] })),
       dealers: [],
     });
-    // The same nonce of another issuer is another grant: nobody can take an id away.
+    // The same nonce from another issuer gives another grant, so nobody can steal an id.
     expect(chain.send('maria', 'grant.create', chain.grant('maria', 'bob'))).toBe('ok');
   });
 
@@ -142,7 +142,7 @@ describe('grants', () => {
     expect(chain.send('alice', 'grant.create', chain.grant('maria', 'rita', 2))).toBe('person-not-active');
   });
 
-  test('issuer, patient and custodians revoke; it is for good', () => {
+  test('the issuer, the patient and custodians can revoke a grant, permanently', () => {
     const chain = standardConsortium();
     expect(chain.fork().send('maria', 'grant.revoke', { grant: GRANT })).toBe('ok');
     chain.must('maria', 'assignment.end', { patient: maria, doctor: person('alice').id });
@@ -157,7 +157,7 @@ describe('grants', () => {
 });
 
 describe('access requests', () => {
-  test('are recorded with what was asked for, and are in the audit list', () => {
+  test('are stored with their items, and appear in the audit list', () => {
     const chain = standardConsortium();
     const before = readAuditCount(chain.get, maria);
     const hash = chain.must('bob', 'access.request', access('r1', 'r2'));
@@ -172,7 +172,7 @@ describe('access requests', () => {
     expect(readAuditCount(chain.get, maria)).toBe(before + 1);
   });
 
-  test('a request signed before the revocation and kept back is worth nothing after it', () => {
+  test('a request that was signed before a revocation is refused after it', () => {
     const chain = standardConsortium();
     const banked = chain.sign('bob', 'access.request', access('r1'));
     const revoked = chain.fork();
@@ -199,13 +199,13 @@ describe('access requests', () => {
     expect(at(expiresAtMs)).toBe('grant-expired');
   });
 
-  test('a suspended delegate asks no more', () => {
+  test('are refused from a suspended delegate', () => {
     const chain = standardConsortium();
     chain.must('east-admin-1', 'person.suspend', { person: person('bob').id, reason: null });
     expect(chain.send('bob', 'access.request', access('r1'))).toBe('sender-not-active');
   });
 
-  test('only for records of the patient, within the grant, by its delegate', () => {
+  test('must come from the delegate, for the patient’s records and within the grant', () => {
     const chain = standardConsortium();
     expect(chain.send('bob', 'access.request', access('t1'))).toBe('other-patient');
     expect(chain.send('bob', 'access.request', access('r1', 't1'))).toBe('other-patient');
@@ -227,7 +227,7 @@ describe('access requests', () => {
 });
 
 describe('announced searches', () => {
-  test('leave one line that names the grant and nothing that was looked for', () => {
+  test('leave one audit line that names the grant but no search term', () => {
     const chain = standardConsortium();
     const before = readAuditCount(chain.get, maria);
     const hash = chain.must('bob', 'access.search', { grant: GRANT });
@@ -242,7 +242,7 @@ describe('announced searches', () => {
     expect(readAccess(chain.get, hash)).toBeUndefined();
   });
 
-  test('are the delegate’s own, and end with the grant', () => {
+  test('must come from the delegate, and end with the grant', () => {
     const chain = standardConsortium();
     expect(chain.send('rita', 'access.search', { grant: GRANT })).toBe('not-permitted');
     expect(chain.send('bob', 'access.search', { grant: id32('none') })).toBe('grant-unknown');
@@ -272,7 +272,7 @@ describe('access reports', () => {
     expect(readAudit(chain.get, maria, last)).toMatchObject({ kind: 'access.report', action: 'open' });
   });
 
-  test('are taken late from whoever held the patient’s keys, and from nobody else', () => {
+  test('are accepted late from anybody who held the patient’s keys, and from nobody else', () => {
     const chain = addStandardActors(new Consortium({ ...genesisOf(), version: RULES.lateReports }));
     const alice = person('alice').id;
     chain.must('maria', 'keyring.update', {

@@ -41,7 +41,7 @@ describe('guardianship', () => {
     expect(chain.send('north-admin-2', 'guardianship.confirm', pair())).toBe('wrong-status');
   });
 
-  test('is not confirmed for an administrator who lost the office since, until another proposes it', () => {
+  test('cannot be confirmed once its proposer is suspended, until another administrator proposes it', () => {
     const chain = proposed();
     chain.admit('north-admin-3', 'administrator', 'north');
     chain.must('north-admin-3', 'person.suspend', { person: person('north-admin-1').id, reason: null });
@@ -79,13 +79,13 @@ describe('guardianship', () => {
     expect(readCount(chain.get, 'wards-of', person('gwen').id)).toBe(1);
   });
 
-  test('a proposal that nobody confirmed in its time is void', () => {
+  test('a proposal that is not confirmed before its end is void', () => {
     const chain = proposed();
     chain.timeMs += 300 * DAY_MS;
     expect(chain.send('north-admin-2', 'guardianship.confirm', pair())).toBe('expiry-wrong');
   });
 
-  test('the patient can object while it is proposed, and not later; guardian and home can always end it', () => {
+  test('the patient can object only while it is proposed, and the guardian and the home can always end it', () => {
     const objected = proposed();
     objected.must('maria', 'guardianship.end', pair());
     expect(objected.send('north-admin-2', 'guardianship.confirm', pair())).toBe('wrong-status');
@@ -100,13 +100,13 @@ describe('guardianship', () => {
     }
   });
 
-  test('a suspended guardian acts for nobody', () => {
+  test('a suspended guardian cannot act', () => {
     const chain = confirmed();
     chain.must('east-admin-1', 'person.suspend', { person: person('gwen').id, reason: null });
     expect(chain.send('gwen', 'emergency.share', chain.deposit('maria'))).toBe('sender-not-active');
   });
 
-  test('refuses who is no patient, the ward herself, who is not active, twice, and times that do not fit', () => {
+  test('refuses a non-patient, the ward herself, an inactive person, a duplicate and an invalid end time', () => {
     const chain = proposed();
     const create = (guardian: string, days = 300): string =>
       chain.send('north-admin-1', 'guardianship.create', proposal(chain, guardian, days));

@@ -32,7 +32,7 @@ function signedBy(chain: Consortium, name: string, signer: string): Uint8Array {
   return signTransaction(backend, transaction, person(signer).sign.secretKey);
 }
 
-describe('rotation of keys', () => {
+describe('key rotation', () => {
   test('keeps the id, and from this block on only the new key counts', () => {
     const chain = standardConsortium();
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
@@ -41,7 +41,7 @@ describe('rotation of keys', () => {
     expect(chain.apply(signedBy(chain, 'maria', 'maria 2'))).toBe('ok');
   });
 
-  test('is not undone by what a node verified before it', () => {
+  test('invalidates a node’s cached verifications under the old key', () => {
     const chain = standardConsortium();
     const verified = new VerifiedCache();
     const early = signedBy(chain, 'maria', 'maria');
@@ -50,13 +50,13 @@ describe('rotation of keys', () => {
     const late = signedBy(chain, 'maria', 'maria');
     expect(chain.apply(rotate)).toBe('ok');
     expect(chain.check(late, verified)).not.toBe('ok');
-    // The same wire, were its nonce the next one: what counts is the key, not that it was good once.
+    // Reset the nonce so that the same transaction is next. Its earlier verification must not count under the new key.
     const state = chain.state.with([[stateKeys.nonce(maria), encode([chain.nonce('maria') - 1])]]);
     chain.state = state;
     expect(chain.check(early, verified)).toBe('signature-invalid');
   });
 
-  test('leaves what was signed before verifiable, by height', () => {
+  test('keeps earlier signatures verifiable, by height', () => {
     const chain = standardConsortium();
     const before = chain.height;
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
@@ -68,7 +68,7 @@ describe('rotation of keys', () => {
     expect(readSignKeysAt(chain.get, id32('nobody'), 1)).toEqual([]);
   });
 
-  test('needs the new key’s word, for this person on this chain', () => {
+  test('needs the new key’s signature, for this person on this chain', () => {
     const chain = standardConsortium();
     const good = chain.keyChange('maria', 'maria 2');
     const ofTom = chain.keyChange('tom', 'maria 2');
@@ -80,7 +80,7 @@ describe('rotation of keys', () => {
     expect(rotate(good)).toBe('ok');
   });
 
-  test('never goes back to keys that were used, here or by somebody else', () => {
+  test('refuses keys that this person or somebody else has used', () => {
     const chain = standardConsortium();
     expect(chain.send('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria'))).toBe('keys-used');
     expect(chain.send('maria', 'person.rotate-keys', chain.keyChange('maria', 'tom'))).toBe('keys-used');
@@ -144,7 +144,7 @@ describe('recovery', () => {
     expect(chain.send('north-admin-1', 'recovery.start', start(chain))).toBe('ok');
   });
 
-  test('is not finished for an administrator who lost the office since, until another starts it', () => {
+  test('cannot be finished once its starter is suspended, until another administrator starts it', () => {
     const chain = started();
     chain.admit('north-admin-3', 'administrator', 'north');
     chain.must('north-admin-3', 'person.suspend', { person: person('north-admin-1').id, reason: null });
@@ -162,14 +162,14 @@ describe('recovery', () => {
     }
   });
 
-  test('who still has the key ends it by changing keys', () => {
+  test('a person who still has her key ends it by rotating keys', () => {
     const chain = started();
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
     chain.timeMs += RECOVERY_WINDOW_MS;
     expect(chain.send('north-admin-2', 'recovery.finish', { person: maria })).toBe('wrong-status');
   });
 
-  test('one at a time, at home, never for oneself, for a known person who was not refused', () => {
+  test('is started one at a time, by the home, for a known person who is neither the sender nor refused', () => {
     const chain = started();
     const begin = (by: string, name: string): string => chain.send(by, 'recovery.start', start(chain, name));
     expect(begin('north-admin-2', 'maria')).toBe('recovery-open');

@@ -54,7 +54,7 @@ const suspend = (chain: Consortium, by: string, name: string) =>
   chain.must(by, 'person.suspend', { person: person(name).id, reason: null });
 
 describe('new administrators', () => {
-  test('replace one of two, and approve a doctor with the one who is left', () => {
+  test('replace one of two, and approve a doctor together with the remaining one', () => {
     const chain = newChain();
     chain.register('successor', 'administrator', 'east');
     const change = appointment(['successor'], ['east-admin-2']);
@@ -124,7 +124,7 @@ describe('an update', () => {
     expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('proposal-over');
   });
 
-  test('is stopped by one administrator of the member, against all other members', () => {
+  test('is stopped by one administrator of the member, even if all other members agree', () => {
     const chain = newChain();
     const body = propose(
       chain,
@@ -225,7 +225,7 @@ describe('a new node key', () => {
     expect(chain.send('north-admin-1', 'membership.admit', chain.application('new south'))).toBe('keys-used');
   });
 
-  test('voids receipts of the old key, also at a node that had verified them', () => {
+  test('voids receipts of the old key, even at a node that had verified them', () => {
     const chain = newChain();
     chain.admit('maria', 'patient', 'north');
     const anchor = chain.sign('maria', 'record.anchor', chain.anchor('maria', 'maria', { r: ['a'] }));

@@ -33,7 +33,7 @@ const namesAt = (chain: Consortium, height: number): string[] =>
     .map(({ name }) => name)
     .toSorted();
 
-/** A fifth institution is admitted by three of the four; it begins at the height that was stated. */
+/** Three of the four institutions admit a fifth, which becomes a member at `fromHeight`. */
 function admitted(fromHeight = 60): { chain: Consortium; proposal: Uint8Array } {
   const chain = standardConsortium();
   const proposal = chain.must('north-admin-1', 'membership.admit', chain.application('fifth', fromHeight));
@@ -42,7 +42,7 @@ function admitted(fromHeight = 60): { chain: Consortium; proposal: Uint8Array } 
 }
 
 describe('an institution joins', () => {
-  test('when two administrators each of more than two thirds of the institutions agree, and not one voice sooner', () => {
+  test('when more than two thirds of the institutions agree, each through two administrators, and not one vote sooner', () => {
     const chain = standardConsortium();
     const body = chain.application('fifth', 60);
     const proposal = chain.must('north-admin-1', 'membership.admit', body);
@@ -57,7 +57,7 @@ describe('an institution joins', () => {
     expect(chain.send('south-admin-2', 'membership.vote', { proposal })).toBe('proposal-over');
   });
 
-  test('at the stated height, and not before: sets and share indices are settled for every height', () => {
+  test('exactly at the stated height, with fixed validator sets and share indices for every height', () => {
     const { chain } = admitted();
     const before = ['east', 'north', 'south', 'west'];
     expect(namesAt(chain, 59)).toEqual(before);
@@ -72,7 +72,7 @@ describe('an institution joins', () => {
     expect(readInstitution(chain.get, node('fifth').id)).toMatchObject({ index: 5, fromHeight: 60 });
   });
 
-  test('two blocks after the decision at the earliest, so that no header breaks the promise of the one before', () => {
+  test('at least two blocks after the decision, so that no header contradicts its parent’s next validators', () => {
     const chain = standardConsortium();
     const proposal = chain.must(
       'north-admin-1',
@@ -85,7 +85,7 @@ describe('an institution joins', () => {
     expect(namesAt(chain, decidedHeight! + 1)).toHaveLength(4);
   });
 
-  test('its administrators act once it belongs, and nobody registers there before', () => {
+  test('its administrators can act, and people can register there, only once it is a member', () => {
     const { chain } = admitted();
     const register = {
       role: 'patient',
@@ -126,7 +126,7 @@ describe('an institution joins', () => {
     expect(chain.send('north-admin-1', 'membership.admit', body)).toBe('ok');
   });
 
-  test('never twice with the same keys, also after it left, and never with an administrator who is somebody', () => {
+  test('never twice with the same keys, even after leaving, and never with an administrator who is already registered', () => {
     const { chain } = admitted(60);
     chain.advance(60);
     expect(chain.send('north-admin-1', 'membership.admit', chain.application('fifth'))).toBe(
@@ -150,13 +150,13 @@ describe('an institution joins', () => {
 });
 
 describe('an institution leaves', () => {
-  test('never below four, but where the consortium began smaller', () => {
+  test('never below four members, unless the consortium began with fewer', () => {
     const chain = standardConsortium();
     const body = { institution: node('west').id, fromHeight: chain.height + 20 };
     expect(chain.send('north-admin-1', 'membership.remove', body)).toBe('too-few-members');
   });
 
-  test('its staff acts no more, its patients do, and what it signed stays verifiable', () => {
+  test('its staff can no longer act, its patients can, and its signatures stay verifiable', () => {
     const { chain } = admitted(60);
     chain.admit('peter', 'patient', 'west');
     const { index } = readInstitution(chain.get, node('west').id)!;
@@ -180,7 +180,7 @@ describe('an institution leaves', () => {
     expect(validatorsAt(chain.get, 99).some(({ id }) => equalBytes(id, node('west').id))).toBe(true);
   });
 
-  test('what an applicant signed runs out, for who proposes and for the voice that would decide', () => {
+  test('an application expires, both for a proposal and for the deciding vote', () => {
     const chain = standardConsortium();
     const admit = (lifetimeMs: number): string =>
       chain
@@ -202,7 +202,7 @@ describe('an institution leaves', () => {
     expect(readProposal(chain.get, proposal)?.status).toBe('decided');
   });
 
-  test('storage receipts of one that left count no more, and those of one that joined do', () => {
+  test('a former member’s storage receipts no longer count, and a new member’s do', () => {
     const { chain } = admitted(60);
     const anchorBy = (...names: string[]) => {
       const body = chain.anchor('alice', 'maria', { r9: [] });
@@ -226,7 +226,7 @@ describe('an institution leaves', () => {
     expect(anchorBy('west', 'north')).toBe('receipt-invalid');
   });
 
-  test('a receipt that was verified in time is still judged by the members of its block', () => {
+  test('a receipt that was verified earlier is still checked against the members of its block', () => {
     const { chain } = admitted(60);
     chain.advance(60);
     const removal = { institution: node('west').id, fromHeight: 70 };
@@ -243,8 +243,8 @@ describe('an institution leaves', () => {
   });
 });
 
-describe('proposals and voices', () => {
-  test('one voice a person, one open proposal of an institution about another, one settled change at a time', () => {
+describe('proposals and votes', () => {
+  test('allow one vote for each person, one open proposal for each proposer and subject, and one scheduled change at a time', () => {
     const chain = standardConsortium();
     const proposal = chain.must('north-admin-1', 'membership.admit', chain.application('fifth', 80));
     expect(chain.send('north-admin-1', 'membership.vote', { proposal })).toBe('already-decided-by-sender');
@@ -257,14 +257,14 @@ describe('proposals and voices', () => {
       chain.must(name, 'membership.vote', { proposal: sixth });
     expect(chain.send('east-admin-2', 'membership.vote', { proposal: sixth })).toBe('change-scheduled');
     chain.advance(80);
-    // five belong now: three institutions are no longer more than two thirds
+    // There are five members now, so three are no longer more than two thirds.
     expect(chain.send('east-admin-2', 'membership.vote', { proposal: sixth })).toBe('ok');
     expect(readProposal(chain.get, sixth)?.status).toBe('open');
     chain.agree(sixth, 'fifth');
     expect(readProposal(chain.get, sixth)).toMatchObject({ status: 'decided' });
   });
 
-  test('a voice ends with its owner’s office, and with the institution’s', () => {
+  test('a vote lapses when its administrator is suspended or her institution leaves', () => {
     const chain = standardConsortium();
     const proposal = chain.must('north-admin-1', 'membership.admit', chain.application('fifth', 90));
     chain.agree(proposal, 'north', 'east');
@@ -285,7 +285,7 @@ describe('proposals and voices', () => {
     expect(toHex(readProposalAbout(chain.get, node('fifth').id, node('north').id)!.id)).toBe(toHex(again));
   });
 
-  test('who proposes first keeps nobody else from proposing, be it the one that is to leave, for a far height', () => {
+  test('a first proposal blocks no others, even if the leaving member makes it for a distant height', () => {
     const { chain } = admitted(60);
     chain.advance(60);
     const west = node('west').id;
@@ -304,7 +304,7 @@ describe('proposals and voices', () => {
     chain.agree(sixth, 'north', 'east', 'south', 'fifth');
     expect(readProposal(chain.get, sixth)).toMatchObject({ status: 'decided', effectiveHeight: soon + 20 });
     chain.advance(soon + 20);
-    // What was proposed besides is no longer true, and changes nothing: nobody leaves twice, nobody joins twice.
+    // The competing proposals no longer apply, and change nothing: nobody leaves or joins twice.
     const voices = ['north', 'east', 'south', 'fifth'].flatMap((name) => [
       `${name}-admin-1`,
       `${name}-admin-2`,
@@ -320,26 +320,26 @@ describe('proposals and voices', () => {
     expect(namesAt(chain, chain.height + 1)).toEqual(['east', 'fifth', 'north', 'sixth', 'south']);
   });
 
-  test.each([1, 100_002])('a change is stated for a later height within reach, not %i ahead', (ahead) => {
+  test.each([1, 100_002])('a change must be for a later height within the limit, not %i ahead', (ahead) => {
     const chain = standardConsortium();
     const application = chain.application('fifth', chain.height + ahead);
     expect(chain.send('north-admin-1', 'membership.admit', application)).toBe('height-wrong');
   });
 
-  test('an id that nobody proposed is unknown', () => {
+  test('a vote on an unknown proposal is refused', () => {
     const chain = standardConsortium();
     const result = chain.send('north-admin-1', 'membership.vote', { proposal: id32('nothing') });
     expect(result).toBe('proposal-unknown');
   });
 });
 
-describe('what follows the number of members', () => {
-  test('more than two thirds, and never fewer than a quorum', () => {
+describe('thresholds that depend on the number of members', () => {
+  test('the majority is more than two thirds, and never less than a quorum', () => {
     expect([1, 2, 3, 4, 5, 6, 7, 10, 31].map(membershipMajority)).toEqual([1, 2, 3, 3, 4, 5, 5, 7, 21]);
     for (let n = 1; n <= 64; n++) expect(3 * membershipMajority(n)).toBeGreaterThan(2 * n);
   });
 
-  test('grants name a share for each member of their block, with at least its threshold', () => {
+  test('a grant needs a share for each current member, and at least the minimum threshold', () => {
     const { chain } = admitted(60);
     const genesis = genesisOf();
     expect([4, 5, 6, 7, 10].map((n) => grantThresholdLeast(genesis, n))).toEqual([3, 4, 4, 5, 7]);

@@ -27,7 +27,7 @@ const homeOf = (chain: Consortium, name: string): string | undefined =>
   ['north', 'east', 'south', 'west', 'fifth'].find(
     (home) => readPerson(chain.get, person(name).id)?.home.join() === node(home).id.join(),
   );
-/** Maria (north) has asked `home`, and her own had its time. */
+/** Maria (north) has asked to move to `home`, and the waiting period is over. */
 function asked(home: InstitutionName = 'south'): Consortium {
   const chain = standardConsortium();
   expect(ask(chain, home)).toBe('ok');
@@ -36,7 +36,7 @@ function asked(home: InstitutionName = 'south'): Consortium {
 }
 
 describe('moving to another institution', () => {
-  test('she asks, and an administrator of the new home receives her; what is hers stays', () => {
+  test('the patient asks, an administrator of the new home receives her, and her data stays as it is', () => {
     const chain = asked();
     expect(readCount(chain.get, 'moves-to', node('south').id)).toBe(1);
     expect(homeOf(chain, 'maria')).toBe('north');
@@ -46,7 +46,7 @@ describe('moving to another institution', () => {
     expect(readMove(chain.get, maria)).toBeUndefined();
     const last = readAudit(chain.get, maria, readAuditCount(chain.get, maria) - 1);
     expect(last).toMatchObject({ kind: 'person.receive', actor: person('south-admin-2').id });
-    // Her doctor, records and grant go on; assigning is the new home's now, and suspending.
+    // Her doctor, records and grant are unaffected. Only the new home can now assign doctors or suspend her.
     expect(chain.send('alice', 'record.anchor', chain.anchor('alice', 'maria', { r9: [] }))).toBe('ok');
     const pair = { patient: maria, doctor: person('carol').id };
     expect(chain.send('north-admin-1', 'assignment.create', pair)).toBe('other-institution');
@@ -57,7 +57,7 @@ describe('moving to another institution', () => {
     expect(receive(chain, 'south-admin-1')).toBe('move-unknown');
   });
 
-  test('nobody else moves her, and nobody whom she did not ask receives her', () => {
+  test('nobody else can move her, and only the requested institution can receive her', () => {
     const chain = asked();
     for (const [by, code] of [
       ['tom', 'not-permitted'],
@@ -69,7 +69,7 @@ describe('moving to another institution', () => {
     for (const by of ['north-admin-1', 'east-admin-1', 'west-admin-1'])
       expect(receive(chain, by)).toBe('other-institution');
     expect(receive(chain, 'alice')).toBe('role-not-allowed');
-    // The newest wish counts, and her present home is how it is taken back.
+    // The newest request counts, and naming her current home withdraws it.
     expect(ask(chain, 'west')).toBe('ok');
     expect(receive(chain, 'south-admin-1')).toBe('other-institution');
     expect(ask(chain, 'north')).toBe('ok');
@@ -77,13 +77,13 @@ describe('moving to another institution', () => {
     expect(ask(chain, 'north')).toBe('move-unknown');
   });
 
-  test('a thief of her key cannot take her away from who may suspend and recover her', () => {
+  test('a thief with her key cannot move her before her home can suspend or recover her', () => {
     const chain = standardConsortium();
     expect(ask(chain, 'south')).toBe('ok');
     expect(receive(chain, 'south-admin-1')).toBe('window-open');
     chain.timeMs += MOVE_WINDOW_MS - 20_000;
     expect(receive(chain.fork(), 'south-admin-1')).toBe('window-open');
-    // Asking once more is no way around the time.
+    // A second request does not shorten the wait.
     const again = chain.fork();
     expect(ask(again, 'west')).toBe('ok');
     again.timeMs += 30_000;
@@ -100,7 +100,7 @@ describe('moving to another institution', () => {
     expect(ask(recovering, 'west')).toBe('recovery-open');
   });
 
-  test('a home that belongs no more has no say: she is received at once, and a newcomer may receive her', () => {
+  test('there is no wait if her home has left the network, and a new member can receive her', () => {
     const chain = standardConsortium();
     chain.advance(chain.exchange('fifth', 'north'));
     expect(chain.send('north-admin-1', 'person.suspend', { person: maria, reason: null })).toBe(
@@ -110,7 +110,7 @@ describe('moving to another institution', () => {
     expect(ask(chain, 'fifth')).toBe('ok');
     expect(receive(chain, 'fifth-admin-1')).toBe('ok');
     expect(homeOf(chain, 'maria')).toBe('fifth');
-    // Nobody moves to where nobody is.
+    // She cannot move to an institution that has left.
     expect(ask(chain, 'north')).toBe('institution-not-member');
     chain.must('fifth-admin-2', 'recovery.start', {
       person: maria,
@@ -118,7 +118,7 @@ describe('moving to another institution', () => {
     });
   });
 
-  test('the tags of her identity move along, and nobody else’s are taken', () => {
+  test('her identity tags move with her, and cannot take somebody else’s', () => {
     const chain = standardConsortium();
     for (const [name, home, tag] of [
       ['pia', 'north', 'pia at north'],
@@ -142,12 +142,12 @@ describe('moving to another institution', () => {
     expect(take(['pia at south'])).toBe('ok');
     expect(readIdentified(chain.get, node('north').id, id32('pia at north'))).toBeUndefined();
     expect(readIdentified(chain.get, node('south').id, id32('pia at south'))).toEqual(id);
-    // What leaves with an erasure are the tags of where she is.
+    // An erasure removes the tags at her current home.
     chain.must('pia', 'person.erase', { patient: id });
     expect(readIdentified(chain.get, node('south').id, id32('pia at south'))).toBeUndefined();
   });
 
-  test('a guardian asks for a ward, and who leaves for good asks no more', () => {
+  test('a guardian can request a ward’s move, and an erasure cancels the request', () => {
     const chain = standardConsortium();
     chain.admit('gwen', 'patient', 'north');
     const guardianship = { patient: maria, guardian: person('gwen').id };

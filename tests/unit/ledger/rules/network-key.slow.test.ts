@@ -84,7 +84,7 @@ function diagnosis(chain: Consortium): string {
 }
 
 describe('creating a network key', () => {
-  test('any three of four hold it and two do not, although every node restarts after every step', () => {
+  test('any three of four can use it and two cannot, even if every node restarts after every step', () => {
     const chain = newChain();
     for (const name of [...INSTITUTIONS, ...INSTITUTIONS]) expect(send(chain, name)).toBe('ok');
     for (const absent of INSTITUTIONS)

@@ -32,7 +32,7 @@ const pair = { patient, guardian: idOf('gwen') };
 const r1 = { patient, records: [recordId('r1')] };
 const starts = new Map<number, Consortium>();
 
-/** Maria of north, her doctor Alice who is a reader, her doctor Carol who is none, and Gwen of east. */
+/** Maria of north, her doctor Alice who is a reader, her doctor Carol who is not, and Gwen of east. */
 function clinic(rules: number = RULES.objections): Consortium {
   if (!starts.has(rules)) {
     const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
@@ -98,7 +98,7 @@ const finish = (chain: Consortium, name = 'maria'): string =>
 const asRecovered = <K extends TransactionKind>(chain: Consortium, kind: K, body: Bodies[K]): string =>
   chain.send('new keys', kind, body, { sender: patient, nonce: chain.nonce('maria') });
 
-/** Those of the senders whose transaction would apply. */
+/** The senders whose transaction would apply. */
 function whoMay<K extends TransactionKind>(chain: Consortium, kind: K, body: Bodies[K]): string[] {
   const senders = ['maria', 'gwen', 'tom', 'alice', 'carol', 'bob', 'north-admin-2', 'east-admin-1'];
   return senders.filter((name) => chain.fork().send(name, kind, body) === 'ok');
@@ -117,7 +117,7 @@ describe('a guardianship', () => {
     expect(guardians(appoint(clinic(3)))).toEqual([pair.guardian]);
   });
 
-  test('that was active before version 4 goes on, and the patient can end it', () => {
+  test('that was active before version 4 continues, and the patient can end it', () => {
     const chain = appoint(clinic(3));
     expect(chain.send('maria', 'guardianship.end', pair)).toBe('not-permitted');
     expect(chain.send('alice', 'guardianship.end', pair)).toBe('rules-not-in-force');
@@ -139,7 +139,7 @@ describe('a guardianship', () => {
     expect(asRecovered(appoint(chain), 'guardianship.accept', consent(chain))).toBe('not-a-reader');
   });
 
-  test('takes no consent that was given to another proposal or to other keys', () => {
+  test('refuses a consent that was given for another proposal or other keys', () => {
     const chain = appoint();
     const held = consent(chain);
     const again = chain.fork();
@@ -152,7 +152,7 @@ describe('a guardianship', () => {
     expect(chain.send('maria', 'guardianship.accept', held)).toBe('keys-invalid');
   });
 
-  test('waits again when it is proposed anew', () => {
+  test('waits again when it is proposed again', () => {
     const chain = agreedBy('alice');
     chain.must('gwen', 'guardianship.end', pair);
     expect(guardians(appoint(chain))).toEqual([]);
@@ -263,7 +263,7 @@ describe('an erasure', () => {
     expect(chain.send('gwen', 'erasure.request', r1)).toBe('too-many-erasure-requests');
   });
 
-  test('by a recovered account waits too, also after it has started anew, and it amends nothing earlier', () => {
+  test('by a recovered account waits too, even after a restart of its keys, and it cannot amend earlier records', () => {
     const chain = dismiss(clinic(), 'alice');
     expect(chain.fork().send('maria', 'person.erase', { patient })).toBe('ok');
     expect(chain.fork().send('maria', 'record.anchor', amendment(chain, 'maria'))).toBe('ok');
@@ -285,7 +285,7 @@ describe('an erasure', () => {
   });
 });
 
-describe('an account that started anew after a recovery', () => {
+describe('an account that restarted its keys after a recovery', () => {
   const sealTo = (chain: Consortium, ...names: string[]): string =>
     asRecovered(chain, 'keyring.update', {
       patient,
@@ -310,11 +310,11 @@ describe('an account that started anew after a recovery', () => {
     expect(chain.send('alice', 'erasure.cancel', { patient })).toBe('ok');
   }
 
-  test('leaves a doctor of the earlier keys her right to object when she is dismissed', () => {
+  test('does not stop a dismissed doctor who had the earlier keys from objecting', () => {
     expectAliceToObject(dismiss(restarted(), 'alice'));
   });
 
-  test('cannot silence a dismissed doctor by assigning her again and sending her away', () => {
+  test('cannot silence a dismissed doctor by assigning her again and ending the assignment', () => {
     const chain = dismiss(clinic(), 'alice');
     expect([finish(startRecovery(chain)), sealTo(chain, 'maria')]).toEqual(['ok', 'ok']);
     assign(chain, 'alice');
@@ -401,7 +401,7 @@ describe('a recovery', () => {
     }
   });
 
-  test('is not held by a doctor whom the patient sent away, who had no keys, or who left long ago', () => {
+  test('is not held by a doctor whom the patient removed, who had no keys, or who left long ago', () => {
     const cases = [
       ['alice', dismiss(clinic(), 'alice', 'maria')],
       ['carol', dismiss(clinic(), 'carol')],

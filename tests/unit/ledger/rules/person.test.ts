@@ -21,7 +21,7 @@ describe('registration and approval', () => {
     expect(chain.send('maria', 'device.enrol', chain.device('maria', 'gateway'))).toBe('ok');
   });
 
-  test('a refused applicant stays out for good', () => {
+  test('a refusal is permanent', () => {
     const chain = new Consortium();
     chain.register('mallory', 'doctor', 'north');
     expect(chain.send('north-admin-1', 'person.refuse', decision('mallory'))).toBe('ok');
@@ -50,7 +50,7 @@ describe('registration and approval', () => {
     expect(readPerson(chain.get, person('alice').id)?.status).toBe('active');
   });
 
-  test('what an administrator approved counts no longer than the office, of applicants and of who comes back', () => {
+  test('an approval or reinstatement vote lapses when its administrator is suspended', () => {
     const chain = new Consortium();
     chain.admit('north-admin-3', 'administrator', 'north');
     chain.admit('alice', 'doctor', 'north');
@@ -69,7 +69,7 @@ describe('registration and approval', () => {
     expect(readPerson(chain.get, person('alice').id)?.status).toBe('active');
   });
 
-  test('one administrator suspends, two bring a doctor back', () => {
+  test('one administrator can suspend a doctor, and two are needed to reinstate her', () => {
     const chain = standardConsortium();
     expect(chain.send('north-admin-1', 'person.suspend', decision('alice'))).toBe('ok');
     expect(chain.send('alice', 'grant.create', chain.grant('maria', 'bob', 9))).toBe('sender-not-active');
@@ -92,7 +92,7 @@ describe('registration and approval', () => {
     expect(chain.send('north-admin-1', kind, decision('maria'))).toBe('wrong-status');
   });
 
-  test('nobody decides on herself, on strangers or on devices', () => {
+  test('an administrator cannot decide on herself, on unknown or outside people, or on devices', () => {
     const chain = standardConsortium();
     expect(chain.send('north-admin-1', 'person.suspend', decision('north-admin-1'))).toBe('own-case');
     expect(chain.send('north-admin-1', 'person.suspend', decision('nobody'))).toBe('person-unknown');
@@ -154,7 +154,7 @@ describe('registration and approval', () => {
 });
 
 describe('devices', () => {
-  test('a revoked device anchors no more and does not come back', () => {
+  test('a revoked device can neither anchor nor be enrolled again', () => {
     const chain = standardConsortium();
     const body = chain.anchor('gateway', 'maria', { r9: [] });
     const early = chain.sign('gateway', 'record.anchor', body);
@@ -164,22 +164,22 @@ describe('devices', () => {
     expect(chain.send('maria', 'device.enrol', chain.device('maria', 'gateway'))).toBe('already-registered');
   });
 
-  test('only the own device can be revoked, and only a device', () => {
+  test('a patient can revoke only her own devices', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'device.revoke', { device: person('gateway').id })).toBe('other-patient');
     expect(chain.send('maria', 'device.revoke', { device: person('alice').id })).toBe('device-unknown');
   });
 
-  test('nobody enrols keys that are not in his hands: those of an applicant, of a recovery, of another patient’s device', () => {
+  test('nobody can enrol keys that they do not hold, such as those of an applicant, a recovery or another patient’s device', () => {
     const chain = standardConsortium();
     const victim = person('newcomer');
     const copied = { ...chain.device('tom', 'of tom'), keys: victim.publicKeys };
     expect(chain.send('tom', 'device.enrol', copied)).toBe('keys-invalid');
-    // A true consent, but to another patient, or of another chain.
+    // A valid consent, but for another patient or another chain.
     expect(chain.send('tom', 'device.enrol', chain.device('maria', 'newcomer'))).toBe('keys-invalid');
     const other = new Consortium(genesisOf('another')).device('tom', 'newcomer');
     expect(chain.send('tom', 'device.enrol', other)).toBe('keys-invalid');
-    // What the keys of a recovery have signed is no consent to be a device.
+    // A recovery's key-change signature is not a consent to become a device.
     const change = chain.keyChange('maria', 'maria after');
     chain.must('north-admin-1', 'recovery.start', { person: person('maria').id, ...change });
     expect(chain.send('tom', 'device.enrol', change)).toBe('keys-invalid');
@@ -189,7 +189,7 @@ describe('devices', () => {
     chain.register('newcomer', 'patient', 'north');
   });
 
-  test('a device cannot be enrolled under keys that nobody proved, nor under a person', () => {
+  test('a device cannot be enrolled with unproven keys, or with a person’s keys', () => {
     const chain = standardConsortium();
     const forged = { ...person('watch').publicKeys, possession: person('tom').publicKeys.possession };
     expect(chain.send('maria', 'device.enrol', { ...chain.device('maria', 'watch'), keys: forged })).toBe(

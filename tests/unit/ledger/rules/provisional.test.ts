@@ -27,14 +27,14 @@ const named = (...names: string[]) =>
   names.map((name) => ({ record: recordId(name, 'gateway'), tag: tag16(`*${name}`) }));
 const size = (): number => [...chain.state.entries()].length;
 
-/** The standard consortium has r2 of the gateway: its lane goes on from 1. */
+/** In the standard consortium the gateway has already written r2, so its lane continues from 1. */
 beforeEach(() => {
   chain = standardConsortium();
   chain.state = chain.state.with([[stateKeys.rules(), encode([3, 1, 3])]]);
 });
 
 describe('provisional records of a device', () => {
-  test('are there like others, and leave nothing behind when its next anchor replaces them', () => {
+  test('are stored like others, and leave nothing behind when its next anchor replaces them', () => {
     expect(send(anchor(['p1', 'p2'], { provisional: true }))).toBe('ok');
     expect(send(anchor(['p3'], { provisional: true }))).toBe('ok');
     expect(readRecord(chain.get, recordId('p3', 'gateway'))).toMatchObject({ sequence: 3 });
@@ -46,13 +46,13 @@ describe('provisional records of a device', () => {
       expect(readRecord(chain.get, recordId(name, 'gateway'))).toBeUndefined();
       expect(readIndex(chain.get, maria, gateway, tag16(`*${name}`))).toBeUndefined();
     }
-    // No place is given twice.
+    // Sequence numbers are not reused.
     expect(readLane(chain.get, maria, gateway)).toEqual({ next: 5, lastRecord: recordId('day', 'gateway') });
     expect(readProvisional(chain.get, maria, gateway)).toEqual({ from: null, replaced: 3 });
     expect(readStanding(chain.get, maria, gateway)).toBe(2);
   });
 
-  test('go all together or not at all, and nothing else goes with them', () => {
+  test('are replaced all together or not at all, and no other record is removed', () => {
     send(anchor(['p1', 'p2'], { provisional: true }));
     const kept = { record: recordId('r2', 'gateway'), tag: tag16('a') };
     const [p1, p2] = [named('p1'), named('p2')].flat() as [ReplacedRecord, ReplacedRecord];
@@ -67,12 +67,12 @@ describe('provisional records of a device', () => {
     ] satisfies [ReplacedRecord[], string][])
       expect(send(anchor(['day'], { replaces }))).toBe(code);
     expect(send(anchor(['day'], { replaces: named('p2', 'p1') }))).toBe('ok');
-    // Of what stays nothing can be named.
+    // A permanent record cannot be replaced.
     expect(send(anchor(['next'], { replaces: named('day') }))).toBe('provisional-wrong');
     expect(readRecord(chain.get, recordId('r2', 'gateway'))).toBeDefined();
   });
 
-  test('stay for good when the next anchor replaces nothing', () => {
+  test('become permanent when the next anchor replaces nothing', () => {
     send(anchor(['p1', 'p2'], { provisional: true }));
     expect(send(anchor(['more']))).toBe('ok');
     expect(readProvisional(chain.get, maria, gateway)).toEqual({ from: null, replaced: 0 });
@@ -80,7 +80,7 @@ describe('provisional records of a device', () => {
     expect(readRecord(chain.get, recordId('p1', 'gateway'))).toBeDefined();
   });
 
-  test('are nobody’s but a device’s, no versions, each with one entry in the index, and not too many', () => {
+  test('must come from a device, amend nothing, have one index entry each, and stay within the limit', () => {
     const provisional = true as const;
     expect(send(anchor(['p1'], { provisional }, 'alice'), 'alice')).toBe('role-not-allowed');
     expect(chain.send('alice', 'record.anchor', anchor(['x'], { replaces: named('p1') }, 'alice'))).toBe(
@@ -103,7 +103,7 @@ describe('provisional records of a device', () => {
     expect(send(anchor(['one more'], { provisional }))).toBe('provisional-wrong');
   });
 
-  test('are unknown to the rules before', () => {
+  test('are refused under earlier rules', () => {
     const older = standardConsortium();
     for (const more of [{ provisional: true } as const, { replaces: named('r2') }]) {
       const body = { ...older.anchor('gateway', 'maria', { p1: ['*p1'] }), ...more };
@@ -111,7 +111,7 @@ describe('provisional records of a device', () => {
     }
   });
 
-  test('that somebody amended or erased say so for good, and what was opened is told afterwards', () => {
+  test('keep their entries if they were amended or erased, and accesses can be reported after their removal', () => {
     send(anchor(['p1', 'p2', 'p3'], { provisional: true }));
     const body = anchor(['struck'], {}, 'alice');
     const records = body.records.map((record) => ({ ...record, previous: recordId('p1', 'gateway') }));

@@ -66,7 +66,7 @@ describe('a reader', () => {
     expect(needingGifts(clinic)).toEqual(['gwen']);
   });
 
-  test('can be told from the state keys that a client asks for', () => {
+  test('can be identified from the state keys that a client requests', () => {
     const chain = recovered('alice');
     for (const id of PEOPLE.map(idOf)) {
       const asked = [...inChargeKeys(patient), ...readerKeys(patient, id)];
@@ -80,7 +80,7 @@ describe('a reader', () => {
     }
   });
 
-  test('is none again in a later appointment', () => {
+  test('needs the keys again in a later appointment', () => {
     const chain = clinic.fork();
     chain.must('maria', 'keyring.give', chain.gift('maria', 'gwen'));
     chain.must('north-admin-1', 'guardianship.end', { patient, guardian: idOf('gwen') });
@@ -90,7 +90,7 @@ describe('a reader', () => {
     expect([inCharge(chain), readers(chain)]).toEqual([inCharge(clinic), ['maria']]);
   });
 
-  test('who covers is one until the cover ends', () => {
+  test('who is a covering doctor stays one until the cover ends', () => {
     const chain = clinic.fork();
     chain.must('alice', 'cover.create', { patient, doctors: [idOf('bob')], untilMs: chain.timeMs + DAY_MS });
     expect(readers(chain)).not.toContain('bob');
@@ -111,7 +111,7 @@ describe('a reader', () => {
 });
 
 describe('keyring.update', () => {
-  test('is taken from readers only, and for nobody who needs a gift; before version 4 from and for anybody in charge', () => {
+  test('is accepted only from readers and for recipients who need no gift, but before version 4 from and for anybody in charge', () => {
     const attempts = (chain: Consortium): string[] => [
       chain.fork().send('carol', 'keyring.update', chain.keyring('maria', 'carol')),
       chain.fork().send('gwen', 'keyring.update', chain.keyring('maria', 'gwen')),
@@ -122,7 +122,7 @@ describe('keyring.update', () => {
     expect(attempts(clinicUnder(RULES.readers - 1))).toEqual(['ok', 'ok', 'ok', 'ok']);
   });
 
-  test('lets a recovered patient start anew only when no reader is left, and earlier boxes and devices count no more', () => {
+  test('lets a recovered patient restart only when no reader is left, and invalidates earlier boxes and devices', () => {
     const chain = recovered('maria');
     const sealTo = (...names: string[]): string =>
       sendAs(chain, 'maria', 'keyring.update', chain.keyring('maria', ...names));

@@ -31,7 +31,7 @@ import {
 const maria = person('maria').id;
 
 describe('lanes', () => {
-  test('each record takes the next place of its writer, and only that', () => {
+  test('each record must take its writer’s next sequence number', () => {
     const chain = standardConsortium();
     const body = chain.anchor('alice', 'maria', { r5: ['c'], r6: ['d'] });
     const moved = (by: number) => ({
@@ -104,7 +104,7 @@ describe('lanes', () => {
   });
 });
 
-test('words with short tags cost no key: the state says since when a lane has them, and older rules refuse them', () => {
+test('short keyword tags add no state keys, the state records since when a lane has them, and older rules refuse them', () => {
   const chain = standardConsortium();
   const alice = person('alice').id;
   const send = (name: string): string =>
@@ -145,7 +145,7 @@ describe('records', () => {
       const body = chain.anchor(sender, patient, { r9: [] });
       return { ...body, records: body.records.map((one) => ({ ...one, header: link('of a stranger') })) };
     };
-    // Seen on its way: the nonce of what alice is about to anchor, used first by a stranger and by her patient's device.
+    // A stranger and the patient's device intercept the nonce that alice is about to use, and use it first.
     const body = chain.anchor('alice', 'maria', { r9: [], r8: [] });
     for (const [sender, patient] of [
       ['tom', 'tom'],
@@ -166,7 +166,7 @@ describe('records', () => {
     );
   });
 
-  test("another's header is nobody else's: what honest holders signed fits its own record alone", () => {
+  test('honest receipts bind a header to its own record, so nobody else can anchor it', () => {
     const chain = standardConsortium();
     const own = chain.anchor('alice', 'maria', { r9: [] });
     for (const [sender, patient] of [
@@ -179,14 +179,14 @@ describe('records', () => {
       const records = own.records.map((one) => ({ ...one, sequence }));
       for (const receipts of [own.receipts, chain.receipts(person(patient).id, named)])
         expect(chain.send(sender, 'record.anchor', { ...body, records, receipts })).toBe('receipt-invalid');
-      // More dishonest holders than the bound allows: even then the header stays free for whose it is.
+      // Even with more dishonest holders than the network tolerates, the real writer can still anchor the header.
       const lied = chain.receipts(person(patient).id, storedOf(records, sender, patient));
       chain.must(sender, 'record.anchor', { ...body, records, receipts: lied });
     }
     expect(chain.send('alice', 'record.anchor', own)).toBe('ok');
   });
 
-  test('versions form one line: what was amended is not amended again', () => {
+  test('versions form a single chain, so a record is amended only once', () => {
     const chain = standardConsortium();
     const amend = (sender: string, name: string, previous: Uint8Array) => {
       const body = chain.anchor(sender, 'maria', { [name]: [] });
@@ -212,7 +212,7 @@ describe('records', () => {
     expect(readRecord(chain.get, recordId('r5'))).toBeUndefined();
   });
 
-  test('nothing is anchored for who is no active patient', () => {
+  test('nothing can be anchored for somebody who is not an active patient', () => {
     const chain = standardConsortium();
     const patient = chain.anchor('alice', 'maria', { r5: [] });
     const toBob = {

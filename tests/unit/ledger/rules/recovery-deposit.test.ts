@@ -29,20 +29,20 @@ function finished(): Consortium {
   return chain;
 }
 
-test('a deposit for a recovery is made by oneself alone, and another takes its place', () => {
+test('a person can deposit only for herself, and a new recovery deposit replaces the old one', () => {
   const chain = standardConsortium();
   expect(chain.send('alice', 'recovery.share', chain.recoveryDeposit('maria'))).toBe('not-permitted');
   expect(chain.send('maria', 'recovery.unshare', {})).toBe('sharing-off');
   chain.must('maria', 'recovery.share', chain.recoveryDeposit('maria'));
   expect(chain.send('maria', 'recovery.share', chain.recoveryDeposit('maria'))).toBe('sharing-exists');
-  // Nor may it share an id with what is there for emergencies.
+  // It also cannot have the same id as an emergency deposit.
   expect(chain.send('maria', 'emergency.share', chain.deposit('maria', 2))).toBe('ok');
   expect(chain.send('maria', 'recovery.share', chain.recoveryDeposit('maria', 2))).toBe('sharing-exists');
   const few = { ...chain.recoveryDeposit('maria', 3), threshold: 1 };
   expect(chain.send('maria', 'recovery.share', few)).toBe('threshold-wrong');
   const short = { ...chain.recoveryDeposit('maria', 3), shares: chain.deposit('maria').shares.slice(1) };
   expect(chain.send('maria', 'recovery.share', short)).toBe('shares-wrong');
-  // What opens a compartment is no part of it.
+  // A recovery deposit must not include the scalar that opens a compartment.
   expect(chain.send('maria', 'recovery.share', chain.deposit('maria', 3))).toBe('commitments-wrong');
   chain.must('maria', 'recovery.share', chain.recoveryDeposit('maria', 3));
   chain.must('maria', 'recovery.unshare', {});
@@ -53,7 +53,7 @@ test('it is released when the window has passed and the recovery is finished, to
   const open = started();
   expect(isReleasable(open)).toBe(false);
   open.timeMs += 8 * DAY_MS;
-  // Time alone finishes nothing.
+  // The end of the window does not finish the recovery by itself.
   expect(isReleasable(open)).toBe(false);
   const found = readRecoverable(finished().get, maria);
   expect(found?.person.keys.seal).toEqual(person('maria on a new phone').publicKeys.seal);
@@ -74,7 +74,7 @@ test.each([
   expect(isReleasable(chain)).toBe(false);
 });
 
-test('it is not released to who is suspended, nor without a deposit', () => {
+test('it is not released to a suspended person, or without a deposit', () => {
   const chain = finished();
   expect(isReleasable(chain)).toBe(true);
   const suspended = chain.fork();
@@ -88,7 +88,7 @@ test('it is not released to who is suspended, nor without a deposit', () => {
   expect(isReleasable(without)).toBe(false);
 });
 
-test('it is released to the very keys that the recovery gave, and to none that came after them', () => {
+test('it is released only to the keys that the recovery installed, not to later ones', () => {
   const chain = finished();
   expect(isReleasable(chain)).toBe(true);
   const later = person('maria, later');
@@ -110,7 +110,7 @@ test('it is released to the very keys that the recovery gave, and to none that c
   expect(isReleasable(chain)).toBe(false);
 });
 
-test('who erases herself is gone for good, and no administrator brings her back', () => {
+test('an erasure is permanent, and no administrator can reverse it', () => {
   const chain = standardConsortium();
   expect(chain.send('alice', 'person.erase', { patient: maria })).toBe('role-not-allowed');
   expect(chain.send('tom', 'person.erase', { patient: maria })).toBe('not-permitted');

@@ -10,7 +10,7 @@ import {
 import { Consortium, DAY_MS, INSTITUTIONS, node } from '../consortium.ts';
 import { fc } from '../../../seeded.ts';
 
-/** A chain as a program sees it that knows the rules up to a version. */
+/** A chain as seen by a program that knows the rules up to `rulesKnown`. */
 class Release extends Consortium {
   rulesKnown = 9;
 
@@ -23,7 +23,7 @@ class Release extends Consortium {
   }
 }
 
-/** Version 2 is decided by three of four members for a height. */
+/** Three of four members have decided that version 2 applies from `fromHeight`. */
 function decided(fromHeight = 40): Release {
   const chain = new Release();
   const proposal = chain.must('north-admin-1', 'rules.propose', { version: 2, fromHeight });
@@ -32,7 +32,7 @@ function decided(fromHeight = 40): Release {
 }
 
 describe('new rules of the ledger', () => {
-  test('are in force from the stated height on, by two administrators each of more than two thirds, and not one voice sooner', () => {
+  test('apply from the stated height once more than two thirds agree, each through two administrators, and not one vote sooner', () => {
     const chain = new Release();
     expect(readRuleChange(chain.get)).toEqual({ version: 1, fromHeight: 1, before: 1 });
     const proposal = chain.must('north-admin-1', 'rules.propose', { version: 2, fromHeight: 40 });
@@ -70,7 +70,7 @@ describe('new rules of the ledger', () => {
     expect(chain.propose(4, 80, 'west-admin-2')).toBe('ok');
     for (const voice of ['east-admin-2', 'north-admin-1', 'north-admin-2', 'south-admin-1'])
       chain.must(voice, 'membership.vote', { proposal: next });
-    // The voice that would decide it waits until the change before is in force.
+    // The deciding vote is refused until the previous change is in force.
     expect(chain.send('south-admin-2', 'membership.vote', { proposal: next })).toBe('change-scheduled');
     chain.advance(61);
     expect(chain.send('south-admin-2', 'membership.vote', { proposal: next })).toBe('ok');
@@ -87,7 +87,7 @@ describe('new rules of the ledger', () => {
     expect(chain.propose(2)).toBe('ok');
   });
 
-  test('control: votes about members go on beside them, and neither takes the place of the other', () => {
+  test('control: votes on members continue independently of them', () => {
     const chain = decided(40);
     const body = { institution: node('west').id, fromHeight: 50 };
     expect(chain.send('north-admin-1', 'membership.remove', body)).toBe('too-few-members');
@@ -99,7 +99,7 @@ describe('new rules of the ledger', () => {
     expect(readRuleChange(chain.get).version).toBe(2);
   });
 
-  test('whatever administrators do in any order, the version of a height never changes once it is two blocks away, and never falls', () => {
+  test('after any sequence of actions, the version of a height is fixed two blocks in advance, and never decreases', () => {
     const act = fc.record({
       by: fc.constantFrom(...INSTITUTIONS),
       which: fc.constantFrom(1, 2),

@@ -23,7 +23,7 @@ const idOfGrant = (issuer: string, nonce = NONCE): Uint8Array =>
   grantIdOf(person(issuer).id, patient, new Uint8Array(16).fill(nonce));
 const grant = idOfGrant('alice');
 
-/** Maria, her doctor Alice who is a reader, and her doctor Carol who is none. */
+/** Maria, her doctor Alice who is a reader, and her doctor Carol who is not. */
 function clinicUnder(rules: number): Consortium {
   const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
   chain.must('maria', 'keyring.update', chain.keyring('maria', 'maria', 'alice'));
@@ -171,7 +171,7 @@ describe('an extension', () => {
     expect(extend(chain, same)).toBe('ok');
   });
 
-  test('is refused once the issuer is no reader', () => {
+  test('is refused once the issuer is no longer a reader', () => {
     const [dismissed, recovered] = [due(), due()];
     dismissed.must('maria', 'assignment.end', { patient, doctor: person('alice').id });
     recovered.recover('alice', 'new keys');
@@ -209,7 +209,7 @@ describe('an extension', () => {
     expect(revoked).toEqual(Array.from({ length: GRANT_EXTENSIONS_MAX + 1 }, () => chain.height));
   });
 
-  test('from version 5 goes beyond that limit, until the running grants of the patient reach theirs together', () => {
+  test('from version 5 can exceed that limit, until the patient’s running grants reach their combined limit', () => {
     const chain = clinicUnder(RULES.lifetimeBounds);
     const other = idOfGrant('alice', NONCE + 1);
     for (const nonce of [NONCE, NONCE + 1])
