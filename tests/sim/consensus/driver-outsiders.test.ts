@@ -163,8 +163,8 @@ function anyKeyOf(cluster: DriverCluster): Backend {
 
 describe('a certificate with a former member’s signature', () => {
   test.each([
-    ['is taken by nobody above its epoch', 3, false],
-    ['is taken below, where it was a member', 4, true],
+    ['is refused at a height after it left', 3, false],
+    ['is accepted at a height where it was a member', 4, true],
   ] as const)('%s', async (_, leftAfter, isTaken) => {
     const height = 4;
     const cluster = await withKeyOfFirst(24, (at) => at <= leftAfter);

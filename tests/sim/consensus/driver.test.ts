@@ -222,12 +222,12 @@ describe('the consensus driver', () => {
     {
       isNewKey: true,
       heights: [2, 1, 2, 2],
-      what: 'was just made votes at once: with one away, nothing is decided without it',
+      what: 'is new votes at once, so blocks continue while another node is down',
     },
     {
       isNewKey: false,
       heights: [1, 1, 1, 1],
-      what: 'is an old one and has no journal stays silent in the same place',
+      what: 'is old and has no journal stays silent in the same situation',
     },
   ])('a late node whose key $what', async ({ isNewKey, heights }) => {
     const cluster = new DriverCluster(backend, 4, 11);

@@ -129,19 +129,19 @@ const fromHeights = (signer: number, sets: readonly SimSet[]): number[] =>
 
 const PLANTED: readonly { name: string; scenario: string; faults: Faults }[] = [
   {
-    name: 'a good signature is enough, whoever made it',
+    name: 'any valid signature counts',
     scenario: 'that was a member for some heights',
     faults: { countsSigner: () => true },
   },
   {
-    name: 'who was a member once is one for ever',
+    name: 'former members count forever',
     scenario: 'that has left',
     faults: {
       countsSigner: (signer, height, sets) => fromHeights(signer, sets).some((from) => from <= height),
     },
   },
   {
-    name: 'who is going to be a member is one already',
+    name: 'future members count already',
     scenario: 'that has not joined yet',
     faults: {
       countsSigner: (signer, height, sets) => fromHeights(signer, sets).some((from) => from > height),

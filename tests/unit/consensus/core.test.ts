@@ -124,12 +124,12 @@ describe('a proposal above round 0', () => {
     ['too few round changes', proposal(1, 'C', free.slice(1))],
     ['one validator counted twice', proposal(1, 'C', [free[0]!, free[0]!, free[1]!])],
     ['round changes of another round', proposal(2, 'C', free)],
-    ['another block than the prepared one', proposal(2, 'C', bound, prepares(1, 'B', [0, 1, 2]))],
+    ['a block other than the prepared one', proposal(2, 'C', bound, prepares(1, 'B', [0, 1, 2]))],
     ['the block prepared in the lower round', proposal(2, 'A', bound, prepares(0, 'A', [0, 1, 2]))],
     ['too few prepares', proposal(2, 'B', bound, prepares(1, 'B', [0, 1]))],
     ['prepares of another round', proposal(2, 'B', bound, prepares(0, 'B', [0, 1, 2]))],
     [
-      'a preparation not below the round',
+      'a prepared round that is not earlier',
       proposal(1, 'B', [vote(0, 'round-change', 1, 'B', 1), ...free.slice(1)], prepares(1, 'B', [0, 1, 2])),
     ],
   ])('is refused with %s', (_, event) => {

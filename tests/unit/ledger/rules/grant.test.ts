@@ -102,17 +102,21 @@ describe('grants', () => {
   });
 
   test.each([
-    ['a delegate who is no doctor or researcher', { delegate: person('tom').id }, 'delegate-not-allowed'],
+    [
+      'a delegate who is neither doctor nor researcher',
+      { delegate: person('tom').id },
+      'delegate-not-allowed',
+    ],
     ['a device as delegate', { delegate: person('gateway').id }, 'delegate-not-allowed'],
     ['the issuer herself', { delegate: person('alice').id }, 'delegate-not-allowed'],
     ['an unknown delegate', { delegate: id32('nobody') }, 'person-unknown'],
     ['a threshold below the quorum', { threshold: 2 }, 'threshold-wrong'],
-    ['a threshold above the institutions', { threshold: 5 }, 'threshold-wrong'],
-    ['other than t commitments', { threshold: 4 }, 'commitments-wrong'],
+    ['a threshold above the number of members', { threshold: 5 }, 'threshold-wrong'],
+    ['the wrong number of commitments', { threshold: 4 }, 'commitments-wrong'],
     ['no rekeys', { rekeys: [] }, 'malformed'],
     ['an expiry in the past', { expiresAtMs: 1 }, 'expiry-wrong'],
     [
-      'an expiry too far',
+      'an expiry that is too far ahead',
       { expiresAtMs: 1_790_000_000_000 + GRANT_LIFETIME_MS_MAX + DAY_MS },
       'expiry-wrong',
     ],

@@ -62,7 +62,7 @@ test('it is released when the window has passed and the recovery is finished, to
 test.each([
   ['a veto', (chain: Consortium) => chain.must('alice', 'recovery.veto', { person: maria })],
   [
-    'new keys by her who still has the old ones',
+    'the person rotates her keys',
     (chain: Consortium) =>
       chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria herself')),
   ],
