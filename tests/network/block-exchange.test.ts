@@ -6,7 +6,7 @@ import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
 import { untilTrue } from '../until.ts';
 import { damageBlock } from '../support/packs.ts';
 
-describe('blocks over the net', () => {
+describe('blocks requested over the network', () => {
   let mesh: Mesh;
   const refusedTo = new Set<string>();
   const asked: string[] = [];
@@ -25,7 +25,7 @@ describe('blocks over the net', () => {
   afterAll(async () => mesh.stop());
   const damagedAt = (index: number, cid: CID): void => damageBlock(mesh.node(index).blockDirectory, cid);
 
-  it('come from a member that holds them, and are kept', async () => {
+  it('come from a member that holds them, and are stored locally', async () => {
     for (const length of [0, 1, 2 << 20]) {
       const { cid, bytes } = randomBlock(length);
       await mesh.node(1).network.blocks.put(cid, bytes);
@@ -35,7 +35,7 @@ describe('blocks over the net', () => {
     }
   });
 
-  it('are asked first of the holders that the caller names', async () => {
+  it('are requested first from the holders that the caller names', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     await mesh.node(2).network.blocks.put(cid, bytes);
@@ -73,7 +73,7 @@ describe('blocks over the net', () => {
     });
   });
 
-  it('that are damaged here are set aside and healed from a holder', async () => {
+  it('are quarantined and fetched again from a holder when the local copy is damaged', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(0).network.blocks.put(cid, bytes);
     await mesh.node(2).network.blocks.put(cid, bytes);
@@ -84,7 +84,7 @@ describe('blocks over the net', () => {
     expect(await mesh.node(0).blockstore.read(cid)).toEqual(bytes);
   });
 
-  it('that are damaged at the first holder are never served: the next one is asked', async () => {
+  it("come from the next holder when the first holder's copy is damaged", async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     await mesh.node(2).network.blocks.put(cid, bytes);
@@ -94,7 +94,7 @@ describe('blocks over the net', () => {
     expect(mesh.node(1).blockstore.quarantined).toBeGreaterThan(0);
   });
 
-  it('are put whole over a damaged file', async () => {
+  it('replace a damaged copy when they are stored again', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(0).network.blocks.put(cid, bytes);
     damagedAt(0, cid);
@@ -102,7 +102,7 @@ describe('blocks over the net', () => {
     expect(await mesh.node(0).blockstore.read(cid)).toEqual(bytes);
   });
 
-  it('are refused to a member that may not have them, also when the question itself fails', async () => {
+  it('are refused to an unauthorized member, and when the authorization check throws', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     for (const reason of [toHex(mesh.node(0).id), 'throw']) {
@@ -119,7 +119,7 @@ describe('blocks over the net', () => {
     expect(await mesh.node(0).network.blocks.get(cid)).toEqual(bytes);
   });
 
-  it('that nobody has are unavailable, in bounded time', async () => {
+  it('are reported as unavailable in bounded time when nobody has them', async () => {
     const { cid } = randomBlock();
     const failure = await captureRejection(mesh.node(0).network.blocks.get(cid));
     expect(failure).toMatchObject({ name: 'NetworkError', code: 'block-unavailable' });
@@ -155,7 +155,7 @@ describe('blocks over the net', () => {
     stuck = false;
   });
 
-  it('are not served to requests that are no CID', async () => {
+  it('are not served for a request that is not a CID', async () => {
     for (const junk of [text(''), text('junk'), new Uint8Array(64).fill(255)]) {
       const failure = await captureRejection(
         mesh.node(0).network.request(mesh.node(1).id, BLOCK_PROTOCOL, junk, { bytesMax: 100 }),

@@ -44,7 +44,7 @@ describe('direct messages', () => {
     expect(heard.every(({ at, from }) => at === 1 && Buffer.compare(from, id) === 0)).toBe(true);
   });
 
-  it('reach every other member when broadcast, also empty and large ones', async () => {
+  it('reach every other member when broadcast, even when empty or large', async () => {
     mesh.node(1).network.direct.broadcast(new Uint8Array(0));
     mesh.node(1).network.direct.broadcast(new Uint8Array(1 << 20).fill(7));
     await untilTrue(() => heard.length === 4);
@@ -52,7 +52,7 @@ describe('direct messages', () => {
     expect(heard.filter(({ bytes }) => bytes.byteLength === 1 << 20)).toHaveLength(2);
   });
 
-  it('leave out whom a broadcast excepts', async () => {
+  it('skip the members that a broadcast excludes', async () => {
     mesh.node(0).network.direct.broadcast(text('some'), [mesh.node(1).id]);
     mesh.node(0).network.direct.broadcast(text('all'));
     await untilTrue(() => heard.length === 3);
@@ -62,13 +62,13 @@ describe('direct messages', () => {
     expect(texts).toEqual([['all'], ['some', 'all']]);
   });
 
-  it('above the limit are refused at the sender', () => {
+  it('are refused by the sender when they exceed the size limit', () => {
     expect(() => mesh.node(0).network.direct.broadcast(new Uint8Array((1 << 20) + 1))).toThrow(
       expect.objectContaining({ code: 'frame-too-large' }),
     );
   });
 
-  it('to a peer that does not keep up wait in a bounded queue whose oldest are dropped; others are not held up', async () => {
+  it('wait in a bounded queue for a slow peer, dropping the oldest and delaying no other peer', async () => {
     const gate = Promise.withResolvers<void>();
     hold = gate.promise;
     const { network } = mesh.node(0);
@@ -94,7 +94,7 @@ describe('direct messages', () => {
     expect(heard.filter(({ at }) => at === 1).at(-1)?.bytes[0]).toBe(599 & 255);
   });
 
-  it('to a peer that is down wait within the same bounds and arrive when it is back, newest kept', async () => {
+  it('are queued within the same bounds for a peer that is down, and the newest arrive when it returns', async () => {
     await mesh.node(2).network.stop();
     await untilTrue(() => mesh.node(0).network.connected().length === 1);
     const before = mesh.node(0).network.direct.backlog(mesh.node(2).id).dropped;
@@ -112,7 +112,7 @@ describe('direct messages', () => {
     expect(back.at(-1)).toBe(`away ${FRAMES_MAX + 9}`);
   });
 
-  it('go on after a handler failed', async () => {
+  it('keep arriving after a handler throws', async () => {
     mesh.node(1).network.direct.onMessage(() => {
       throw new Error('handler');
     });
@@ -122,7 +122,7 @@ describe('direct messages', () => {
     await untilTrue(() => mesh.node(1).log.some(({ event }) => event === 'direct-handler-failed'));
   });
 
-  it('are not taken from a member whose frames are junk; its stream is dropped and its next messages are heard', async () => {
+  it('are dropped with their stream when a frame is oversized, and later ones still arrive', async () => {
     // The limits of the two sides differ, so that one sends what the other must refuse.
     const other = await Mesh.start(
       2,
@@ -145,12 +145,12 @@ describe('direct messages', () => {
   });
 });
 
-describe('transactions for a proposer', () => {
-  it('have a line of their own, to members that are there and speak it', async () => {
+describe('transactions forwarded to a proposer', () => {
+  it('use their own stream, and reach only connected members that support the protocol', async () => {
     const heard: string[] = [];
     const mesh = await Mesh.start(2, undefined, (network) => {
       network.direct.onMessage((_from, bytes) => void heard.push(textOf(bytes)));
-      // Never done with the first.
+      // The handler never finishes the first message.
       network.forwarding.onMessage(() => new Promise(() => void heard.push('transactions')));
     });
     try {

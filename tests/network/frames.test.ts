@@ -13,7 +13,7 @@ const never = new AbortController().signal;
 const MIB = 1 << 20;
 
 describe('frame buffer', () => {
-  it('finds the frames in bytes that come in pieces of any size', () => {
+  it('reassembles frames from chunks of any size', () => {
     const frames = [0, 1, 3, 500, 70_000, 5].map((length) => new Uint8Array(randomBytes(length)));
     const bytes = encodeFrames(frames);
     for (const piece of [1, 2, 3, 7, 4096, bytes.length]) {
@@ -28,14 +28,14 @@ describe('frame buffer', () => {
     }
   });
 
-  it('refuses a length above the limit as soon as its header is there', () => {
+  it('refuses a length above the limit as soon as its header arrives', () => {
     const buffer = new FrameBuffer(10);
     buffer.append(new Uint8Array([0, 0, 0, 11]));
     expect(() => buffer.hasFrame()).toThrow(expect.objectContaining({ code: 'frame-too-large' }));
     expect(() => buffer.take()).toThrow(expect.objectContaining({ code: 'frame-too-large' }));
   });
 
-  it('gives frames that are not changed by what comes later', () => {
+  it('returns frames that later input does not overwrite', () => {
     const buffer = new FrameBuffer(100);
     buffer.append(encodeFrames([text('first')]));
     const first = buffer.take();
@@ -46,7 +46,7 @@ describe('frame buffer', () => {
 });
 
 describe('a stream', () => {
-  it('that ended without an error while bytes were unsent fails the write at once', async () => {
+  it('fails a write at once if it closed without an error while bytes were unsent', async () => {
     const stream = Object.assign(new EventTarget(), {
       status: 'open',
       writeBufferLength: 0,
@@ -79,7 +79,7 @@ describe('frame queue', () => {
     expect([queue.length, queue.bytes]).toEqual([0, 0]);
   });
 
-  it('gives frames in the order they came', () => {
+  it('returns frames in order of arrival', () => {
     const queue = new FrameQueue(3, 1000);
     for (const name of ['a', 'b', 'c', 'd', 'e']) queue.push(text(name));
     expect([queue.shift(), queue.shift(), queue.shift(), queue.shift()]).toEqual([
@@ -137,7 +137,7 @@ describe('frame stream between two hosts', () => {
     expect(atA).toEqual(frames);
   });
 
-  it('holds back a fast sender whose frames nobody reads, and delivers all of them once somebody does', async () => {
+  it('applies backpressure to a fast sender while nobody reads, and delivers every frame afterwards', async () => {
     const { near, far } = await dial();
     const [sender, reader] = [new FrameStream(near, 0), new FrameStream(far, MIB)];
     const frame = new Uint8Array(64 * 1024);
@@ -146,7 +146,7 @@ describe('frame stream between two hosts', () => {
       for (; sent < 400; sent += 1) await sender.write(frame, never);
       await sender.close(never);
     })();
-    // It stops by itself: count until nothing moves for 40 turns.
+    // The sender stalls by itself, so wait until nothing has moved for 40 polls.
     let [still, before] = [0, -1];
     await untilTrue(() => {
       still = sent === before ? still + 1 : 0;
@@ -165,7 +165,7 @@ describe('frame stream between two hosts', () => {
     expect(received).toBe(400);
   });
 
-  it('drops a stream whose header promises too much, and remembers why', async () => {
+  it('drops a stream whose header declares an oversized frame, and remembers why', async () => {
     const { near, far } = await dial();
     const reader = new FrameStream(far, 1000);
     near.send(new Uint8Array([0xff, 0xff, 0xff, 0xff, 1, 2, 3]));
@@ -174,7 +174,7 @@ describe('frame stream between two hosts', () => {
     await untilTrue(() => near.status !== 'open');
   });
 
-  it('tells an end between frames from one within a frame', async () => {
+  it('distinguishes a close between frames from a close within a frame', async () => {
     const whole = await dial();
     const reader = new FrameStream(whole.far, 1000);
     whole.near.send(encodeFrames([text('last')]));
@@ -188,7 +188,7 @@ describe('frame stream between two hosts', () => {
     expect(await captureRejection(other.read(never))).toMatchObject({ code: 'stream-closed' });
   });
 
-  it('gives frames that came before a reset, then says that the stream is gone', async () => {
+  it('returns the frames that arrived before a reset, then reports that the stream is closed', async () => {
     const { near, far } = await dial();
     const reader = new FrameStream(far, 1000);
     near.send(encodeFrames([text('one')]));
@@ -217,8 +217,8 @@ describe('frame stream between two hosts', () => {
   });
 });
 
-describe('the cipher of links', () => {
-  it('seals and opens as the one of libp2p does, and nothing that was changed', () => {
+describe('the Noise cipher', () => {
+  it('matches the default cipher of libp2p, and rejects modified ciphertext', () => {
     const [key, nonce] = [new Uint8Array(randomBytes(32)), new Uint8Array(randomBytes(12))];
     for (const additional of [new Uint8Array(0), text('handshake')]) {
       for (const length of [0, 1, 240, 65_519]) {

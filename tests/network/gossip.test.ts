@@ -14,7 +14,10 @@ const quiet = async (): Promise<void> => {
   for (let wait = 0; wait < 60; wait += 1) await nextTimerTurn();
 };
 
-/** Publishes from each node until every other has heard it: then the subscriptions have spread. */
+/**
+ * Publishes from each node until all the others receive it, which shows that the subscriptions have
+ * propagated.
+ */
 async function subscriptionsSpread(mesh: Mesh, seen: () => Seen[]): Promise<void> {
   const others = mesh.nodes.length - 1;
   for (const { network } of mesh.nodes) {
@@ -35,7 +38,7 @@ async function subscriptionsSpread(mesh: Mesh, seen: () => Seen[]): Promise<void
   }
 }
 
-describe('gossip among all', () => {
+describe('gossip in a fully connected network', () => {
   let mesh: Mesh;
   let seen: Seen[] = [];
   beforeAll(async () => {
@@ -59,7 +62,7 @@ describe('gossip among all', () => {
     expect(seen.map(({ at }) => at).toSorted((a, b) => a - b)).toEqual([1, 2, 3]);
   });
 
-  it('takes nothing from a stranger, which finds no way in', async () => {
+  it('accepts no connection or message from a non-member', async () => {
     const stranger = await mesh.stranger();
     const { network } = mesh.node(0);
     await captureRejection(stranger.dial(multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`)));
@@ -74,7 +77,7 @@ describe('gossip among all', () => {
     await untilTrue(() => stranger.getConnections().length === 0);
   });
 
-  it('refuses topics that the net does not speak, a second judge, and what is too large', async () => {
+  it('refuses unknown topics, a second validator and oversized messages', async () => {
     const { gossip } = mesh.node(0).network;
     expect(await captureRejection(gossip.publish('phr/other', text('x')))).toMatchObject({
       code: 'topic-unknown',
@@ -111,7 +114,7 @@ describe('gossip along a line of three', () => {
         const value = textOf(bytes.subarray(0, 40));
         seen.push({ at: index, value, from });
         await nextTimerTurn();
-        // Only the one in the middle judges: were the junk forwarded, the end would show it.
+        // Only the middle node validates, so the last node would receive any junk that was forwarded.
         return index === 1 ? judge(value) : 'accept';
       });
     });
@@ -129,21 +132,24 @@ describe('gossip along a line of three', () => {
     expect(seen.map(({ from }) => from)).toEqual([mesh.node(0).id, mesh.node(1).id]);
   });
 
-  it.each(['junk', 'later', 'fault'])('is not forwarded when the verdict is that on "%s"', async (kind) => {
-    for (let index = 0; index < 10; index += 1) {
-      await mesh.node(0).network.gossip.publish(TOPIC, text(`${kind} ${index}`));
-    }
-    await untilTrue(() => seen.filter(({ at, value }) => at === 1 && value.startsWith(kind)).length === 10);
-    // Lost gossip is offered again at each heartbeat, so a good message that passes meanwhile is no proof: wait for
-    // one heartbeat (1 s) too.
-    for (let wait = 0; wait < 240; wait += 1) await nextTimerTurn();
-    await mesh.node(0).network.gossip.publish(TOPIC, text(`good after ${kind}`));
-    await untilTrue(() => seen.some(({ at, value }) => at === 2 && value === `good after ${kind}`));
-    expect(seen.filter(({ at }) => at === 2).map(({ value }) => value)).toEqual([`good after ${kind}`]);
-  });
+  it.each(['junk', 'later', 'fault'])(
+    'is not forwarded when the validator does not accept a "%s" message',
+    async (kind) => {
+      for (let index = 0; index < 10; index += 1) {
+        await mesh.node(0).network.gossip.publish(TOPIC, text(`${kind} ${index}`));
+      }
+      await untilTrue(() => seen.filter(({ at, value }) => at === 1 && value.startsWith(kind)).length === 10);
+      // Missed gossip is offered again at each heartbeat, so wait for one (1 s) before concluding that nothing
+      // was forwarded.
+      for (let wait = 0; wait < 240; wait += 1) await nextTimerTurn();
+      await mesh.node(0).network.gossip.publish(TOPIC, text(`good after ${kind}`));
+      await untilTrue(() => seen.some(({ at, value }) => at === 2 && value === `good after ${kind}`));
+      expect(seen.filter(({ at }) => at === 2).map(({ value }) => value)).toEqual([`good after ${kind}`]);
+    },
+  );
 });
 
-it('stops judging the gossip of a member that sends a flood of invalid messages, and still hears the others', async () => {
+it('stops validating the gossip of a member that floods invalid messages, and still receives from the others', async () => {
   const seen: Seen[] = [];
   const mesh = await Mesh.start(3, undefined, (network, at) => {
     network.gossip.subscribe(TOPIC, (from, bytes) => {
@@ -156,7 +162,8 @@ it('stops judging the gossip of a member that sends a flood of invalid messages,
   await subscriptionsSpread(mesh, () => seen);
   const judged = (): number => seen.filter(({ at, value }) => at === 1 && value.startsWith('junk')).length;
   let sent = 0;
-  // The library keeps a peer's score for a second, so the flood goes on until a hundred messages were not read.
+  // The library caches a peer's score for a second, so keep flooding until a hundred messages have been
+  // ignored.
   await untilTrue(async () => {
     for (let i = 0; i < 10; i += 1) {
       await mesh.node(0).network.gossip.publish(TOPIC, text(`junk ${sent++}`));

@@ -26,7 +26,7 @@ test('a block is not deleted while it is pinned, even if the pin came after Heli
   expect(await blocks.has(cid)).toBe(false);
 });
 
-test('a fetch and a local read that hang hold up no write and no delete', async () => {
+test('a hanging fetch or local read does not block writes and deletes', async () => {
   const {
     network: { blocks },
     blockstore,
@@ -46,7 +46,7 @@ test('a fetch and a local read that hang hold up no write and no delete', async 
   expect(await Promise.all([fetched, read])).toEqual([far.bytes, undefined]);
 });
 
-test('a write is acknowledged by the store alone, also for a block that is present', async () => {
+test('only the store acknowledges a write, even for a block that is already present', async () => {
   const { network, blockstore } = mesh.node(0);
   const block = randomBlock();
   await network.blocks.putMany([block]);

@@ -21,7 +21,7 @@ describe('members only', () => {
   });
   afterAll(async () => mesh.stop());
 
-  it('keeps no connection to a stranger that dials, and speaks no protocol with it', async () => {
+  it('keeps no connection to a non-member that dials, and serves it no protocol', async () => {
     const stranger = await mesh.stranger();
     const { network, blockstore } = mesh.node(0);
     const { cid, bytes } = randomBlock();
@@ -43,7 +43,7 @@ describe('members only', () => {
     }
     await untilTrue(() => stranger.getConnections().length === 0);
     expect(network.connected()).toHaveLength(2);
-    // Turned away at the handshake, not hung up on afterwards: the host never had it as a peer.
+    // The non-member was refused during the handshake, so the host never had it as a peer to disconnect.
     expect(mesh.node(0).log.some(({ event }) => event === 'non-member-hung-up')).toBe(false);
     const peersOf = mesh.nodes.flatMap((node) => node.log.filter(({ event }) => event === 'peer-up'));
     expect(JSON.stringify(peersOf)).not.toContain(stranger.peerId.toString());
@@ -59,7 +59,7 @@ describe('members only', () => {
     );
   });
 
-  it('connects again to a node that was down, and tells of both', async () => {
+  it('reconnects to a node that was down, and reports both events', async () => {
     await mesh.node(2).network.stop();
     await untilTrue(() => mesh.node(0).network.connected().length === 1);
     await untilTrue(() => peers.includes('0:2:down'));
@@ -73,7 +73,7 @@ describe('members only', () => {
     await untilTrue(() => heard.includes('2:while away'));
   });
 
-  it('hangs up on a member that is removed, hears nothing more of it and does not take it back', async () => {
+  it('disconnects a removed member, ignores its messages and refuses it when it dials again', async () => {
     const removed = mesh.node(2);
     const remaining = mesh.node(0);
     mesh.node(2).network.direct.send(remaining.id, text('before'));
@@ -82,7 +82,7 @@ describe('members only', () => {
     mesh.removeMember(2);
     await untilTrue(() => remaining.network.connected().length === 1);
     expect(remaining.log.some(({ event }) => event === 'non-member-hung-up')).toBe(true);
-    // The removed node still believes in the old list and dials again and again.
+    // The removed node still has the old member list, and keeps dialling.
     mesh.members = membersOfRemoved.filter(({ id }) => id !== removed.id);
     const stranger = await mesh
       .stranger({ seed: removed.peerSeed })

@@ -43,14 +43,17 @@ export interface MeshNode {
   network: Network;
 }
 
-/** Members on loopback ports that the system chooses, all in this process. */
+/** Members that all run in this process, on loopback ports that the system chooses. */
 export class Mesh {
   readonly nodes: MeshNode[] = [];
   members: NetworkMember[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), 'phr-mesh-'));
   readonly #extra: Libp2p[] = [];
 
-  /** @param configure further init of the node with this index, and what must be registered before it starts */
+  /**
+   * @param configure returns extra options for the node with this index
+   * @param prepare registers handlers before the node starts
+   */
   static async start(
     size: number,
     configure: (index: number) => Partial<NetworkInit> = () => ({}),
@@ -62,7 +65,10 @@ export class Mesh {
     return mesh;
   }
 
-  /** Members in a row, each knowing only its neighbours: what reaches the end was forwarded. */
+  /**
+   * Members in a line, each knowing only its neighbours, so that a message reaches the end only by
+   * forwarding.
+   */
   static async line(
     size: number,
     prepare: (network: Network, index: number) => void,
@@ -125,7 +131,7 @@ export class Mesh {
     for (const { network } of this.nodes) network.membersChanged();
   }
 
-  /** A libp2p host that is no member, built to talk to our hosts. */
+  /** A libp2p host that is not a member, but is compatible with our hosts. */
   async stranger(
     options: { seed?: Uint8Array } = {},
   ): Promise<Libp2p<{ pubsub: GossipSub; identify: Identify }>> {

@@ -8,7 +8,10 @@ import { Mesh, recordingLogger, text } from './mesh.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-/** A member that answers no ping, for one heartbeat after the other: whether it has spoken since the last. */
+/**
+ * Runs heartbeats against a member that answers no ping. `hasSpoken` says whether it sent a message before
+ * each.
+ */
 async function kept(connections: number, hasSpoken: readonly boolean[]) {
   vi.useFakeTimers();
   const seen = { pings: 0, aborted: 0 };
@@ -38,21 +41,21 @@ async function kept(connections: number, hasSpoken: readonly boolean[]) {
   return seen;
 }
 
-it('a member that speaks is not pinged', async () => {
+it('a member that sends messages is not pinged', async () => {
   expect(await kept(1, [true, true, true, true])).toEqual({ pings: 0, aborted: 0 });
 });
 
-it('a silent one is given up after three pings in a row', async () => {
+it('a silent member is disconnected after three missed pings in a row', async () => {
   expect(await kept(1, [true, false, false, false])).toEqual({ pings: 3, aborted: 1 });
   expect(await kept(1, [false, false, true, false, false])).toEqual({ pings: 4, aborted: 0 });
 });
 
-it('one with two connections is pinged although it speaks', async () => {
+it('a member with two connections is pinged even though it sends messages', async () => {
   expect(await kept(2, [true, true, true])).toEqual({ pings: 3, aborted: 2 });
 });
 
-it('a message counts as speaking for one heartbeat, and for its sender alone', async ({ onTestFinished }) => {
-  // No heartbeat asks before the test does.
+it('a message counts as activity for one heartbeat, and only for its sender', async ({ onTestFinished }) => {
+  // A long interval, so that no heartbeat calls `hasSpoken` before the test does.
   const mesh = await Mesh.start(3, () => ({ limits: { heartbeatMs: 3_600_000 } }));
   onTestFinished(() => mesh.stop());
   const direct = mesh.node(0).network.direct as DirectMessaging;

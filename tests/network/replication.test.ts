@@ -26,7 +26,7 @@ const patient = new Uint8Array(32).fill(2);
 const somebodyElse = new Uint8Array(32).fill(3);
 const signal = new AbortController().signal;
 
-/** Headers of the test: [patient, body]; the record that one names is the hash of its body's link. */
+/** Test headers are [patient, body]. A header's record id is the hash of its body's link. */
 const parseHeader: RecordHeaderParser = (header, of) => {
   const [named, body] = decode(header, 1000) as [Uint8Array, CID];
   if (Buffer.compare(named, of) !== 0) throw new Error('of another patient');
@@ -41,7 +41,7 @@ interface Sealed {
   readonly blocks: { cid: CID; bytes: Uint8Array }[];
 }
 
-/** A record with a body of so many blocks; one alone is its own root. */
+/** A record whose body has `bodyBlocks` blocks. A single block is its own root. */
 function sealed(bodyBlocks = 1, of = patient): Sealed {
   const leaves = Array.from({ length: bodyBlocks }, () => randomBlock(3000));
   const rootBytes = encode(leaves.map(({ cid }) => cid));
@@ -63,7 +63,7 @@ describe('replication', () => {
   let replications: Replication[];
   let keys: { publicKey: Uint8Array; secretKey: Uint8Array }[];
   const forgers = new Set<number>();
-  // Long, so that no slow machine makes a holder a straggler; one test makes it short.
+  // Long enough that a slow machine does not turn a holder into a straggler. One test shortens it.
   let stragglerMs = 60_000;
   const start = async (size: number): Promise<void> => {
     replications = [];
@@ -137,13 +137,13 @@ describe('replication', () => {
   };
   afterEach(async () => mesh.stop());
 
-  it('knows how many copies and receipts a net of each size needs', () => {
+  it('computes the copies and receipts that each size of network needs', () => {
     expect([1, 2, 3, 4, 7, 10, 13, 31].map(replicaCount)).toEqual([1, 2, 3, 3, 3, 4, 5, 11]);
     expect([1, 2, 3, 4, 7, 10, 13, 31].map(receiptsNeeded)).toEqual([1, 1, 1, 2, 3, 4, 5, 11]);
     mesh = new Mesh();
   });
 
-  it('brings whole records to the holders that placement names, and their receipts verify', async () => {
+  it('sends whole records to the holders that placement names, and their receipts verify', async () => {
     await start(4);
     const records = [sealed(1), sealed(5), sealed(2)];
     const headers = await upload(0, ...records);
@@ -164,7 +164,7 @@ describe('replication', () => {
   it.each([
     ['this release', ['hold']],
     ['an earlier release', ['hold', 'have', 'store', 'receipt']],
-  ])('asks a holder of %s with the requests %j', async (release, expected) => {
+  ])('sends a holder of %s the requests %j', async (release, expected) => {
     await start(2);
     const { network } = mesh.node(0);
     const request = network.request.bind(network);
@@ -180,7 +180,7 @@ describe('replication', () => {
     expect(kinds).toEqual(expected);
   });
 
-  it('signs for blocks that come with the request only if they are complete, true and for this chain', async () => {
+  it('signs for blocks sent with the request only if they are complete, valid and for this chain', async () => {
     await start(2);
     const { header, body, blocks } = sealed(1);
     const hold = { kind: 'hold', chainId, patient, headers: [header], blocks };
@@ -233,7 +233,7 @@ describe('replication', () => {
     expect(receipts).toHaveLength(3);
   });
 
-  it('is content with f+1 when no more can be had, and says so when there are fewer', async () => {
+  it('accepts f+1 receipts when no more are available, and fails with fewer', async () => {
     await start(4);
     const headers = await upload(0, sealed(2));
     await mesh.node(2).network.stop();
@@ -267,7 +267,7 @@ describe('replication', () => {
     expect(await ask(1, request)).toMatchObject({ kind: 'missing' });
   });
 
-  it('repairs a damaged copy at a holder on the way to its receipt', async () => {
+  it("repairs a holder's damaged copy while collecting its receipt", async () => {
     await start(2);
     const record = sealed(3);
     const headers = await upload(0, record);
@@ -295,7 +295,7 @@ describe('replication', () => {
     expect(failure).toMatchObject({ code: 'block-unavailable' });
   });
 
-  it('signs nothing for another chain, another patient, or a header that is none', async () => {
+  it('signs nothing for another chain, another patient or a malformed header', async () => {
     await start(2);
     const record = sealed(1, somebodyElse);
     const junk = randomBlock();
@@ -313,7 +313,7 @@ describe('replication', () => {
     });
   });
 
-  it('stores nothing under a CID that it does not hash to, and takes no malformed request', async () => {
+  it('refuses a block that does not match its CID, and malformed requests', async () => {
     await start(2);
     const { cid, bytes } = randomBlock();
     const forged = { kind: 'store', blocks: [{ cid, bytes: Uint8Array.from(bytes, (byte) => byte ^ 1) }] };
@@ -376,7 +376,7 @@ describe('replication', () => {
     ).toMatchObject({ code: 'aborted' });
   });
 
-  it('brings what a transaction links to all members in reach, and says so when f+1 have it', async () => {
+  it("sends a transaction's attachments to all reachable members, and resolves when f+1 have them", async () => {
     await start(4);
     const boxes = [randomBlock(1200), randomBlock(3000)];
     for (const { cid, bytes } of boxes) await mesh.node(1).network.blocks.put(cid, bytes);
@@ -391,7 +391,7 @@ describe('replication', () => {
     });
   });
 
-  it('does not call blocks spread that too few hold, nor blocks that nobody has', async () => {
+  it('fails to spread blocks when too few members store them, or nobody has them', async () => {
     await start(4);
     const box = randomBlock(1200);
     await mesh.node(0).network.blocks.put(box.cid, box.bytes);

@@ -68,14 +68,14 @@ describe('requests', () => {
     from = 1,
   ) => mesh.node(from).network.request(mesh.node(0).id, protocol, bytes, { bytesMax: 200_000, ...options });
 
-  it('brings back the answer, of any size up to the limits', async () => {
+  it('returns an answer of any size up to the limits', async () => {
     for (const length of [0, 1, 70_000, 100_000]) {
       const bytes = new Uint8Array(length).fill(length & 255);
       expect(await ask('/phr/echo/1.0.0', bytes)).toEqual(bytes);
     }
   });
 
-  it('tells the handler which member asks, as its connection proves', async () => {
+  it('tells the handler which member is asking, as authenticated by the connection', async () => {
     expect(await ask('/phr/who/1.0.0', text('')))?.toEqual(mesh.node(1).id);
     expect(await ask('/phr/who/1.0.0', text(''), {}, 2)).toEqual(mesh.node(2).id);
   });
@@ -97,13 +97,13 @@ describe('requests', () => {
     expect(JSON.stringify([failure, odd, mesh.node(0).log, mesh.node(1).log])).not.toContain('Lopez');
   });
 
-  it('refuses a request above the limit before taking it in', async () => {
+  it('refuses an oversized request before reading it', async () => {
     const failure = await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(100_001)));
     expect(failure).toMatchObject({ code: 'stream-closed' });
     expect(await ask('/phr/echo/1.0.0', text('still there'))).toEqual(text('still there'));
   });
 
-  it('refuses an answer above what the asker accepts, and one above what the handler may give', async () => {
+  it('refuses an answer above the limit of the caller or of the handler', async () => {
     expect(
       await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(5000), { bytesMax: 4999 })),
     ).toMatchObject({
@@ -119,14 +119,14 @@ describe('requests', () => {
     expect(await captureRejection(ask('/phr/unknown/1.0.0', text('')))).toMatchObject({ code: 'refused' });
   });
 
-  it('gives up when its time is over, whichever side notices first', async () => {
+  it('times out, whichever side notices first', async () => {
     expect(await captureRejection(ask('/phr/late/1.0.0', text(''), { timeoutMs: 30 }))).toMatchObject({
       code: 'timeout',
     });
     expect(await captureRejection(ask('/phr/late/1.0.0', text('')))).toBeInstanceOf(NetworkError);
   });
 
-  it('serves no peer more than half of the places and nobody more than all; the rest are told busy at once', async () => {
+  it('limits each peer to half of the slots and all peers to the total, and answers the rest with busy', async () => {
     gate = Promise.withResolvers<void>();
     const first = [1, 2].map(() => ask('/phr/slow/1.0.0', text('a')));
     await untilTrue(() => working === 2);
@@ -140,7 +140,7 @@ describe('requests', () => {
     expect(await ask('/phr/slow/1.0.0', text('free'))).toEqual(text('free'));
   });
 
-  it('stops waiting when the caller aborts, tells the handler, and keeps its place taken until it really ends', async () => {
+  it('stops waiting when the caller aborts, signals the handler, and holds its slot until it ends', async () => {
     gate = Promise.withResolvers<void>();
     aborted = 0;
     const giveUp = new AbortController();
@@ -174,7 +174,7 @@ describe('requests', () => {
     ).toThrow(expect.objectContaining({ code: 'protocol-taken' }));
   });
 
-  it('says so when the peer is down', async () => {
+  it('reports a peer that is down', async () => {
     await mesh.node(2).network.stop();
     await untilTrue(() => mesh.node(1).network.connected().length === 1);
     const failure = await captureRejection(

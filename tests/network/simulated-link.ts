@@ -2,17 +2,19 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { setTimeout as delay } from 'node:timers/promises';
 
 export interface LinkQuality {
-  /** Until a byte is at the other end. */
+  /** One-way latency. */
   readonly delayMs?: number;
   readonly bytesPerSecond?: number;
-  /** Every so many pieces one is lost, and all behind it wait until it was sent again. */
+  /** One packet in this many is lost, and those behind it wait for its retransmission. */
   readonly lostEach?: number;
 }
 
 const PIECE_BYTES = 1_400;
 const SENT_AGAIN_MS = 250;
 
-/** A line to a host, as bad as hospitals have them: both hosts see TCP connections, and what a kernel makes of such a line. */
+/**
+ * A TCP proxy that simulates a poor hospital connection, with latency, limited bandwidth and retransmissions.
+ */
 export class SimulatedLink {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -25,7 +27,7 @@ export class SimulatedLink {
     this.#quality = quality;
   }
 
-  /** `port`: of the host behind it, asked when somebody connects; undefined for a line on which nothing ever comes back. */
+  /** `port` returns the target's port for each new connection, or undefined for a link that never answers. */
   static async to(port: () => number | undefined, quality: LinkQuality = {}): Promise<SimulatedLink> {
     const server = createServer({ allowHalfOpen: true });
     const line = new SimulatedLink(server, quality);
@@ -46,12 +48,12 @@ export class SimulatedLink {
     return `/ip4/127.0.0.1/tcp/${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** Ends what goes over it now; who dials again gets through. */
+  /** Closes the current connections. New ones still get through. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Swallows what one end says from now on, or both, and ends nothing; who dials again gets through. */
+  /** Silently drops what one or both ends send on the current connections. New ones still get through. */
   mute(whom: 'dialler' | 'both'): void {
     const { port } = this.#server.address() as AddressInfo;
     for (const socket of this.#sockets)

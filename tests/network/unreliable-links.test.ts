@@ -23,11 +23,11 @@ afterEach(async () => {
 });
 
 const idOf = (n: number): Uint8Array => new Uint8Array(32).fill(n + 1);
-/** None while it does not listen. */
+/** Undefined while the network is not listening. */
 const portOf = (network: Network): number | undefined =>
   Number(network.addresses()[0]?.split('/')[4]) || undefined;
 
-/** Two members, each reached over a line of its own; `also` are addresses that the ledger names before that. */
+/** Two members, each behind its own simulated link. `also` lists addresses that come before the link's. */
 async function pair(
   quality: LinkQuality,
   { also = [], limits = {} }: { also?: string[]; limits?: Partial<NetworkLimits> } = {},
@@ -68,7 +68,7 @@ async function pair(
   return [one, two];
 }
 
-it('a member is found by its other address when the first swallows everything, and again after an outage', async () => {
+it('a member is reached at its second address when the first drops everything, and again after an outage', async () => {
   const hole = await SimulatedLink.to(() => undefined);
   const [one, two] = await pair({}, { also: [hole.address], limits: { dialTimeoutMs: 700 } });
   lines.push(hole);
@@ -78,7 +78,7 @@ it('a member is found by its other address when the first swallows everything, a
   await untilTrue(() => downs > 0 && one.connected().length === 1 && two.connected().length === 1);
 });
 
-it('over 256 kbit/s with delay and losses everything arrives, and votes do not wait for what is large', async () => {
+it('over 256 kbit/s with delay and loss, everything arrives and votes do not wait for a large message', async () => {
   const [one, two] = await pair({ delayMs: 50, bytesPerSecond: 32_000, lostEach: 50 });
   const heard: string[] = [];
   two.direct.onMessage((_from, bytes) => void heard.push(textOf(bytes)));
@@ -94,7 +94,7 @@ it('over 256 kbit/s with delay and losses everything arrives, and votes do not w
   expect(await large).toEqual(Uint8Array.of(size & 255));
 });
 
-it('a line that breaks while a large message is under way does not hold up the next one', async () => {
+it('a link that breaks during a large message does not delay the next message', async () => {
   const [one, two] = await pair({ bytesPerSecond: 1_000_000 });
   const heard: number[] = [];
   two.direct.onMessage((_from, bytes) => void heard.push(bytes.length));
@@ -105,13 +105,13 @@ it('a line that breaks while a large message is under way does not hold up the n
   const cutMs = performance.now();
   one.direct.send(idOf(1), text('next'));
   await untilTrue(() => heard.includes(4));
-  // A stream that is taken for alive is given up after 30 s.
+  // A dead stream that goes unnoticed would be dropped only after 30 s.
   expect(performance.now() - cutMs).toBeLessThan(15_000);
   expect(heard).toEqual([4]);
 });
 
 it.for(['dialler', 'both'] as const)(
-  'members that go on speaking find out when nothing of %s arrives any more, and hear each other again',
+  'active members notice when the traffic of %s stops arriving, and reconnect',
   async (whom) => {
     const [one, two] = await pair({}, { limits: { heartbeatMs: 100, heartbeatTimeoutMs: 300 } });
     const heard = new Set<Network>();

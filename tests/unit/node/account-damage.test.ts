@@ -98,7 +98,7 @@ it('replaces accounts that SQLite cannot read', () => {
   expect(existsSync(join(dataDir, 'accounts-damaged-7', 'accounts.sqlite'))).toBe(true);
 });
 
-it('gives a damaged wrap neither to its owner nor to the other members, and reports it', () => {
+it('reports a damaged wrap, and returns it neither to its owner nor to the other members', () => {
   flipBytesIn(file, id('box one'));
   const log = new DamageLog(dataDir);
   const store = new WrapStore(file, id('decoy'), Date.now, log.report);
@@ -108,7 +108,7 @@ it('gives a damaged wrap neither to its owner nor to the other members, and repo
   expect(log.isRestartUseful).toBe(true);
 });
 
-it('does not lose sight of damage when the damaged row is updated', () => {
+it('still detects damage after the damaged row is updated', () => {
   flipBytesIn(file, utf8('bob@example.org'));
   const book = openBook();
   book.count(6, [{ topic: 'alert', people: [id('bob')], isForOffice: false }]);

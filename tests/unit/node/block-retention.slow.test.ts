@@ -33,7 +33,7 @@ import { generationOf, newestSerial } from '../sdk/support/generations.ts';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** A node's store, blocks and keeper, that reads the chain of a network as far as it is told to. */
+/** A node's stores and block retention, which follow a network's chain on demand. */
 async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
   const { network } = clinic;
   const directory = scratchDirectory();
@@ -102,14 +102,14 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
     seen: async (cid: CID) => await parts.retention.seen(cid),
     settled: () => parts.retention.settled(),
     isScrubbed: () => parts.store.range('unscrubbed', new Uint8Array(0), 1).length === 0,
-    /** Reads one moment of the ledger until it is closed. */
+    /** Holds a read snapshot of the ledger until it is closed, as a backup does. */
     reader: () => {
       const database = new DatabaseSync(join(directory, 'ledger', 'ledger.sqlite'), { readOnly: true });
       database.exec('BEGIN');
       database.prepare('SELECT count(*) FROM private').get();
       return database;
     },
-    /** Takes every block that the network has, and what was committed since, and works until nothing is left. */
+    /** Copies the network's record blocks and new ledger blocks, and waits until retention has finished. */
     async follow(): Promise<void> {
       for (const [name, bytes] of network.blocks) {
         const isHere = missing.has(name) || (await parts.blocks.has(parseLink(name)));
@@ -118,7 +118,8 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       const from = parts.store.head()?.height ?? 0;
       for (const [i, { block, certificate }] of network.chain.slice(from).entries())
         parts.store.commit({ height: from + i + 1, block, certificate, changes: [] });
-      // Every test here also shows that a collection takes nothing before retention has read the new blocks.
+      // Every test here also shows that garbage collection deletes nothing before retention has read the new
+      // blocks.
       await parts.helia.gc();
       parts.retention.wake();
       await expect
@@ -134,7 +135,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
   };
 }
 
-describe('what a node keeps', () => {
+describe('block retention', () => {
   let clinic: Clinic;
   let tom: PhrClient;
 
@@ -150,7 +151,7 @@ describe('what a node keeps', () => {
     return { recordId, header, body: decodeRecordHeader(network.blocks.get(header.toString())!).bodyCid };
   }
 
-  /** Tom anchors a header of his own that names somebody else's body. */
+  /** Tom anchors a header of his own that links somebody else's body. */
   async function anchorForeign(body: CID, name: string): Promise<{ recordId: Uint8Array; header: CID }> {
     const { network } = clinic;
     const nonce = sha256(utf8(name));
@@ -195,7 +196,7 @@ describe('what a node keeps', () => {
     await expect.poll(stored).toEqual([false, false]);
   });
 
-  test('garbage collection by Helia takes expired uploads and nothing else, also after a restart', async () => {
+  test('garbage collection by Helia deletes only expired uploads, even after a restart', async () => {
     const node = await openNode(clinic);
     const stage = async (bytes: Uint8Array): Promise<CID> => {
       const cid = linkOf('raw', bytes);
@@ -226,7 +227,7 @@ describe('what a node keeps', () => {
     expect(await node.holds(withoutRows)).toBe(false);
   });
 
-  test('an erased record goes, header and body, and is neither given nor taken again', async () => {
+  test('the header and body of an erased record are deleted, and never served or accepted again', async () => {
     const node = await openNode(clinic);
     const { recordId, header, body } = await upload();
     await node.follow();
@@ -241,7 +242,7 @@ describe('what a node keeps', () => {
     expect(node.released).toContain(toHex(recordId));
   });
 
-  test('a checkpoint goes when the next one is set, and with any erasure', async () => {
+  test('a checkpoint is deleted when the next one is set, and by any erasure', async () => {
     const { maria, network } = clinic;
     const [node, { recordId }] = [await openNode(clinic), await upload()];
     const update = async (): Promise<CID> => {
@@ -256,7 +257,7 @@ describe('what a node keeps', () => {
     expect(await node.holds(second)).toBe(false);
   });
 
-  test('it gets to the newest block on a machine on which every moment is over before it has begun', async () => {
+  test('reaches the newest block even if every time slice has expired before it begins', async () => {
     const node = await openNode(clinic);
     await upload();
     let nowMs = performance.now();
@@ -266,7 +267,7 @@ describe('what a node keeps', () => {
     expect(node.settled()).toBe(true);
   });
 
-  test('an erasure during a backup reaches the disk when the backup is over, also after a restart', async () => {
+  test('an erasure during a backup is scrubbed from the disk when the backup ends, even after a restart', async () => {
     const node = await openNode(clinic);
     const { recordId } = await upload();
     await node.follow();
@@ -279,7 +280,7 @@ describe('what a node keeps', () => {
     await expect.poll(() => node.isScrubbed()).toBe(true);
   });
 
-  test('nobody deletes the body of somebody else by naming it in a record that he erases', async () => {
+  test("nobody can delete another person's body block by linking it in a record and erasing that record", async () => {
     const node = await openNode(clinic);
     const { recordId, header, body } = await upload();
     const foreign = await anchorForeign(body, 'foreign');
@@ -293,7 +294,7 @@ describe('what a node keeps', () => {
     expect([await node.holds(header), await node.holds(body)]).toEqual([false, false]);
   });
 
-  test('a node that did not hold the record takes its body back when the record comes by', async () => {
+  test('a node that did not hold a record accepts its erased body again once the header arrives', async () => {
     const { header, body } = await upload();
     const node = await openNode(clinic, [header]);
     const foreign = await anchorForeign(body, 'foreign too');
@@ -307,7 +308,7 @@ describe('what a node keeps', () => {
     expect(await node.holds(body)).toBe(true);
   });
 
-  test('a body goes with its record also when the header came later, and nobody said so', async () => {
+  test('a body is deleted with its record even if the header arrived later without a notification', async () => {
     const [first, { recordId, header, body }] = [await upload(), await upload()];
     const node = await openNode(clinic, [header]);
     await clinic.maria.erasure.erase(clinic.maria.keys.id, [first.recordId]);
@@ -318,7 +319,7 @@ describe('what a node keeps', () => {
     expect([await node.holds(header), await node.holds(body)]).toEqual([false, false]);
   });
 
-  test('a header goes with its record, whoever links it as something else', async () => {
+  test('a header is deleted with its record, even if somebody links it as an attachment', async () => {
     const node = await openNode(clinic);
     const { recordId, header } = await upload();
     const entries = [{ recipient: tom.keys.id, box: header }];
@@ -370,7 +371,7 @@ describe('what a node keeps', () => {
     },
   );
 
-  test('a doctor keeps nothing of an erased person by linking it as a key box', async () => {
+  test("a doctor cannot keep an erased person's block by linking it as a key box", async () => {
     const { network, alice, maria } = clinic;
     const ida = await registerAndApprove(network, 'ida', 'patient');
     const [record] = await ida.records.upload({ patient: ida.keys.id, records: wearableReadings(1) });
@@ -389,7 +390,7 @@ describe('what a node keeps', () => {
       for (const one of [node, late]) await expect(one.put(cid)).rejects.toThrow('erased');
   });
 
-  test('what a deletion left undone is done later, also after a restart', async () => {
+  test('a failed deletion is retried, even after a restart', async () => {
     const node = await openNode(clinic);
     const { recordId, header, body } = await upload();
     await node.follow();
@@ -397,14 +398,14 @@ describe('what a node keeps', () => {
     await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);
     const following = node.follow();
     await expect.poll(() => node.faults.deletes).toBe(0);
-    // Not deleted yet, and not given any more either.
+    // The block is not deleted yet, but is already refused.
     expect([await node.holds(header), node.settled()]).toEqual([false, false]);
     await node.restart();
     await following;
     expect([await node.holds(header), await node.holds(body)]).toEqual([false, false]);
   });
 
-  test('an erased person takes all with her that was linked for her first, and nothing of others', async () => {
+  test("erasing a person deletes every block that was first linked for her, and nobody else's", async () => {
     const node = await openNode(clinic);
     const { network } = clinic;
     const eve = await registerAndApprove(network, 'eve', 'patient');
@@ -412,7 +413,7 @@ describe('what a node keeps', () => {
     await eve.records.upload({ patient: eve.keys.id, records: wearableReadings(2, undefined, 9) });
     await eve.emergencies.optIn({ patient: eve.keys.id });
     const hers = [...network.blocks.keys()].filter((name) => !before.has(name)).map(parseLink);
-    // Tom links what is hers as his own: neither does that keep it, nor does he lose by it.
+    // Tom links one of her blocks as his own. That neither keeps her block nor endangers his.
     const toms = await tom.put([{ codec: 'raw', bytes: utf8('a box of Tom’s') }]);
     const entries = [{ recipient: tom.keys.id, box: hers[0]! }];
     await tom.submit('keyring.update', { patient: tom.keys.id, entries, kitSerial: 0 });
@@ -425,7 +426,7 @@ describe('what a node keeps', () => {
     const left = await Promise.all(hers.map(async (cid) => await node.holds(cid)));
     expect(left).toEqual(hers.map(() => false));
     expect(await node.holds(toms[0]!)).toBe(true);
-    // A word about her that comes later does not stay either, and a node that starts anew keeps nothing of hers.
+    // A node that processes the chain only after the erasure keeps nothing of hers either.
     const anew = await openNode(clinic);
     await anew.follow();
     expect(await Promise.all(hers.map(async (cid) => await anew.holds(cid)))).toEqual(left);
@@ -433,7 +434,7 @@ describe('what a node keeps', () => {
   });
 });
 
-test('nothing is given out before the chain is done and a quorum has confirmed the view, and then for good', () => {
+test('the serving gate opens once the chain is processed and a quorum has confirmed the view, and then stays open', () => {
   const world = { fresh: false, settled: false };
   const gate = new ServingGate(() => world.fresh);
   world.fresh = true;
@@ -449,7 +450,7 @@ test('nothing is given out before the chain is done and a quorum has confirmed t
   expect(gate.isOpen()).toBe(true);
 });
 
-test('records whose bodies are not here are looked at once after a crash, some at a time, and by no other erasure', async () => {
+test('unread headers are checked in batches once after a crash, and not again for each erasure', async () => {
   const store = openLedgerStore(scratchDirectory());
   const references = new BlockReferences(store);
   const id = (name: string | number): Uint8Array => sha256(utf8(String(name)));
@@ -498,7 +499,7 @@ test('records whose bodies are not here are looked at once after a crash, some a
   };
   await retention.stop();
   expect(await lookedAtBy(1)).toBe(1);
-  // That one was not stopped.
+  // That instance was not stopped, which simulates a crash.
   expect(await lookedAtBy(2)).toBe(records);
   await retention.stop();
   store.close();

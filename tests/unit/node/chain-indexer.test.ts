@@ -8,7 +8,7 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const BLOCKS = 40;
 const BLOCK_MS = 3;
 
-it('a node that is far behind lets others have the processor between a few blocks, and misses none', () => {
+it('a node that is far behind yields to the event loop every few blocks, and indexes them all', () => {
   const store = openLedgerStore(scratchDirectory());
   for (let height = 1; height <= BLOCKS; height += 1)
     store.commit({ height, block: uint64(height), certificate: utf8('c'), changes: [] });
@@ -41,7 +41,7 @@ it('a node that is far behind lets others have the processor between a few block
   store.close();
 });
 
-it('blocks that give no rows cost no write each; after a crash the last of them are gone through again, and none is missed', () => {
+it('blocks without rows are not written one by one; after a crash the last are indexed again and none is missed', () => {
   const store = openLedgerStore(scratchDirectory());
   let height = 0;
   let writes = 0;

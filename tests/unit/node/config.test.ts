@@ -35,7 +35,7 @@ function fileOf(text: string): string {
 }
 
 describe('config', () => {
-  it('fills in its defaults, resolves paths against the file and is frozen in depth', () => {
+  it('fills in defaults, resolves paths against the file and is deeply frozen', () => {
     const config = parseConfig(sound, '/etc/phr');
     expect(config).toEqual({
       ...sound,
@@ -100,7 +100,7 @@ describe('config', () => {
     expect(issuesOf(value).join('; ')).toMatch(issue);
   });
 
-  it('takes exact origins of applications', () => {
+  it('accepts exact application origins', () => {
     const allowedOrigins = [
       'https://app.example',
       'https://app.example:8443',
@@ -128,7 +128,7 @@ describe('config', () => {
     ]);
   });
 
-  it('takes an open API behind a proxy, and a devnet on loopback', () => {
+  it('accepts a public API behind a proxy, and a devnet on loopback', () => {
     expect(issuesOf({ ...sound, api: { port: 7401, host: '0.0.0.0', behindProxy: true } })).toEqual([]);
     const trusting = (...trustedNetworks: string[]) =>
       issuesOf({ ...sound, api: { port: 7401, trustedNetworks } });
@@ -141,7 +141,7 @@ describe('config', () => {
     ).toEqual([]);
   });
 
-  it('takes a certificate in the place of a proxy, by paths that count from the file', () => {
+  it('accepts a certificate instead of a proxy, with paths relative to the file', () => {
     const api = { port: 7401, publicOrigin: 'https://phr.hospital.example', tls: PAIR };
     expect(parseConfig({ ...sound, api }, '/etc/phr').api).toMatchObject({
       host: '127.0.0.1',
@@ -149,7 +149,7 @@ describe('config', () => {
     });
   });
 
-  it('takes a mail server with TLS, or one on this machine without', () => {
+  it('accepts a mail server with TLS, or a local one without it', () => {
     const mail = { host: 'mail.north.example', from: 'phr@north.example' };
     const signIn = { user: 'phr', passwordFile: 'mail.password' };
     expect(parseConfig({ ...sound, mail: { ...mail, ...signIn } }, '/etc/phr').mail).toEqual({
@@ -167,7 +167,7 @@ describe('config', () => {
     );
   });
 
-  it('tells a file that is absent, no JSON or too long from one that is wrong', () => {
+  it('distinguishes a missing, malformed or oversized file from an invalid one', () => {
     const codeOf = (file: string): unknown => {
       try {
         return loadConfig(file);
@@ -215,7 +215,7 @@ describe('config', () => {
 });
 
 describe('the environment', () => {
-  it('wins over the file', () => {
+  it('overrides the file', () => {
     const file = fileOf(JSON.stringify({ ...sound, logLevel: 'warn' }));
     vi.stubEnv('PHR_API_PORT', '26401');
     vi.stubEnv('PHR_LISTEN', '/ip4/10.0.0.1/tcp/26400, /ip6/::1/tcp/26400');
@@ -240,7 +240,7 @@ describe('the environment', () => {
     expect(() => loadConfig(file)).toThrow(issue);
   });
 
-  it('takes what the container file sets, which opens the API to a proxy and serves the health check', () => {
+  it('accepts the variables of the container file, which open the API to a proxy and serve the health check', () => {
     const text = readFileSync(new URL('../../../scripts/package/Containerfile', import.meta.url), 'utf8');
     const set = [...(/^ENV (.*)$/m.exec(text)?.[1] ?? '').matchAll(/(\w+)=(\S+)/g)];
     for (const [, name = '', value = ''] of set) vi.stubEnv(name, value);
@@ -249,7 +249,7 @@ describe('the environment', () => {
     expect(text).toContain(`http://${monitor?.host}:${monitor?.port}/healthz`);
   });
 
-  it('leaves alone what others call alike', () => {
+  it('ignores similarly named variables of other programs', () => {
     const file = fileOf(JSON.stringify(sound));
     const before = loadConfig(file);
     for (const name of ['PHR_SERVICE_HOST', 'PHR_PORT', 'PHR_GENESIS', 'PHR_NORTH_API', 'PHR_LOCAL_CODES'])

@@ -23,11 +23,11 @@ let clinic: Clinic;
 let [alice, bob, maria]: [PhrClient, PhrClient, PhrClient] = [] as never;
 let stores: LedgerStore[];
 let posts: ConsultRelay[];
-/** What becomes of a note between two nodes, and of the notes that a node hands out. */
+/** The state of the link between two nodes. `handOut` tampers with the notes that a node returns. */
 let line: 'whole' | 'dead' | 'loses the answer' = 'whole';
 let handOut = (notes: Note[]): Note[] => notes;
 
-/** Whom a node was to tell of a note. */
+/** The readers that a node notified of a note. */
 const told: Uint8Array[] = [];
 
 function postAt(node: number): ConsultRelay {
@@ -48,7 +48,7 @@ function postAt(node: number): ConsultRelay {
   });
 }
 
-/** The client of somebody at her home, whose routes of advice are the real ones. */
+/** A person's client at her home node, with the real handlers for the advice routes. */
 function at(node: number, { keys }: PhrClient): PhrClient {
   const { network } = clinic;
   const wire: typeof fetch = async (input, init = {}) => {
@@ -93,7 +93,7 @@ const posted = (grant: Uint8Array, name: string) => ({
   note: sha256(utf8(name)),
   box: utf8(name),
 });
-/** What north answers to the node `from`. */
+/** North's answer to the node `from`. */
 const northSays = (from: number, request: Uint8Array): unknown =>
   (decode(posts[0]!.answer(clinic.network.nodes[from]!.id, request), 64) as { refused: unknown }).refused;
 
@@ -114,7 +114,7 @@ describe('notes under a grant', () => {
     grant = await share(alice, bob);
   });
 
-  it('reach the other of the two, sealed, and leave no line in the patient’s list', async () => {
+  it('reach the other party sealed, and add nothing to the patient’s access history', async () => {
     const { network } = clinic;
     const lines = (): number => readAuditCount((key) => network.state.get(key), maria.keys.id);
     const before = lines();
@@ -126,13 +126,13 @@ describe('notes under a grant', () => {
     expect(await textsOf(bob, grant)).toEqual([`I: ${CANARY}`, 'Thank you.']);
     expect(lines()).toBe(before);
     expect(isOnDisk(utf8(CANARY))).toBe(false);
-    // The control: what the node keeps is found there.
+    // Control: the sealed box is found on the disk.
     expect(isOnDisk(posts[0]!.read(alice.keys.id, grant)[0]!.box.subarray(0, 64))).toBe(true);
     expect(await maria.advice.threads()).toEqual([]);
     expect(await failureCode(maria.advice.read(grant))).toBe('not-found');
   });
 
-  it('can not be forged by a node: not moved, not given to the other writer, not doubled', async () => {
+  it('cannot be moved, attributed to the other party or duplicated by a node', async () => {
     handOut = (notes) => notes.map((one) => ({ ...one, isOwn: !one.isOwn }));
     expect((await alice.advice.read(grant)).map(({ said }) => said)).toEqual([null, null]);
     let kept: Note[] = [];
@@ -158,7 +158,7 @@ describe('notes under a grant', () => {
     expect((await textsOf(bob, grant)).slice(2)).toEqual(['I: Once.']);
   });
 
-  it('have room for the longest text, and for no longer one', async () => {
+  it('accept the longest allowed text, and refuse a longer one', async () => {
     const text = '語'.repeat(ADVICE_LENGTH_MAX);
     await bob.advice.send({ grant, text });
     handOut = (notes) => {
@@ -170,12 +170,12 @@ describe('notes under a grant', () => {
     expect(await failureCode(bob.advice.send({ grant, text: `${text}.` }))).toBe('input-invalid');
   });
 
-  it('are taken from the home of the writer alone, well formed, and not without end', async () => {
+  it("are accepted only from the writer's home node, well formed and within the limits", async () => {
     const other = await share(alice, bob);
     const note = posted(other, 'first');
     expect(northSays(2, encode(note))).toBe('forbidden');
     expect(northSays(0, encode({ ...note, writer: maria.keys.id }))).toBe('forbidden');
-    // For Bob, who is not of north.
+    // This note is for Bob, whose home is not north.
     expect(northSays(0, encode({ ...note, writer: alice.keys.id }))).toBe('forbidden');
     expect(northSays(1, encode({ ...note, grant: note.note }))).toBe('forbidden');
     const large = encode({ ...note, box: new Uint8Array(ADVICE_BOX_BYTES_MAX + 1) });
@@ -192,7 +192,7 @@ describe('notes under a grant', () => {
     expect(toHex(posts[0].read(alice.keys.id, other)[0]!.box)).toBe(toHex(utf8('note 0')));
   });
 
-  it('reach a patient who shared, but not from a researcher, nor once the grant is taken back', async () => {
+  it('reach a patient who gave the grant, but not from a researcher or after a revocation', async () => {
     const hers = await share(maria, bob);
     await bob.advice.send({ grant: hers, text: 'Nothing to worry about.' });
     await maria.sharing.revoke(hers);
@@ -204,7 +204,7 @@ describe('notes under a grant', () => {
     );
   });
 
-  it('go a year after the end of their grant, and from the disks with a patient who leaves for good', async () => {
+  it('are deleted a year after their grant ends, and scrubbed from the disks when the patient is erased', async () => {
     const { network } = clinic;
     const sweep = (kind: 'person.erase' | 'record.anchor'): void => {
       for (const post of posts) post.committed([{ kind }]);

@@ -126,7 +126,7 @@ const propose = ({ application }: Peer): Block => {
 };
 
 describe('equivocation that a node finds', () => {
-  test('reaches the ledger of all in the next block, whoever proposes it, and leaves the pools', async () => {
+  test('reaches every ledger in the next block, whoever proposes it, and leaves the pools', async () => {
     finder.relay.equivocation(votesOf(5));
     expect([finder.sent.length, finder.work, finder.application.hasWork()]).toEqual([1, 1, true]);
     expect(other.relay.receive(finder.sent[0]!)).toBe('accept');
@@ -144,7 +144,7 @@ describe('equivocation that a node finds', () => {
     expect([finder.sent.length, finder.application.evidence.size]).toEqual([1, 0]);
   });
 
-  test('outlasts a kill until a block holds it, and what holds no more leaves the disk', async () => {
+  test('survives a kill until a block includes it, and obsolete evidence is deleted from the disk', async () => {
     const directory = scratchDirectory();
     const before = peer(directory);
     before.relay.equivocation(votesOf(5));
@@ -156,7 +156,8 @@ describe('equivocation that a node finds', () => {
     expect(block.evidence.map(toHex).toSorted()).toEqual([itemOf(5), itemOf(6)].map(toHex).toSorted());
     again.relay.equivocation(votesOf(5));
     expect(again.sent).toEqual([]);
-    // Killed between the block and the pool: what the ledger has is not proposed twice.
+    // Simulate a kill between the commit and the pool's update. Committed evidence must not be proposed
+    // again.
     const onDisk = (changes: [Uint8Array, Uint8Array][] = []): [Uint8Array, Uint8Array][] => {
       const late = openLedgerStore(directory);
       if (changes.length > 0) late.update('evidence', changes);
@@ -174,7 +175,7 @@ describe('equivocation that a node finds', () => {
     expect(onDisk()).toEqual([]);
   });
 
-  test('a proposer that slips in what proves nothing, or leaves it out of the header, is refused', () => {
+  test('gets a block refused if it is invalid or does not match the header', () => {
     finder.relay.equivocation(votesOf(5));
     const good = propose(finder);
     const refused = (block: Block): unknown => other.application.validate(block);
@@ -191,13 +192,13 @@ describe('equivocation that a node finds', () => {
     expect(refused(good)).toEqual({ ok: true });
   });
 
-  test('of one node waits four at a time: it can not fill the others’ memory', () => {
+  test('is limited to four items against one node, so that it cannot fill the others’ memory', () => {
     for (let height = 1; height <= 20; height += 1) finder.relay.equivocation(votesOf(height));
     expect(finder.application.evidence.size).toBe(EVIDENCE_PER_NODE_MAX);
     expect(finder.sent).toHaveLength(EVIDENCE_PER_NODE_MAX);
   });
 
-  test('rubbish is refused, and evidence about what is not here yet is neither kept nor punished', () => {
+  test('is rejected if malformed, and ignored without a penalty if its subject has not arrived yet', () => {
     for (const bad of [
       new Uint8Array(),
       encode(1),
@@ -231,7 +232,7 @@ describe('two certificates for one height', () => {
     return { own: certified(block), other: certified(twin) };
   };
 
-  test('raise an alarm at every node that hears of them: log, disk, watchers, proof', () => {
+  test('raise an alarm at every node that receives them, with a log entry, a stored proof and an event', () => {
     const directory = scratchDirectory();
     const third = peer(directory);
     finder.relay.forked({ height: 1, ...heads() });
@@ -242,12 +243,12 @@ describe('two certificates for one height', () => {
     expect(shown.signedBoth).toHaveLength(3);
     expect(third.relay.receive(finder.sent[0]!)).toBe('ignore');
     expect(third.alarms).toEqual([1]);
-    // A restart does not make it forget.
+    // The alarm survives a restart.
     expect(peer(directory).relay.fork?.height).toBe(1);
     expect(other.relay.fork).toBeUndefined();
   });
 
-  test('nothing less does: one block twice, a certificate of too few, a changed bit', () => {
+  test('raise no alarm if they are of the same block, or if a bit of the proof is changed', () => {
     const { own } = heads();
     expect(() => finder.relay.forked({ height: 1, own, other: own })).toThrow(
       expect.objectContaining({ code: 'proof-invalid' }),

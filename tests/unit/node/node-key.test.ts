@@ -23,14 +23,14 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-it('a key that was just made is unused once', () => {
+it('a new key counts as unused exactly once', () => {
   expect(statSync(`${file}.unused`).mode & 0o077).toBe(0);
   expect(consumeUnusedKeyMarker(file, root)).toBe(true);
   expect(existsSync(`${file}.unused`)).toBe(false);
   expect(consumeUnusedKeyMarker(file, root)).toBe(false);
 });
 
-it('the mark tells nothing of the key, and nothing of another key put in its place', () => {
+it('the marker does not reveal the key, and does not apply to another key', () => {
   const mark = readFileSync(`${file}.unused`, 'utf8');
   for (const encoding of ['hex', 'base64url'] as const)
     expect(mark).not.toContain(Buffer.from(root).toString(encoding));
@@ -38,7 +38,7 @@ it('the mark tells nothing of the key, and nothing of another key put in its pla
   expect(existsSync(`${file}.unused`)).toBe(false);
 });
 
-it('a key restored alone, a damaged mark and a missing one count as used', () => {
+it('a key counts as used if it was restored without its marker, or the marker is damaged', () => {
   const restored = join(directory, 'restored.key');
   copyFileSync(file, restored);
   expect(consumeUnusedKeyMarker(restored, root)).toBe(false);

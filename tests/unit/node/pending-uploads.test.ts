@@ -16,7 +16,7 @@ const blockOf = (name: string, length = 1_000): { cid: CID; bytes: Uint8Array } 
   return { cid: linkOf('raw', bytes), bytes };
 };
 
-describe('blocks of uploads that nobody has finished', () => {
+describe('blocks of unfinished uploads', () => {
   let directory: string;
   let store: LedgerStore;
   let references: BlockReferences;
@@ -61,7 +61,7 @@ describe('blocks of uploads that nobody has finished', () => {
     uploads = open();
   });
 
-  it('go after a day, and not before', async () => {
+  it('are deleted after a day, and not before', async () => {
     const block = blockOf('one');
     expect(uploads.stage([block], maria)).toBe(true);
     nowMs += PENDING_UPLOAD_TTL_MS - 1;
@@ -72,7 +72,7 @@ describe('blocks of uploads that nobody has finished', () => {
     expect(await uploads.sweep()).toBe(0);
   });
 
-  it('stay when a committed record names them, when they came again, and when a receipt was signed', async () => {
+  it('are kept if a committed record links them, they were uploaded again, or a receipt was signed', async () => {
     const [named, again, promised, left] = ['a', 'b', 'c', 'd'].map((name) => blockOf(name));
     uploads.stage([named!, again!, promised!, left!], maria);
     commit(maria, named!);
@@ -82,13 +82,13 @@ describe('blocks of uploads that nobody has finished', () => {
     nowMs += 10;
     expect(await uploads.sweep()).toBe(1);
     expect(deleted).toEqual([digestOf(left!)]);
-    // A receipt may be used at any time, so its blocks outlast every day.
+    // A receipt may be used at any time, so its blocks never expire.
     nowMs += 1_000 * PENDING_UPLOAD_TTL_MS;
     await uploads.sweep();
     expect(deleted).toEqual([digestOf(left!), digestOf(again!)]);
   });
 
-  it('stay as long as this node has not gone through what was committed', async () => {
+  it('are kept until this node has processed all committed blocks', async () => {
     uploads.stage([blockOf('one')], maria);
     nowMs += 2 * PENDING_UPLOAD_TTL_MS;
     isSettled = false;
@@ -97,16 +97,16 @@ describe('blocks of uploads that nobody has finished', () => {
     expect(await uploads.sweep()).toBe(1);
   });
 
-  it('are so many bytes at most for one person, whatever others have', () => {
+  it('are limited by a separate quota for each person', () => {
     const mine = Array.from({ length: 10 }, (_, i) => blockOf(`mine ${i}`));
     expect(uploads.stage(mine, maria)).toBe(true);
     expect(uploads.stage([blockOf('one more', 10)], maria)).toBe(false);
-    // What is there already takes no room, and others have their own.
+    // Blocks that are already staged cost nothing more, and other people have their own quotas.
     expect(uploads.stage(mine.slice(0, 3), maria)).toBe(true);
     expect(uploads.stage([blockOf('of tom')], tom)).toBe(true);
-    // Other members answer for their own people.
+    // Replicas are not limited here, because each member enforces its own users' quotas.
     expect(uploads.stage([blockOf('replica', 50_000)])).toBe(true);
-    // The count is on the disk.
+    // The count survives a restart.
     uploads = open();
     expect(uploads.stage([blockOf('one more', 10)], maria)).toBe(false);
     commit(maria, mine[0]!);
@@ -114,7 +114,7 @@ describe('blocks of uploads that nobody has finished', () => {
     expect(uploads.stage([blockOf('and more', 1_000)], maria)).toBe(false);
   });
 
-  it('stay after a power cut when a receipt was signed, which waits for the disk only when they are there as unfinished', async () => {
+  it('survive a power cut after a receipt, which waits for a sync only if their pending rows are on disk', async () => {
     const afterCut = (): LedgerStore => openLedgerStore(join(directory, 'ledger'));
     const roomsOf = ({ cid }: { cid: CID }): string[] => {
       const left = afterCut();
@@ -135,7 +135,7 @@ describe('blocks of uploads that nobody has finished', () => {
     for (const block of [quick, late])
       expect(roomsOf(block)).toEqual(['unfinished-blocks', 'promised-blocks']);
 
-    // Deleted, and back before the disk knows of it: there it is still the old one, to be deleted.
+    // A block is deleted and staged again before the next sync, so the disk still has its old, expired row.
     const back = blockOf('back');
     uploads.stage([back]);
     await store.allSynced();
@@ -146,7 +146,7 @@ describe('blocks of uploads that nobody has finished', () => {
     expect(roomsOf(back)).toEqual(['unfinished-blocks', 'promised-blocks']);
   });
 
-  it('leave no row behind once a committed record names them, which would each cost a page of the disk', async () => {
+  it('leave no rows once a committed record links them', async () => {
     const [named, other] = [blockOf('a'), blockOf('b')];
     const rows = (room: string): string[] => [...store.list(room)].map(([digest]) => toHex(digest));
     uploads.stage([named, other]);
@@ -157,7 +157,7 @@ describe('blocks of uploads that nobody has finished', () => {
       expect(rows(room)).toEqual([digestOf(other)]);
   });
 
-  it('are not noted when a committed record names them already', async () => {
+  it('are not tracked if a committed record already links them', async () => {
     const block = blockOf('known');
     commit(tom, block);
     uploads.stage([block], maria);
@@ -165,7 +165,7 @@ describe('blocks of uploads that nobody has finished', () => {
     expect(await uploads.sweep()).toBe(0);
   });
 
-  it('are not deleted while a receipt is being given, which waits for a deletion under way', async () => {
+  it('are not deleted while a receipt is being signed, and a receipt waits for a running deletion', async () => {
     uploads.stage([blockOf('one')], maria);
     nowMs += PENDING_UPLOAD_TTL_MS;
     const looking = Promise.withResolvers<void>();
@@ -188,7 +188,7 @@ describe('blocks of uploads that nobody has finished', () => {
     expect(seen).toBe(1);
   });
 
-  it('are tried again when the disk does not let them go', async () => {
+  it('are deleted by a later sweep if a deletion fails', async () => {
     uploads.stage([blockOf('one')], maria);
     nowMs += PENDING_UPLOAD_TTL_MS;
     deletion = Promise.reject(new Error('busy'));

@@ -31,7 +31,7 @@ it('follows a new address and key at once, and never admits a replaced key from 
   expect(findById(roster.peers(), id)?.peerId).toBe('next');
 });
 
-it('a member that has moved is looked for where the operator says, then where the ledger does', () => {
+it('dials a member that has moved at its configured address first, and then at the address on the ledger', () => {
   const { state } = new Consortium();
   const application = { state, height: 0 } as unknown as LedgerApplication;
   const rosterWith = (peers: NodeContext['config']['peers']): PeerRoster =>

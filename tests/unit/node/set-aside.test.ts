@@ -24,7 +24,7 @@ function setAside(folder: string, blocks: readonly string[]): void {
   writeFileSync(join(folder, 'blocks', 'pack'), 'an erased record');
 }
 
-/** Lets the remover look ten times at a node with this status, and returns what is left. */
+/** Runs ten checks of the remover against this status, and returns the folders that are left. */
 async function leftAfter(dataDir: string, status: Partial<NodeStatus>): Promise<string[]> {
   const store = openChain(scratchDirectory(), ['one', 'two']);
   let looks = 0;
@@ -61,7 +61,7 @@ it('deletes what restores and repairs set aside, but only once the node is compl
   expect(filesBelow(dataDir)).toEqual(['lost+found/damaged.sqlite']);
 });
 
-it('keeps newer blocks, and of a branch that was given up only its ledger', async () => {
+it('keeps a folder with newer blocks, and keeps only the ledger of an abandoned branch', async () => {
   const dataDir = scratchDirectory();
   setAside(join(dataDir, 'before-restore-1'), ['one', 'two', 'three']);
   setAside(join(dataDir, 'before-restore-2'), ['one', 'other']);

@@ -14,7 +14,9 @@ export const silentLogger = {
   error: () => undefined,
 };
 
-/** A node's ledger on disk, and what the others say of their programs; every block is certified by all. */
+/**
+ * A node's ledger on disk, with the rules versions that its peers report. All validators certify every block.
+ */
 export class TestChain {
   readonly signer = new Consortium();
   readonly said = new Map<string, number>();
@@ -43,14 +45,14 @@ export class TestChain {
     });
   }
 
-  /** The same disk under another release. */
+  /** Reopens the same disk as a release that knows rules up to `rulesKnown`. */
   restart(rulesKnown: number): void {
     this.store.close();
     this.store = openLedgerStore(this.directory);
     this.application = this.open(rulesKnown);
   }
 
-  /** Its disk as a kill would leave it now. */
+  /** Copies the disk as a kill would leave it now. */
   copy(): string {
     const directory = scratchDirectory();
     cpSync(this.directory, directory, { recursive: true });
@@ -93,13 +95,13 @@ export class TestChain {
     });
   }
 
-  /** A version is proposed and decided. */
+  /** Proposes a rules version and votes it through. */
   async adopt(version = 2): Promise<void> {
     this.say(version, ...INSTITUTIONS);
     await this.decide(this.propose(version));
   }
 
-  /** A proposal of north's first administrator, and the voices of all of these institutions. */
+  /** Commits a proposal by north's first administrator, and then the votes of these institutions. */
   async decide(proposal: Uint8Array, voices: readonly string[] = INSTITUTIONS.slice(0, 3)): Promise<void> {
     const admission = this.application.mempool.admit(proposal, true);
     if (admission.kind !== 'new') throw new Error(JSON.stringify(admission));

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { throttle } from '../../../node/runtime/throttle.ts';
 import { ManualClock } from '../dashboard/harness.ts';
 
-it('a look through all sessions comes at once, and with many blocks a second only so often, the last one included', () => {
+it('runs the first call at once, and combines the calls during the pause into one at its end', () => {
   const clock = new ManualClock();
   let looks = 0;
   const look = throttle(clock, 250, () => void (looks += 1));
@@ -16,7 +16,7 @@ it('a look through all sessions comes at once, and with many blocks a second onl
   expect(looks).toBe(3);
 });
 
-it('what is due does not wait for the pause, and begins it anew', () => {
+it('a due call runs at once and restarts the pause', () => {
   const clock = new ManualClock();
   let looks = 0;
   const look = throttle(clock, 250, () => void (looks += 1));

@@ -29,18 +29,18 @@ function pass(ms: number): void {
   for (const { run, atMs } of timers) if (atMs <= nowMs) run();
 }
 
-/** A gateway has asked, and nobody looked for an hour. */
+/** Sets up a patient whose gateway has polled, and whom nobody has viewed for nearly an hour. */
 async function quiet(patient = MARIA): Promise<void> {
   expect(await looks.isViewed(patient, signal)).toBe(true);
   pass(59 * MINUTE);
 }
 
-describe('whether somebody looks at a patient', () => {
-  it('is said of one nobody has asked about, since nobody knows', async () => {
+describe('viewer presence', () => {
+  it('is true on the first poll for a patient, since nothing is known yet', async () => {
     expect(await looks.isViewed(MARIA, signal)).toBe(true);
   });
 
-  it('is answered the moment somebody does, and stays so for a while', async () => {
+  it('answers as soon as somebody views the record, and stays true for a while', async () => {
     await quiet();
     const answer = looks.isViewed(MARIA, signal);
     looks.read(look(OTHER));
@@ -53,7 +53,7 @@ describe('whether somebody looks at a patient', () => {
     expect(await looks.isViewed(MARIA, signal)).toBe(true);
   });
 
-  it('is answered with no when nobody does for half a minute, or when who asks is gone', async () => {
+  it('is false after half a minute without a viewer, or when the caller aborts', async () => {
     await quiet();
     const answer = looks.isViewed(MARIA, signal);
     pass(MINUTE / 2);
@@ -64,7 +64,7 @@ describe('whether somebody looks at a patient', () => {
     expect(await last).toBe(false);
   });
 
-  it('shows in the ledger when it happens at another institution', async () => {
+  it('detects a viewer at another institution from the ledger', async () => {
     await quiet();
     const answer = looks.isViewed(MARIA, signal);
     looks.committed([
@@ -76,7 +76,7 @@ describe('whether somebody looks at a patient', () => {
     expect(await answer).toBe(true);
   });
 
-  it('keeps no more than so many waiting', async () => {
+  it('limits the number of waiting polls', async () => {
     const patients = Array.from({ length: 1_025 }, (_, i) =>
       new Uint8Array(32).fill(i % 256).fill(i >> 8, 16),
     );

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ConsensusPeers, type ConsensusPeersInit } from '../../../../node/consensus/peers.ts';
 
-/** Peers whose transport fails with this code; nothing else of them is used by `send`. */
+/** Peers whose transport fails with this code. `send` uses none of their other dependencies. */
 function failing(code: string): ConsensusPeers {
   const send = (): never => {
     throw Object.assign(new Error(code), { code });
@@ -13,7 +13,7 @@ function failing(code: string): ConsensusPeers {
   return new ConsensusPeers(parts as ConsensusPeersInit);
 }
 
-test('an answer to a validator that left a moment ago is dropped, and any other failure is not hidden', () => {
+test('a message to a validator that has just left is dropped, and any other failure is thrown', () => {
   const answer = { kind: 'sync', from: 1 } as const;
   expect(() => failing('unknown-peer').send(2, answer)).not.toThrow();
   expect(() => failing('not-started').send(2, answer)).toThrow('not-started');

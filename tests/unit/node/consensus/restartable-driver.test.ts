@@ -3,7 +3,7 @@ import { RestartableDriver } from '../../../../node/consensus/restartable-driver
 import { ServingGate } from '../../../../node/retention/serving-gate.ts';
 import type { ConsensusDriver } from '../../../../node/consensus/ports.ts';
 
-/** Drivers that note what is asked of them; with `isFailing` each fails while it is stopped. */
+/** Drivers that log their calls. With `isFailing`, each one fails while it is being stopped. */
 function world({ isFailing = false } = {}) {
   const steps: string[] = [];
   let made = 0;
@@ -21,26 +21,26 @@ function world({ isFailing = false } = {}) {
   return { driver, steps, work: async () => void steps.push('work') };
 }
 
-test('no driver runs while the ledger is changed, and the next has the same listeners', async () => {
+test('no driver runs while the ledger is changed, and the next driver has the same listeners', async () => {
   const { driver, steps, work } = world();
   await driver.pauseWhile(work);
   await driver.stop();
   expect(steps).toEqual(['listen 1', 'stop 1', 'work', 'listen 2', 'start 2', 'stop 2']);
 });
 
-test('none begins after a change that failed', async () => {
+test('no driver starts after a failed change', async () => {
   const { driver, steps } = world();
   await expect(driver.pauseWhile(() => Promise.reject(new Error('half done')))).rejects.toThrow('half done');
   expect(steps).toEqual(['listen 1', 'stop 1']);
 });
 
-test('none begins after one that stopped for safety', async () => {
+test('no driver starts after one that stopped for safety', async () => {
   const { driver, steps, work } = world({ isFailing: true });
   await driver.pauseWhile(work);
   expect([steps, await driver.failure]).toEqual([['listen 1', 'stop 1'], 'disk']);
 });
 
-test('a node that was left behind while it ran gives nothing out until it has gone through what it missed', () => {
+test('a running node that fell behind serves nothing until it has processed what it missed', () => {
   let isSettled = true;
   const gate = new ServingGate(() => true);
   gate.watch({ settled: () => isSettled });

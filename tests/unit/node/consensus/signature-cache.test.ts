@@ -17,7 +17,7 @@ function counted(answer?: boolean): { checks: number; verify: typeof backend.sig
   return made;
 }
 
-test('a good signature is checked once; with any byte of it, its message or its key changed, again, and refused', () => {
+test('a valid signature is verified once; a changed signature, message or key is verified each time and refused', () => {
   const memory = counted();
   for (let i = 0; i < 3; i++) expect(memory.verify(signature, message, publicKey)).toBe(true);
   expect(memory.checks).toBe(1);
@@ -33,7 +33,7 @@ test('a good signature is checked once; with any byte of it, its message or its 
   expect(memory.verify(signature, message.subarray(1), publicKey)).toBe(false);
 });
 
-test('a signature is forgotten for the next that has its place, and for no other', () => {
+test('a signature is evicted only by another one that maps to its slot', () => {
   const memory = counted(true);
   const at = (place: number, rest: number): Uint8Array => {
     const bytes = new Uint8Array(64).fill(rest);
@@ -48,7 +48,7 @@ test('a signature is forgotten for the next that has its place, and for no other
   expect(memory.checks).toBe(SIGNATURE_CACHE_SIZE + 2);
 });
 
-test('a place that was never taken vouches for nothing, and a taken one for no other byte', () => {
+test('an empty slot matches nothing, and a used slot does not match if any byte differs', () => {
   const zeros = (length: number): Uint8Array => new Uint8Array(length);
   expect(counted().verify(zeros(64), zeros(32), zeros(32))).toBe(false);
   const memory = counted(true);
@@ -63,7 +63,7 @@ test('a place that was never taken vouches for nothing, and a taken one for no o
   }
 });
 
-test('what it signed with its own key is not checked, and counts under no other key', () => {
+test('a signature made with the own key is not verified, and is not accepted for another key', () => {
   let checks = 0;
   const verify: typeof backend.signatures.verify = (...args) => {
     checks += 1;

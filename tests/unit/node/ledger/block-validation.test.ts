@@ -28,7 +28,7 @@ it.each<[string, Partial<Header>]>([
   ['next-validators-hash', { nextValidatorsHash: WRONG }],
   ['evidence-hash', { evidenceHash: WRONG }],
   ['last-commit-hash', { lastCommitHash: WRONG }],
-])('a node refuses a block with one false header field, certified or not: %s', (code, change) => {
+])('a node refuses a block with one wrong header field, certified or not: %s', (code, change) => {
   const { block, application } = proposal();
   const changed = { ...block, header: { ...block.header, ...change } };
   expect(application.validate(changed)).toEqual({ ok: false, code });

@@ -3,7 +3,7 @@ import { bitmapOf, decodeBlock, encodeBlock, lastCommitHashOf, type CommitCertif
 import { backend } from '../../ledger/consortium.ts';
 import { TestChain } from '../test-chain.ts';
 
-test("a block's certificate of its parent is checked, unless it is the one that the parent was committed with here", async () => {
+test("a block's certificate of its parent is verified, unless this node committed the parent with that certificate", async () => {
   const chain = new TestChain();
   await chain.commit();
   const next = chain.build();

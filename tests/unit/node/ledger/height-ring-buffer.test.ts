@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { HeightRingBuffer } from '../../../../node/ledger/height-ring-buffer.ts';
 
-test('keeps the last few heights, and gives back each value that makes room', () => {
+test('keeps the last few heights, and returns each evicted value', () => {
   const kept = new HeightRingBuffer<string>(3);
   expect([1, 2, 3, 4].map((height) => kept.put(height, `of ${height}`))).toEqual([
     undefined,
@@ -19,7 +19,7 @@ test('keeps the last few heights, and gives back each value that makes room', ()
   ]);
 });
 
-test('takes no value for that of another height after heights were skipped', () => {
+test('does not return the value of another height after heights were skipped', () => {
   const kept = new HeightRingBuffer<string>(3);
   kept.put(1, 'old');
   kept.put(101, 'new');

@@ -6,14 +6,14 @@ import { link, node, person } from '../../ledger/consortium.ts';
 import { silentLogger, TestChain } from '../test-chain.ts';
 
 const BLOCKS = 40;
-/** The newest decoded transactions are remembered, up to 4 MB of them. */
+/** Allows for the cache of recently decoded transactions, which holds up to 4 MB. */
 const ARRAYS_OF_TRANSACTION = 15;
 
 type Constructor = abstract new (...args: never[]) => object;
-/** What is alive after a collection. */
+/** The number of live objects of a class after a garbage collection. */
 const alive = (kind: Constructor): number => queryObjects(kind as never, { format: 'count' });
 
-test('a node remembers the state, and neither its past nor the blocks that led to it', async () => {
+test('a node keeps the current state in memory, but not earlier states or blocks', async () => {
   const chain = new TestChain();
   const { application, signer, store } = chain;
   const lists = new DirectoryLists({
@@ -43,7 +43,7 @@ test('a node remembers the state, and neither its past nor the blocks that led t
   };
   const [states, arrays] = await counts(replace);
   const [statesThen, arraysThen] = await counts(replace);
-  // What tests before this one left in the process may go meanwhile.
+  // Objects left by earlier tests in this process may be collected meanwhile.
   expect(statesThen).toBeLessThanOrEqual(states);
   expect(arraysThen - arrays).toBeLessThan(BLOCKS * ARRAYS_OF_TRANSACTION);
   const [, idle] = await counts(commit);

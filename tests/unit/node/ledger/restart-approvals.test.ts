@@ -22,7 +22,7 @@ function approve(chain: TestChain, sender: string, change: Partial<Bodies['netwo
 const restartsOf = ({ application: { state } }: TestChain) => readNetworkRestarts((key) => state.get(key));
 
 describe('approvals of a restart', () => {
-  test('agree only when more than two thirds of the members name the same term and the very head', async () => {
+  test('agree only when more than two thirds of the members name the same term and the current head', async () => {
     const chain = await stopped();
     approve(chain, 'north-admin-1');
     approve(chain, 'north-admin-2');
@@ -50,7 +50,7 @@ describe('approvals of a restart', () => {
       });
   });
 
-  test('that a working network commits one by one record no restart', async () => {
+  test('record no restart when a working network commits them one by one', async () => {
     const chain = await stopped();
     for (const name of INSTITUTIONS) {
       expect(approve(chain, `${name}-admin-1`).kind).toBe('new');

@@ -9,7 +9,7 @@ import { Consortium, INSTITUTIONS, node, person } from '../../ledger/consortium.
 import { TestChain } from '../test-chain.ts';
 
 describe('a proposal of newer rules', () => {
-  test('waits while version 1 is in force until every node has said that it knows them, and names who has not', async () => {
+  test('is refused under version 1 until every node supports them, and names the nodes that do not', async () => {
     const chain = new TestChain();
     await chain.commit();
     chain.say(2, 'north', 'east', 'south');
@@ -22,7 +22,7 @@ describe('a proposal of newer rules', () => {
     expect(chain.application.mempool.admit(chain.propose(), true).kind).toBe('new');
   });
 
-  test('is not prepared in a new block that comes too early, and counts in one that a quorum has committed', async () => {
+  test('is refused in a new block that comes too early, but accepted in one that a quorum has committed', async () => {
     const chain = new TestChain();
     await chain.commit();
     chain.say(2, ...INSTITUTIONS);
@@ -32,12 +32,12 @@ describe('a proposal of newer rules', () => {
     chain.said.delete(toHex(node('west').id));
     expect(chain.application.validate(block)).toEqual({ ok: false, code: 'rules-not-ready' });
     expect(chain.application.validate(block, true)).toEqual({ ok: true });
-    // Its own proposer leaves it out as well, and tells the sender.
+    // The proposer leaves it out too, and tells the sender.
     expect(chain.build().transactions).toHaveLength(0);
     expect(chain.application.mempool.hasReady).toBe(false);
   });
 
-  test('later needs a quorum alone: nobody holds up the others', async () => {
+  test('needs only a quorum after version 1, so that no member can hold up the others', async () => {
     const chain = new TestChain();
     await chain.commit();
     await chain.adopt();
@@ -50,7 +50,7 @@ describe('a proposal of newer rules', () => {
   });
 });
 
-test('a node that does not know the rules in force keeps its store as it is, takes nothing, and goes on after its update', async () => {
+test('a node that does not know the rules in force leaves its store unchanged, accepts nothing, and continues after an upgrade', async () => {
   const chain = new TestChain();
   await chain.commit();
   await chain.adopt();
@@ -76,7 +76,7 @@ test('a node that does not know the rules in force keeps its store as it is, tak
   chain.store.close();
 });
 
-test('headers say from which block on older programs would not find what is there, and all nodes make the same of the blocks', async () => {
+test('the header version changes with rules version 3, and replaying the blocks gives the same state', async () => {
   const chain = new TestChain();
   chain.restart(3);
   const { signer } = chain;
@@ -114,11 +114,11 @@ test('headers say from which block on older programs would not find what is ther
   for (const { store } of [chain, replayed]) store.close();
 });
 
-describe('what nodes say of their programs', () => {
+describe('the version that a node reports', () => {
   const members = membersAt(new Consortium().get, 1);
   const idOf = (name: string): Uint8Array => node(name).id;
 
-  /** Asks three others once; each answers as it is told. */
+  /** Runs one round of the exchange, in which each peer gives its scripted answer. */
   async function asked(answers: Record<string, () => Promise<Uint8Array>>): Promise<VersionExchange> {
     const timers: (() => void)[] = [];
     const talk = new VersionExchange({
@@ -138,7 +138,7 @@ describe('what nodes say of their programs', () => {
     return talk;
   }
 
-  test('is remembered when it makes sense, and an older release says nothing', async () => {
+  test('is remembered if it is well formed, and is absent for an older release', async () => {
     const refused = Object.assign(new Error('refused'), { code: 'refused' });
     const talk = await asked({
       east: () => Promise.resolve(encode([3, '0.3.0'])),
@@ -150,7 +150,7 @@ describe('what nodes say of their programs', () => {
       expect((await asked({ east: () => Promise.resolve(bytes) })).heard(idOf('east'))).toBeUndefined();
   });
 
-  test('tells people who is not ready, and that this node itself has to be updated', async () => {
+  test('shows in the status who is not ready, and when this node must be upgraded', async () => {
     const talk = await asked({ east: () => Promise.resolve(encode([3, '0.3.0'])) });
     const status = (inForce: number) =>
       buildNodeStatus({

@@ -9,7 +9,10 @@ import { copyLedger, openLedgerStore, type LedgerStore } from '#storage';
 import { withChecksum } from '../../../../storage/row-checksum.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
-/** So small that pages are written with every block, a state takes several, and is too large for the memory after half of them. */
+/**
+ * Small enough that every block writes pages, a save spans several blocks, and the state outgrows memory
+ * halfway.
+ */
 const LIMITS = {
   heldBytesMax: 90_000,
   changedBytesMax: 100_000,
@@ -19,7 +22,7 @@ const LIMITS = {
 const STORED_AT_ONCE = { ...LIMITS, heldBytesMax: 0, changedBytesMax: 1 };
 const BLOCKS = 8;
 
-/** New keys, and keys of earlier blocks that are changed or go. */
+/** Adds new keys, and changes or deletes keys of earlier blocks. */
 function changesAt(height: number): StateChange[] {
   const numbers = Array.from({ length: 300 }, (_, i) =>
     i < 200 ? 200 * height + i : (i * 61) % (200 * height),
@@ -30,7 +33,7 @@ function changesAt(height: number): StateChange[] {
   });
 }
 
-/** The state after each height, by today's map in memory alone. */
+/** The expected state after each height, computed in memory only. */
 const states = [new LedgerState(null)];
 for (let height = 1; height <= BLOCKS; height++)
   states.push((states.at(-1) as LedgerState).with(changesAt(height)));
@@ -40,7 +43,7 @@ function commit(store: LedgerStore, height: number): void {
   store.commit({ height, block: utf8('b'), certificate: utf8('c'), changes: changesAt(height) });
 }
 
-/** Opens a data directory as a start does, and gives at which height its pages were. */
+/** Opens a data directory as start-up does and checks its state. Returns the height of the saved pages. */
 function expectWhole(directory: string): number {
   const store = openLedgerStore(directory);
   const { height } = store.pages().saved;
@@ -53,7 +56,7 @@ function expectWhole(directory: string): number {
   return height;
 }
 
-/** Calls `moment` after every so many pages that are written. */
+/** Calls `moment` each time `every` pages have been written. */
 function watchPages(store: LedgerStore, every: number, moment: () => void): void {
   const pages = store.pages();
   const add = pages.add.bind(pages);
@@ -65,7 +68,7 @@ function watchPages(store: LedgerStore, every: number, moment: () => void): void
   });
 }
 
-/** What a kill at this moment leaves is what the files hold. */
+/** Copies the files, which gives what a kill at this moment would leave. */
 function copyOf(directory: string): string {
   const copy = scratchDirectory();
   cpSync(directory, copy, { recursive: true });
@@ -74,7 +77,7 @@ function copyOf(directory: string): string {
 
 const FILE = 'state.pages';
 
-it('killed at any moment of a commit, a node has every block and its state', async () => {
+it('a node that is killed at any moment of a commit still has every block and its state', async () => {
   const directory = scratchDirectory();
   const store = openLedgerStore(directory);
   const pages = store.pages();
@@ -90,7 +93,7 @@ it('killed at any moment of a commit, a node has every block and its state', asy
     expect(toHex(state.root)).toBe(toHex(stateAt(height).root));
     copies.push(copyOf(directory));
     await vi.waitFor(() => expect(pages.isSaving).toBe(false), { interval: 1, timeout: 60_000 });
-    // Whoever holds an older state goes on reading it.
+    // An older state stays readable for as long as it is referenced.
     const keys = changesAt(height).map(([key]) => key);
     expect(Buffer.compare(held.prove(keys), stateAt(height - 1).prove(keys))).toBe(0);
   }
@@ -100,7 +103,7 @@ it('killed at any moment of a commit, a node has every block and its state', asy
   expect(heights.at(-1)).toBeGreaterThan(BLOCKS / 2);
 });
 
-it('a store of the first release gets its pages, and goes on where it was killed', async () => {
+it('a store of the first release is migrated to pages, and the migration resumes after a kill', async () => {
   const [newer, directory] = [scratchDirectory(), scratchDirectory()];
   const store = openLedgerStore(newer);
   for (let height = 1; height <= BLOCKS; height++) commit(store, height);
@@ -123,13 +126,13 @@ it('a store of the first release gets its pages, and goes on where it was killed
   upgraded.close();
   expect(copies.length).toBeGreaterThan(2);
   for (const copy of copies) expectWhole(copy);
-  // The last was broken off when something was there already: less than all of it is left to be written.
+  // The last copy was interrupted with some pages already written, so only part of the work remains.
   const size = (folder: string): number => statSync(join(folder, FILE)).size;
   expect(size(copies.at(-1) as string)).toBeGreaterThan(size(copies[0] as string));
   expect(expectWhole(directory)).toBeGreaterThanOrEqual(BLOCKS - 1);
 });
 
-it('pages that are lost, damaged or of another ledger are made anew', () => {
+it('pages that are lost, damaged or from another ledger are rebuilt', () => {
   const directory = scratchDirectory();
   const store = openLedgerStore(directory);
   for (let height = 1; height <= 3; height++) commit(store, height);
@@ -139,7 +142,7 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
   const file = join(directory, FILE);
   const whole = readFileSync(file);
   expect(expectWhole(directory)).toBe(3);
-  // Heads, and pages here and there.
+  // Damage the file's head slots and a sample of its pages.
   for (const slot of [0, 1, 2, 5, 9, 14]) {
     const at = 100 + 4096 * slot;
     const bytes = Uint8Array.from(whole);
@@ -152,7 +155,7 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
       for (const [key] of stateAt(3).entries()) state.get(key);
     } catch (error) {
       expect(error).toMatchObject({ code: 'read-failed' });
-      // A node that goes on with it would be wrong for long.
+      // The node must stop, or it would keep running on a damaged state.
       expect(() => stateStore.advance(state, 4, [])).toThrow('read-failed');
     }
     opened.close();
@@ -168,7 +171,7 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
   expect(expectWhole(directory)).toBe(4);
 });
 
-/** A store whose pages have the first block, and a keeper that takes its state for one of so many bytes. */
+/** A store whose pages hold the first block, and a `StateStore` that sees a state of `weight` bytes. */
 function large(weight: number, changedBytesMax: number) {
   const store = openLedgerStore(scratchDirectory());
   commit(store, 1);
@@ -177,7 +180,7 @@ function large(weight: number, changedBytesMax: number) {
   const stateStore = () => new StateStore({ store, limits: { heldBytesMax: 0, changedBytesMax } });
   return { store, stateStore, [Symbol.dispose]: () => (vi.restoreAllMocks(), store.close()) };
 }
-/** What the changes of a block count for in a state of a million keys. */
+/** The cost of one block's changes in a state of a million keys. */
 const BLOCK_BYTES = 1_900_000;
 
 it.each([
@@ -185,7 +188,7 @@ it.each([
   [1e9, 4],
   [1e10, 3],
 ])(
-  'a state of %d bytes is begun to be stored with block %i: the larger, the less waits in memory',
+  'a state of %d bytes starts being stored at block %i, because a larger state keeps fewer changes in memory',
   (weight, first) => {
     using kept = large(weight, 5.4 * BLOCK_BYTES);
     const stateStore = kept.stateStore();
@@ -203,7 +206,7 @@ it.each([
   [3, 1],
   [6, 6],
 ])(
-  'a start after block %i has pages of block %i: it writes none for what a running node holds',
+  'a start after block %i leaves the pages at block %i, writing none for changes that a running node holds in memory',
   (last, saved) => {
     using kept = large(1e8, BLOCK_BYTES);
     for (let height = 2; height <= last; height++) commit(kept.store, height);

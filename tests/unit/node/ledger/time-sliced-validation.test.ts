@@ -8,7 +8,7 @@ import { TestChain } from '../test-chain.ts';
 const TRANSACTIONS = 30;
 const CHECK_MS = 3;
 
-test('a full block that a node catches up with leaves others their turns, and no signature is checked twice', async () => {
+test('validating a full block during catch-up yields to the event loop, and verifies no signature twice', async () => {
   const [ahead, behind] = [new TestChain(), new TestChain()];
   await ahead.commit();
   const { block, certificate } = ahead.application.blockAt(1) ?? {};

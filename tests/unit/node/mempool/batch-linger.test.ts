@@ -25,7 +25,7 @@ function proposer() {
     hasSender: (name) => node.waiting.some(({ sender }) => toHex(sender) === name),
     notifyWork: () => void (node.works += 1),
   });
-  /** Whether the block after each of these waits. */
+  /** Commits each block, and returns whether the one after it is delayed. */
   const waitsAfter = (...blocks: ReturnType<typeof senders>[]): boolean[] =>
     blocks.map((block) => {
       linger.committed(block);
@@ -34,7 +34,7 @@ function proposer() {
   return { node, linger, waitsAfter };
 }
 
-test('a block waits for senders who fill every second one, until nine in ten are back', () => {
+test('a block waits for the senders of alternate blocks until nine in ten have returned', () => {
   const { node, linger, waitsAfter } = proposer();
   expect(waitsAfter(senders(20), senders(20, 20), senders(20))).toEqual([false, false, true]);
   node.waiting = [...senders(17), ...senders(20, 20)];
@@ -43,7 +43,7 @@ test('a block waits for senders who fill every second one, until nine in ten are
   expect(linger.isOn()).toBe(false);
 });
 
-test('it is made without them when its time is over, and no timer outlives a block or a stop', () => {
+test('a block stops waiting after the time limit, and no timer outlives a commit or a stop', () => {
   const { node, linger, waitsAfter } = proposer();
   waitsAfter(senders(20), senders(20), senders(20));
   expect([...node.timers].map(({ ms }) => ms)).toEqual([LINGER_MS_MAX]);
@@ -54,14 +54,14 @@ test('it is made without them when its time is over, and no timer outlives a blo
   expect([linger.isOn(), node.timers.size]).toEqual([false, 0]);
 });
 
-test('nobody waits for many who each send once, nor for a few, however much they send', () => {
+test('a block waits neither for many one-time senders nor for a few frequent ones', () => {
   const crowds = Array.from({ length: 6 }, (_, i) => senders(100, 100 * i));
   expect(proposer().waitsAfter(...crowds)).not.toContain(true);
   const few = [...senders(REPEAT_SENDERS_MIN - 1), ...senders(REPEAT_SENDERS_MIN - 1)];
   expect(proposer().waitsAfter(few, few, few)).not.toContain(true);
 });
 
-test('senders who never come in time are waited for seldom, and again once they do', () => {
+test('a block rarely waits for senders who are always late, but waits again once they are on time', () => {
   const { waitsAfter } = proposer();
   const turns = Array.from({ length: 2 + WASTED_LINGERS_MAX + 3 * (LINGER_BACKOFF_BLOCKS + 1) }, (_, i) =>
     senders(20, 20 * (i % 2)),

@@ -37,7 +37,7 @@ const report = (chain: Consortium, sender: string, ahead = 0): Uint8Array => {
 };
 
 describe('the mempool', () => {
-  test('takes a transaction once, and settles who waits when a block has it', async () => {
+  test('admits a transaction once, and notifies its waiters when a block includes it', async () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     const wire = report(chain, 'alice');
@@ -51,7 +51,7 @@ describe('the mempool', () => {
     expect(pool.size).toBe(0);
   });
 
-  test('tells a sender at once why a transaction can not apply, and keeps nothing of it', () => {
+  test('tells a sender at once why a transaction cannot apply, and does not keep it', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     const wire = chain.sign('bob', 'access.report', {
@@ -64,7 +64,7 @@ describe('the mempool', () => {
     expect(pool.size).toBe(0);
   });
 
-  test('keeps what comes early of a sender, within a window, and gives it out in order', () => {
+  test('keeps a limited number of transactions with future nonces, and returns them in order', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     for (let ahead = MEMPOOL_SENDER_MAX - 1; ahead >= 0; ahead--) {
@@ -76,7 +76,7 @@ describe('the mempool', () => {
     expect(selected.refused).toEqual([]);
   });
 
-  test('what waits for an earlier transaction of its sender is no reason to make a block', () => {
+  test('does not ask for a block for a transaction that waits for an earlier nonce', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     pool.admit(report(chain, 'alice', 1), false);
@@ -97,7 +97,7 @@ describe('the mempool', () => {
   test.each([
     ['came from elsewhere', false],
     ['was submitted here', true],
-  ])('a pool full of what can not be taken yet and %s has room for what can', (_where, own) => {
+  ])('makes room for a ready transaction when each one in a full pool is waiting and %s', (_where, own) => {
     const chain = standardConsortium();
     const early = new Set<string>();
     const senderless = new Mempool({
@@ -124,7 +124,7 @@ describe('the mempool', () => {
     expect(senderless.hasReady).toBe(true);
   });
 
-  test('what waits for an earlier one is not sent around, and is gone when its time is over', async () => {
+  test('does not resend a transaction that waits for an earlier nonce, and drops it when it expires', async () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     const body = { patient: person('maria').id, records: [], action: 'search' } as const;
@@ -147,7 +147,7 @@ describe('the mempool', () => {
     expect(await waits).toMatchObject({ kind: 'refused', refusal: { code: 'expired' } });
   });
 
-  test('lets a revocation overtake everything but its own sender', () => {
+  test('lets a revocation overtake everything except earlier transactions of its sender', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     for (let ahead = 0; ahead < 40; ahead++) pool.admit(report(chain, 'alice', ahead), true);
@@ -191,7 +191,7 @@ describe('the mempool', () => {
     expect(pool.parked).toBe(MEMPOOL_PARKED_MAX);
   });
 
-  test('refuses its waiters when a block outdates what they wait for, and gives up with the caller', async () => {
+  test('notifies waiters when a block invalidates their transaction, and stops waiting when the caller aborts', async () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     const [first, second] = [

@@ -14,7 +14,7 @@ import { scratchDirectory } from '../../storage/scratch-directory.ts';
 const [SELF, SECOND, THIRD] = [id32('self'), id32('second'), id32('third')];
 const NEVER = new AbortController().signal;
 
-/** A node whose time passes when it is told to. Without an open block it knows no proposer, and tells everybody. */
+/** A node with a manual clock. Without an open block it knows no proposer, and gossips to everybody. */
 class Node {
   readonly relay: TransactionRelay;
   readonly mempool: Mempool;
@@ -71,7 +71,7 @@ class Node {
     }
   }
 
-  /** The block that had these is durable here, and the next is open. */
+  /** Commits a block with these transactions, and opens the next one. */
   commit(chain: Consortium, wires: Uint8Array[], open: OpenBlock): void {
     for (const wire of wires) expect(chain.apply(wire)).toBe('ok');
     const included = wires.map((wire) => ({ hash: hashTransaction(wire), sender: id32('anybody') }));
@@ -91,8 +91,8 @@ const report = (chain: Consortium, sender = 'alice', changed = {}): Uint8Array =
 const wiresIn = (bytes: Uint8Array): Uint8Array[] | undefined => decodeBatch(bytes)?.transactions;
 const near = (height: number, proposer: Uint8Array): OpenBlock => ({ height, proposer, isNear: true });
 
-describe('the way to the next proposer', () => {
-  test('a lone transaction goes to it at once, and to nobody else when its block comes', async () => {
+describe('forwarding to the next proposer', () => {
+  test('a lone transaction is sent at once, and to nobody else if its block is committed', async () => {
     const chain = standardConsortium();
     const [from, to] = [new Node(chain), new Node(chain)];
     from.relay.start();
@@ -107,7 +107,7 @@ describe('the way to the next proposer', () => {
     expect([from.handed.length, from.gossiped.length]).toEqual([1, 0]);
   });
 
-  test('what comes while a block is prepared goes in one message, with what that block left out and without what it has', () => {
+  test('transactions that arrive while a block is prepared share one message with those that the block left out', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     const first = chain.nonce('alice');
@@ -123,7 +123,7 @@ describe('the way to the next proposer', () => {
     expect(node.handed.slice(1).map((one) => [one.to, wiresIn(one.bytes)])).toEqual([[THIRD, [b, c, d]]]);
   });
 
-  test('what comes later follows only while the block waits for more: in one message, and each once', async () => {
+  test('later transactions follow only while the block is delayed, in one message and once each', async () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     node.open = near(1, SECOND);
@@ -137,7 +137,7 @@ describe('the way to the next proposer', () => {
     expect(node.handed.map(({ bytes }) => wiresIn(bytes))).toEqual([[a], [b, c]]);
   });
 
-  test('a node that is next itself sends nothing, and hands on what its block left out', () => {
+  test('the next proposer sends nothing, and forwards what its block left out', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     node.open = near(1, SELF);
@@ -147,7 +147,7 @@ describe('the way to the next proposer', () => {
     expect(node.handed.map(({ to }) => to)).toEqual([SECOND]);
   });
 
-  test('a proposer that keeps it out, or is down unnoticed, holds it up for less than a round: then all hear of it', async () => {
+  test('a transaction is gossiped within a round if the proposer censors it or is down', async () => {
     const chain = standardConsortium();
     const [from, other] = [new Node(chain), new Node(chain)];
     from.open = near(1, SECOND);
@@ -163,7 +163,7 @@ describe('the way to the next proposer', () => {
     expect(other.mempool.size).toBe(2);
   });
 
-  test('while blocks are made, however slowly, each proposer gets it in turn; when several left it out, all do', async () => {
+  test('each proposer gets a transaction in turn, however slow the blocks, and it is gossiped once several left it out', async () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     node.open = near(1, SECOND);
@@ -177,7 +177,7 @@ describe('the way to the next proposer', () => {
     expect([node.handed.length, node.gossiped.length]).toEqual([FORWARD_ATTEMPTS_MAX + 1, 1]);
   });
 
-  test('all hear of it at once when the proposer is away or of an earlier release', () => {
+  test('a transaction is gossiped at once if the proposer is unreachable or runs an earlier release', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     node.open = near(1, SECOND);
@@ -186,7 +186,7 @@ describe('the way to the next proposer', () => {
     expect([node.handed.length, node.gossiped.length]).toEqual([0, 1]);
   });
 
-  test('what a block of others has outdated is refused to its sender, and keeps nobody ending rounds', async () => {
+  test('a transaction that another block invalidated is refused to its sender, and no longer counts as work', async () => {
     const chain = standardConsortium();
     const [from, to] = [new Node(chain), new Node(chain)];
     from.open = near(1, SECOND);
@@ -200,7 +200,7 @@ describe('the way to the next proposer', () => {
     expect([from.mempool.hasReady, to.mempool.hasReady, from.gossiped.length]).toEqual([false, false, 0]);
   });
 
-  test('nothing is taken of junk, nor of a message from its first forged transaction on', () => {
+  test('junk is dropped, and so is a message from its first forged transaction on', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     const forged = report(chain, 'tom', { sender: person('maria').id, nonce: chain.nonce('maria') });
@@ -211,7 +211,7 @@ describe('the way to the next proposer', () => {
 });
 
 describe('gossip', () => {
-  test('what reached every member goes no further; when it comes again, somebody missed it, and it is passed on once', async () => {
+  test('a batch that reached every member is not relayed, but a resent one is relayed once', async () => {
     const chain = standardConsortium();
     const [from, to] = [new Node(chain), new Node(chain)];
     from.relay.start();
@@ -222,7 +222,7 @@ describe('gossip', () => {
     expect(to.relay.receive(from.gossiped[1]!)).toBe('ignore');
   });
 
-  test('whoever does not reach all has it passed on at once, as release 0.1.0 does, which says nothing of it', () => {
+  test('a batch is relayed at once if its origin does not reach every member, or runs release 0.1.0', () => {
     const chain = standardConsortium();
     const from = new Node(chain);
     from.reachesAll = false;
@@ -233,8 +233,8 @@ describe('gossip', () => {
   });
 });
 
-describe('after the death of the process', () => {
-  test('what was taken waits again; not what is in a block, nor what its sender was told is refused', () => {
+describe('after a crash', () => {
+  test('pending submissions are restored, but not committed or refused ones', () => {
     const chain = standardConsortium();
     const file = join(scratchDirectory(), 'submissions.log');
     const before = new Node(chain, file);
@@ -254,7 +254,7 @@ describe('after the death of the process', () => {
     }
   });
 
-  test('what an earlier release kept in its rows is taken over', () => {
+  test('submissions that an earlier release kept in database rows are migrated', () => {
     const chain = standardConsortium();
     const file = join(scratchDirectory(), 'submissions.log');
     const [first, wire] = [new Node(chain, file), report(chain)];

@@ -42,7 +42,7 @@ it.each([
   expect(await setUp(error).probed()).toBeUndefined();
 });
 
-it('does not blame a member for a request that a user has spoiled', () => {
+it("does not blame a member for a user's invalid request", () => {
   const { holders } = setUp();
   for (const error of [remote('block-erased'), remote('malformed'), new NetworkError('block-unavailable')])
     holders.observe(east, error);

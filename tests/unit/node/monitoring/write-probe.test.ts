@@ -62,7 +62,7 @@ it.each(['ledger/ledger.sqlite', 'journal/journal.log', 'accounts/accounts.sqlit
   },
 );
 
-it('believes a failed write until the store itself takes one again', async () => {
+it('reports a failed write until the store itself completes another', async () => {
   sync = () => Promise.reject(Object.assign(new Error('disk'), { code: 'EIO' }));
   await expect(blockstore.put(linkOf('raw', utf8('a')), utf8('a'))).rejects.toMatchObject({
     code: 'write-failed',

@@ -61,7 +61,7 @@ describe('a node that collects conversions', () => {
     expect(asked.toSorted()).toEqual(INSTITUTIONS.filter((name) => name !== 'north').toSorted());
   });
 
-  test('does not wait for a silent one when a threshold has answered', async () => {
+  test('does not wait for a silent proxy once a threshold has answered', async () => {
     silent.add('west');
     const collecting = collect();
     await expect.poll(() => timers.length).toBe(1);
@@ -69,7 +69,7 @@ describe('a node that collects conversions', () => {
     expect((await collecting).answers).toHaveLength(3);
   });
 
-  test('does not ask again who has answered, and counts it towards the threshold', async () => {
+  test('skips proxies that have already answered, and counts them towards the threshold', async () => {
     silent.add('west');
     const collecting = collect(['north', 'east']);
     await expect.poll(() => timers.length).toBe(1);
@@ -84,7 +84,7 @@ describe('a node that collects conversions', () => {
     await expect(collect()).rejects.toThrow(ServiceError);
   });
 
-  test('asks nobody for a release to somebody else than the one whose emergency or recovery it is', async () => {
+  test('requests a release only for the person whose emergency or recovery it is', async () => {
     const { chain } = world;
     chain.must('maria', 'emergency.share', chain.deposit('maria'));
     chain.must('maria', 'recovery.share', chain.recoveryDeposit('maria', 2));
@@ -99,7 +99,7 @@ describe('a node that collects conversions', () => {
       await expect(release('emergency', emergency, requester)).rejects.toThrow(ServiceError);
     await expect(release('recovery', person('maria').id, 'alice')).rejects.toThrow(ServiceError);
     expect(asked).toEqual([]);
-    // Those whose they are hear each node's own reason.
+    // The rightful requesters get each node's own reason for refusing.
     for (const [ground, id, requester, code] of [
       ['emergency', emergency, 'carol', 'not-countersigned'],
       ['recovery', person('maria').id, 'maria', 'not-recoverable'],

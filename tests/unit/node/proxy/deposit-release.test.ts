@@ -54,7 +54,7 @@ describe('a node asked for its part', () => {
     return 'refused' in reply ? reply.refused : decodeReleaseAnswer(reply.answer);
   }
 
-  test('signs what it gives, for whom the ledger names, with the block by which it judged', async () => {
+  test('signs its release for the person whom the ledger names, with the block that authorized it', async () => {
     const answer = await ask('south', [itemOf('vital')]);
     if (typeof answer === 'string') throw new Error(answer);
     expect(verifyReleaseAnswer(backend, answer, node('south').validator.publicKey)).toBe(true);
@@ -64,7 +64,7 @@ describe('a node asked for its part', () => {
     expect(answer.height).toBe(world.chain.height);
   });
 
-  test('refuses what is not on the ledger, other patients’ records and slots that there are not', async () => {
+  test('refuses an unknown emergency, an unknown or erased record, another patient’s record and an unknown slot', async () => {
     expect(await ask('north', [], new Uint8Array(32).fill(1))).toBe('emergency-unknown');
     expect(await ask('north', [itemOf('toms')])).toBe('other-patient');
     expect(await ask('north', [itemOf('nothing')])).toBe('record-unknown');
@@ -77,7 +77,7 @@ describe('a node asked for its part', () => {
   });
 
   test.each(INSTITUTIONS)(
-    '%s gives nothing without a fresh view, or while its view grows stale',
+    '%s releases nothing without a fresh view, or if its view becomes stale',
     async (name) => {
       world.onFetch = () => void (world.fresh = false);
       expect(await ask(name, [itemOf('vital')])).toBe('stale-view');
@@ -101,7 +101,7 @@ describe('a node asked for its part', () => {
       'delegate-not-active',
       () => world.chain.must('east-admin-2', 'person.suspend', { person: person('bob').id, reason: null }),
     ],
-  ])('counts %s that is committed while it fetches', async (_what, code, commit) => {
+  ])('honours %s that is committed while it fetches', async (_what, code, commit) => {
     let done = false;
     world.onFetch = () => {
       if (!done) commit();
@@ -111,7 +111,7 @@ describe('a node asked for its part', () => {
     expect(done).toBe(true);
   });
 
-  test('uses no box that was sealed to another node, and refuses rubbish', async () => {
+  test('refuses a box that was sealed to another node, and malformed requests', async () => {
     const asked = encodeReleaseRequest({ ground: 'emergency', id: emergency, items: [] });
     const [cid] = [...world.blocks.keys()].slice(-1);
     const foreign = world.blocks.get([...world.blocks.keys()].at(-2)!)!;

@@ -51,7 +51,7 @@ beforeEach(async () => {
   emergency = requested();
 });
 
-/** Maria's deposit among the members of now, with real boxes. */
+/** Creates a deposit of Maria's among the current members, with real boxes. */
 function deposit(kind: 'emergency' | 'recovery', nonce: number): void {
   const { world } = scene;
   const { chain } = world;
@@ -90,7 +90,7 @@ function held(kind: 'emergency' | 'recovery'): EmergencySharing {
   return found;
 }
 
-/** What a node gives, opened under the deposit as it is now, or as it was; its code when it refuses. */
+/** A node's release, opened against the current or the given deposit; or the code of its refusal. */
 async function released(
   name: string,
   kind: 'emergency' | 'recovery',
@@ -157,8 +157,8 @@ const namesOf = (ids: readonly { node: Uint8Array }[]): string[] =>
 
 const grow = (): void => scene.join('fifth', 'west', 'north', 'east');
 
-describe('the holders share a deposit again, without the patient', () => {
-  test('an emergency that runs goes on: before from the holders of before, after with the new threshold', async () => {
+describe('the holders re-share a deposit without the patient', () => {
+  test('a running emergency continues, first with the old holders and then with the new threshold', async () => {
     const before = { emergency: held('emergency'), recovery: held('recovery') };
     grow();
     expect(await opened('north', 'east', 'south')).toBe('opened');
@@ -179,13 +179,13 @@ describe('the holders share a deposit again, without the patient', () => {
     }
     expect(await opened('fifth', 'east', 'south', 'west')).toBe('opened');
     expect(await opened('north', 'fifth', 'west', 'east')).toBe('opened');
-    // As many as were enough before are too few now.
+    // The old threshold is no longer enough.
     expect(await opened('north', 'east', 'south')).toBe('share-invalid');
-    // What is released now fits nothing of before, so halves of two times make no whole.
+    // New releases do not verify against the old commitments, so old and new parts cannot be combined.
     for (const name of FOUR) expect(await released(name, 'emergency', before.emergency)).toBe('false');
   });
 
-  test('is released to nobody before the countersignature and after the end, whoever holds it', async () => {
+  test('nothing is released before the countersignature or after the end, whoever holds the deposit', async () => {
     grow();
     await scene.settle(...FIVE);
     const { chain } = scene.world;
@@ -197,7 +197,7 @@ describe('the holders share a deposit again, without the patient', () => {
     expect(await opened('fifth', 'north', 'south', 'west')).toBe('opened');
   });
 
-  test('an institution leaves: who stayed opens with one of them down, who left gives nothing', async () => {
+  test('after a departure, the remaining members open it with one of them down, and the former member cannot', async () => {
     grow();
     await scene.settle(...FIVE);
     scene.leave('north', 'west', 'east', 'south', 'fifth');
@@ -209,7 +209,7 @@ describe('the holders share a deposit again, without the patient', () => {
     expect(await released('north', 'emergency')).toBe('no-share');
   });
 
-  test('a recovery gives the root through those who joined', async () => {
+  test('a recovery restores the root key through members that joined later', async () => {
     const { chain } = scene.world;
     grow();
     await scene.settle(...FIVE);
@@ -228,7 +228,7 @@ describe('the holders share a deposit again, without the patient', () => {
     expect(() => joinReleases(releases.slice(1))).toThrow('exactly t releases');
   });
 
-  test('a release that a re-sharing overtakes is asked for again', async () => {
+  test('a release that a re-sharing overtakes is refused, and succeeds on a retry', async () => {
     grow();
     let done: Promise<void> | undefined;
     scene.world.onFetch = () => (done ??= scene.settle(...FIVE));
@@ -236,7 +236,7 @@ describe('the holders share a deposit again, without the patient', () => {
     expect(typeof (await released('north', 'emergency'))).toBe('object');
   });
 
-  test('a holder that is away holds up nothing, and has its share when it is back', async () => {
+  test('an absent holder does not block the re-sharing, and has its share when it returns', async () => {
     grow();
     await scene.settle('east', 'south', 'west', 'fifth');
     expect(held('emergency').threshold).toBe(3);
@@ -248,7 +248,7 @@ describe('the holders share a deposit again, without the patient', () => {
 });
 
 describe('the ledger refuses', () => {
-  /** A deal of a node in order but for what is changed, for the members of the present epoch. */
+  /** A node's deal of the given shares to the current members. It is valid in every other respect. */
   function deal(name: string, owner: Uint8Array, shares: readonly Uint8Array[]) {
     const { chain } = scene.world;
     const { last } = readSchedule(chain.get);
@@ -265,20 +265,20 @@ describe('the ledger refuses', () => {
     return { owner, epoch: last.number, commitments, boxes: links };
   }
 
-  test('a deal of anything else than what the dealer holds of this very deposit', () => {
+  test("a deal of anything other than the dealer's share of this deposit", () => {
     grow();
     const [mine, recovery] = [held('emergency'), held('recovery')];
     const scalars = [1, 2].map((k) => new Uint8Array(32).fill(k, 0, 31));
     const send = (body: ReturnType<typeof deal>): string => scene.send('north', 'reshare.deal', body);
     expect(send(deal('north', mine.id, scalars))).toBe('commitments-wrong');
     expect(send(deal('north', recovery.id, scalars.slice(1)))).toBe('commitments-wrong');
-    // What fits the grant fits no deposit.
+    // A valid deal for the grant is not valid for a deposit.
     const ofGrant = scene.deal('north', scene.shares('north'));
     expect(scene.send('north', 'reshare.deal', { ...ofGrant, owner: mine.id })).toBe('commitments-wrong');
     expect(send({ ...deal('north', mine.id, scalars), owner: emergency })).toBe('reshare-not-due');
   });
 
-  test('to go on with a deposit that was taken back, replaced, or whose person was erased', async () => {
+  test('to continue with a deposit that was withdrawn or replaced, or whose owner was erased', async () => {
     const { chain } = scene.world;
     grow();
     await scene.turn('north', 'east', 'south');
@@ -298,7 +298,7 @@ describe('the ledger refuses', () => {
     expect(confirm()).toBe('ok');
   });
 
-  test('nothing that is in order: deals of a deposit that was replaced stay on its own list', async () => {
+  test('no valid step: the deals of a replaced deposit stay on its own list', async () => {
     const { chain } = scene.world;
     grow();
     await scene.settle(...FIVE);

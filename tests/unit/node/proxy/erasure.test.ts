@@ -12,7 +12,7 @@ test('converts nothing of an erased record, for a request that was committed bef
   expect(await world.ask('east', access)).toBe('record-unknown');
 });
 
-test('converts nothing of a patient who was erased, whatever was committed before, and nothing more is asked', async () => {
+test('converts nothing for an erased patient, even for an earlier request, and the ledger refuses new requests', async () => {
   const world = await ProxyFixture.create();
   const access = world.access(['vital']);
   world.chain.must('maria', 'person.erase', { patient: person('maria').id });
@@ -21,7 +21,7 @@ test('converts nothing of a patient who was erased, whatever was committed befor
   expect(() => world.access(['vital'])).toThrow('person-not-active');
 });
 
-test('converts what a writer anchored before she had new keys', async () => {
+test('converts a record that its writer anchored before replacing her keys', async () => {
   const world = await ProxyFixture.create();
   world.chain.must('alice', 'person.rotate-keys', world.chain.keyChange('alice', 'alice 2'));
   world.nowMs = world.chain.timeMs;

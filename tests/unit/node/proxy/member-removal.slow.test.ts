@@ -9,19 +9,19 @@ const FIVE = [...FOUR, 'fifth'] as const;
 const NONCE = new Uint8Array(16).fill(GRANT_NONCE);
 const OPENED = 'plaintext of vital';
 
-/** Rules of version 2, and a fifth institution that has just joined: the grant is still held by the first four. */
+/** Rules version 2 and a fifth institution that has just joined. The first four still hold the grant. */
 async function grown(): Promise<ResharingFixture> {
   const scene = await ResharingFixture.create();
   scene.adoptRules();
   const { chain } = scene.world;
-  // Another one has boxes that nobody can open.
+  // Revoke the fixture's other grant, whose boxes nobody can open.
   chain.must('alice', 'grant.revoke', { grant: grantIdOf(person('alice').id, person('maria').id, NONCE) });
   scene.join('fifth', 'west', 'north', 'east');
   return scene;
 }
 
 describe('nobody leaves before shares have moved', () => {
-  test('the voice that would decide is refused until a quorum of nodes finds nothing left to move, and the grant goes on', async () => {
+  test('the deciding vote is refused until a quorum has finished re-sharing, and the grant keeps working', async () => {
     const scene = await grown();
     expect(() => scene.leave('north', 'east', 'south', 'west', 'fifth')).toThrow('shares-waiting');
     expect(scene.world.chain.lastFacts).toEqual({ said: 0, needed: 4 });
@@ -34,7 +34,7 @@ describe('nobody leaves before shares have moved', () => {
     expect(await scene.open('east', 'south', 'fifth')).toBe(OPENED);
   });
 
-  test('control: under version 1 one departure after the other takes the grant along', async () => {
+  test('control: under version 1, two departures in a row destroy the grant', async () => {
     const scene = await ResharingFixture.create();
     scene.join('fifth', 'west', 'north', 'east');
     scene.leave('north', 'east', 'south', 'west', 'fifth');
@@ -44,7 +44,7 @@ describe('nobody leaves before shares have moved', () => {
     expect(await scene.open('south', 'east', 'fifth')).not.toBe(OPENED);
   });
 
-  test('a member that is gone does not keep itself in: a quorum without it is enough', async () => {
+  test('an absent member cannot block its own removal, because a quorum without it is enough', async () => {
     const scene = await grown();
     const others = ['east', 'south', 'west', 'fifth'];
     await scene.settle(...others);
@@ -54,7 +54,7 @@ describe('nobody leaves before shares have moved', () => {
     expect(readSchedule(scene.world.chain.get).last.members).toHaveLength(4);
   });
 
-  test('false shares keep nobody in for longer than a week', async () => {
+  test('invalid shares delay a removal for at most a week', async () => {
     const scene = await grown();
     // No holder can open what it was given.
     for (const { boxes } of scene.grant.shares)
@@ -69,7 +69,7 @@ describe('nobody leaves before shares have moved', () => {
     scene.leave('north', 'west', 'south', 'east', 'fifth');
   });
 
-  test('a node says it once for an epoch, for the present one, and not before the rules are in force', async () => {
+  test('a node can finish only once, only for the current epoch, and only once the rules are in force', async () => {
     const early = await ResharingFixture.create();
     expect(early.send('north', 'reshare.finish', { epoch: 1 })).toBe('rules-not-in-force');
     const scene = await grown();

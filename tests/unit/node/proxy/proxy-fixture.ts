@@ -41,10 +41,12 @@ export class ProxyFixture {
   fresh = true;
   forked = false;
   nowMs: number;
-  /** Runs before a block is handed to a proxy: the moment at which the world may change under it. */
+  /**
+   * Runs before a proxy receives a block, so that a test can change the ledger in the middle of a request.
+   */
   onFetch: () => void | Promise<void> = () => undefined;
   grantId: Uint8Array = new Uint8Array(32);
-  /** Where the one compartment of the grant lies among the padded rekeys; only Bob knows. */
+  /** The position of the grant's one compartment among the padded rekeys, which only Bob knows. */
   rekey = -1;
 
   private constructor() {
@@ -76,7 +78,10 @@ export class ProxyFixture {
     return cid;
   }
 
-  /** Of the record of this name: Tom's own, the gateway's two of Maria, else Alice's of Maria. */
+  /**
+   * The id of a named record. `toms` is Tom's own. The gateway writes `junk` and `renamed` for Maria, and
+   * Alice the rest.
+   */
   recordId(name: string): Uint8Array {
     const patient = name === 'toms' ? 'tom' : 'maria';
     const writer = { toms: 'tom', junk: 'gateway', renamed: 'gateway' }[name] ?? 'alice';
@@ -118,14 +123,17 @@ export class ProxyFixture {
     });
   }
 
-  /** Alice's grant of the vitals, under which the other methods ask. */
+  /** Creates Alice's grant of the vital signs, which the other methods use. */
   grant(): void {
     const { grantId, rekey } = this.grantOf('alice', this.vitals);
     this.grantId = grantId;
     this.rekey = rekey;
   }
 
-  /** A grant of one compartment to Bob, from whoever the ledger lets; `changed` lies about its body. */
+  /**
+   * Grants one compartment to Bob, from any issuer whom the ledger allows. `changed` falsifies fields of the
+   * body.
+   */
   grantOf(
     issuer: string,
     compartment: Compartment,
@@ -177,7 +185,7 @@ export class ProxyFixture {
     });
   }
 
-  /** A committed access request of Bob; its id. */
+  /** Commits an access request of Bob's, and returns its id. */
   access(names: string[], changed: { slot?: number; rekey?: number } = {}): Uint8Array {
     const wire = this.requestFor(names, changed);
     const result = this.chain.apply(wire);
@@ -217,7 +225,7 @@ export class ProxyFixture {
     });
   }
 
-  /** What a proxy says to an access id: its decoded answer, or the code of its refusal. */
+  /** A proxy's reply to an access id: its decoded answer, or the code of its refusal. */
   async ask(name: string, access: Uint8Array): Promise<UnverifiedProxyAnswer | string> {
     const reply = await this.proxy(name).answer(
       ReencryptionProxy.request(access),

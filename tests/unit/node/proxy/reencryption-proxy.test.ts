@@ -64,7 +64,7 @@ describe('a proxy converts', () => {
 });
 
 describe('a proxy refuses', () => {
-  test('an access request that no block holds: no audit, no key', async () => {
+  test('an access request that is not committed, so that every conversion is audited', async () => {
     const world = await ProxyFixture.create();
     for (const name of INSTITUTIONS) {
       expect(await world.ask(name, new Uint8Array(32).fill(7))).toBe('access-unknown');
@@ -72,7 +72,7 @@ describe('a proxy refuses', () => {
     expect(world.fetched).toEqual([]);
   });
 
-  test('every request, when the grant was revoked after it: a banked request converts nothing', async () => {
+  test('a request that was committed before its grant was revoked', async () => {
     const world = await ProxyFixture.create();
     const banked = world.access(['vital']);
     const unsent = world.requestFor(['vital']);
@@ -82,7 +82,7 @@ describe('a proxy refuses', () => {
     expect(world.chain.apply(unsent)).toBe('grant-revoked');
   });
 
-  test('when the revocation commits while it is at work', async () => {
+  test('a request whose grant is revoked while it converts', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     let revoked = false;
@@ -125,7 +125,7 @@ describe('a proxy refuses', () => {
     expect(await world.ask('south', access)).toBe('stale-view');
   });
 
-  test('everything, once two blocks of one height were certified', async () => {
+  test('everything, once two blocks were certified at one height', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     expect(typeof (await world.ask('east', access))).toBe('object');
@@ -133,12 +133,12 @@ describe('a proxy refuses', () => {
     expect(await world.ask('east', access)).toBe('ledger-forked');
   });
 
-  test('a rekey or slot that is not there', async () => {
+  test('an unknown slot', async () => {
     const world = await ProxyFixture.create();
     expect(await world.ask('south', world.access(['vital'], { slot: 5 }))).toBe('slot-unknown');
   });
 
-  test('a record of another patient: the ledger does not even take the request', async () => {
+  test('a record of another patient, for which the ledger already refuses the request', async () => {
     const world = await ProxyFixture.create();
     expect(world.chain.apply(world.requestFor(['toms']))).toBe('other-patient');
   });
@@ -147,7 +147,7 @@ describe('a proxy refuses', () => {
     const world = await ProxyFixture.create();
     const target = readRecord(world.chain.get, world.recordId('vital'))!;
     const stolen = decodeRecordHeader(world.blocks.get(target.header.toString())!).slots[0]!;
-    // The accomplice seals a record of his own lane and puts the stolen capsule where his own was.
+    // The accomplice seals a record in his own lane, and replaces its capsule with the stolen one.
     await world.anchor('gateway', 'maria', 'junk', world.vitals, ({ header }) =>
       swapCapsule(header, stolen.E),
     );
@@ -159,7 +159,7 @@ describe('a proxy refuses', () => {
     expect(await world.ask('north', world.access(['renamed']))).toBe('header-mismatch');
   });
 
-  test('a true header that its own writer made for another chain, record, patient or writer', async () => {
+  test('a validly signed header that its writer made for another chain, record, patient or writer', async () => {
     const world = await ProxyFixture.create();
     const alice = person('alice');
     const own = {
@@ -184,7 +184,7 @@ describe('a proxy refuses', () => {
     }
   });
 
-  test('a header is verified once, however often it is asked for, and its erasure counts all the same', async () => {
+  test('an erased record, even though its header was verified only once and cached', async () => {
     const world = await ProxyFixture.create();
     let verified = 0;
     const verify: Backend['signatures']['verify'] = (signature, message, publicKey) => {
@@ -213,7 +213,7 @@ describe('a proxy refuses', () => {
     expect(reply).toEqual({ refused: 'record-unknown' });
   });
 
-  test('what is remembered is bounded, and only what held', () => {
+  test('to cache a failed verification, or more headers than its limit', () => {
     const known = new VerifiedHeaderCache(2);
     let asked = 0;
     const check = (name: string, holds = true): boolean =>
@@ -248,7 +248,7 @@ describe('a proxy refuses', () => {
   });
 });
 
-/** The header with the first slot's E replaced, every other byte as the attacker's own sealing made it. */
+/** Replaces the first slot's E, and leaves every other byte of the attacker's header unchanged. */
 function swapCapsule(header: Uint8Array, E: Uint8Array): Uint8Array {
   const own = decodeRecordHeader(header).slots[0]!.E;
   const at = header.findIndex((_, i) => own.every((byte, k) => header[i + k] === byte));

@@ -9,8 +9,8 @@ import { ProxyFixture } from './proxy-fixture.ts';
 
 const signal = new AbortController().signal;
 
-describe('what a proxy refused', () => {
-  test('is kept for the patient, the delegate and an auditor, and for nobody else', async () => {
+describe("a proxy's refusal log", () => {
+  test('is visible only to the patient, the delegate and an auditor', async () => {
     const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
     const access = world.access(['vital']);
@@ -40,7 +40,7 @@ describe('what a proxy refused', () => {
     expect(others).toEqual([[], []]);
   });
 
-  test('is for an auditor alone when no block holds the request, and rubbish is not kept', async () => {
+  test('shows an uncommitted request only to an auditor, and omits malformed requests', async () => {
     const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
     await proxy.answer(ReencryptionProxy.request(new Uint8Array(32).fill(7)), signal);
@@ -51,7 +51,7 @@ describe('what a proxy refused', () => {
     ]);
   });
 
-  test('is bounded, and requests that do not exist push out none that do', () => {
+  test('is bounded, and unknown requests do not evict committed ones', () => {
     const log = new RefusalLog();
     const id = (i: number): Uint8Array => sha256(uint64(i));
     const about = { grant: id(1), patient: id(2), delegate: id(3) };
@@ -64,7 +64,7 @@ describe('what a proxy refused', () => {
     expect(log.readBy({ id: id(9), role: 'auditor' })).toHaveLength(REFUSALS_MAX + REFUSALS_UNKNOWN_MAX);
   });
 
-  test('outlasts a restart, bounded as before, and is written together', () => {
+  test('survives a restart with the same bounds, and batches its writes', () => {
     const directory = scratchDirectory();
     const timers: (() => void)[] = [];
     const setTimeout = (fn: () => void): (() => void) => {

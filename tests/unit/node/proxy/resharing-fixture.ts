@@ -28,7 +28,7 @@ import { ProxyFixture } from './proxy-fixture.ts';
 /** A grant of Alice to Bob among four institutions, a fifth that joins, and every node's resharer on one chain. */
 export class ResharingFixture {
   readonly world: ProxyFixture;
-  /** What the ledger said to every transaction of a node. */
+  /** The ledger's result for every transaction that a node sent. */
   readonly answers: string[] = [];
   readonly #resharers = new Map<string, Resharer>();
   #changedAtMs = 0;
@@ -47,7 +47,7 @@ export class ResharingFixture {
     return grant;
   }
 
-  /** Rules of version 2 come into force. */
+  /** Brings rules version 2 into force. */
   adoptRules(): void {
     const { chain } = this.world;
     const fromHeight = chain.height + 20;
@@ -76,17 +76,17 @@ export class ResharingFixture {
     this.#changedAtMs = chain.timeMs;
   }
 
-  /** A node forgets all that it had in memory. */
+  /** Discards a node's in-memory state. */
   kill(name: string): void {
     this.#resharers.delete(name);
   }
 
-  /** One turn of the named nodes, in order. */
+  /** Runs one step at each named node, in order. */
   async turn(...names: string[]): Promise<void> {
     for (const name of names) await this.#resharer(name).step(new AbortController().signal);
   }
 
-  /** Turns until nothing changes. */
+  /** Runs steps until no node sends another transaction. */
   async settle(...names: string[]): Promise<void> {
     for (let before = -1; before !== this.answers.length;) {
       before = this.answers.length;
@@ -123,7 +123,7 @@ export class ResharingFixture {
     return bytes;
   }
 
-  /** A transaction of a node, whatever it says. */
+  /** Signs and applies any re-sharing transaction as the named node. */
   send<K extends 'reshare.deal' | 'reshare.confirm' | 'reshare.finish'>(
     name: string,
     kind: K,
@@ -143,7 +143,7 @@ export class ResharingFixture {
     return chain.apply(signTransaction(backend, transaction, keys.validator.secretKey));
   }
 
-  /** The shares that the issuer gave a node, as it opens them. */
+  /** Opens the shares that the issuer gave a node. */
   shares(name: string): Uint8Array[] {
     const { id, rekeys, shares, issuer } = this.grant;
     const mine = shares.find(({ node: holder }) => holder.join() === node(name).id.join());
@@ -165,7 +165,7 @@ export class ResharingFixture {
     return readInstitution(this.world.chain.get, node(name).id)?.index ?? 0;
   }
 
-  /** A deal of a node in order but for the shares that go in, for the members of the present epoch. */
+  /** A node's deal of the given shares to the current members. It is valid in every other respect. */
   deal(name: string, shares: Uint8Array[]): Bodies['reshare.deal'] {
     const { chain } = this.world;
     const { last } = readSchedule(chain.get);
@@ -191,7 +191,10 @@ export class ResharingFixture {
     };
   }
 
-  /** Bob asks the named nodes under a new access and opens; a code when one refuses or too few convert. */
+  /**
+   * Bob commits a new access and opens the record through the named nodes. Returns its text, or why that
+   * failed.
+   */
   async open(...names: string[]): Promise<string> {
     const { world } = this;
     const access = world.access(['vital']);

@@ -25,7 +25,7 @@ async function grown(): Promise<ResharingFixture> {
 }
 
 describe('after a fifth institution has joined', () => {
-  test('it serves a grant made before, with as many others as the new threshold asks, and no constant changed', async () => {
+  test('it serves an earlier grant under the new threshold, and the constant commitments are unchanged', async () => {
     const scene = await grown();
     const before = scene.grant;
     expect(await scene.open('north', 'east', 'south')).toBe(OPENED);
@@ -45,12 +45,12 @@ describe('after a fifth institution has joined', () => {
     expect(readResharing(scene.world.chain.get, grant.id)).toBeUndefined();
     expect(await scene.open('fifth', 'east', 'south', 'west')).toBe(OPENED);
     expect(await scene.open('north', 'fifth', 'west', 'east')).toBe(OPENED);
-    // Three, enough before, are too few now; and what was asked for before is asked for again.
+    // The old threshold of three is no longer enough, and earlier requests must be repeated.
     expect(await scene.open('north', 'east', 'south')).toBe('not the threshold');
     for (const name of FIVE) expect(await scene.world.ask(name, banked)).toBe('access-too-old');
   });
 
-  test('what a holder had before is no share any more: its conversion is false, and nobody else is framed by it', async () => {
+  test("a holder's old share gives an invalid conversion, and its new share a valid one", async () => {
     const scene = await grown();
     const [old] = [scene.shares('north')];
     await scene.settle(...FIVE);
@@ -80,7 +80,7 @@ describe('after a fifth institution has joined', () => {
     expect(verifyConversion(backend, { rekey, E, conversion: { index, point, proof }, context })).toBe(true);
   });
 
-  test('an honest answer from before convicts nobody afterwards, and a false one to a request since then does', async () => {
+  test('an honest earlier answer is not evidence of misbehaviour, but an invalid new answer is', async () => {
     const scene = await grown();
     const { world } = scene;
     const report = (answer: Pick<UnverifiedProxyAnswer, 'payload' | 'signature'>): string => {
@@ -95,7 +95,7 @@ describe('after a fifth institution has joined', () => {
     const before = await answerOf('north');
     expect(report(before)).toBe('evidence-invalid');
     await scene.settle(...FIVE);
-    // By today's commitments its proof fails, and that says nothing about who gave it.
+    // Its proof fails against the new commitments, which says nothing about the node that gave it.
     expect(report(before)).toBe('evidence-invalid');
     const { access, node: id, index, height, items } = await answerOf('east');
     const wrong = items.map(({ item, E, point, proof }) => ({ item, E, point, proof: proof.toReversed() }));
@@ -104,12 +104,12 @@ describe('after a fifth institution has joined', () => {
     expect(report({ payload, signature })).toBe('ok');
   });
 
-  test('a holder that is away does not stop it: a quorum settles when the time to object is over, and it has its share later', async () => {
+  test('a quorum settles without an absent holder after the objection window, and that holder still gets its share', async () => {
     const scene = await grown();
     await scene.settle('east', 'south', 'west', 'fifth');
     expect(scene.grant.threshold).toBe(3);
     expect(readResharing(scene.world.chain.get, scene.grant.id)?.confirmations).toHaveLength(4);
-    // Until then the holders of before serve.
+    // Until then, the old holders serve the grant.
     expect(await scene.open('east', 'south', 'west')).toBe(OPENED);
     scene.world.chain.timeMs += RESHARE_WINDOW_MS;
     await scene.settle('fifth');
@@ -118,7 +118,7 @@ describe('after a fifth institution has joined', () => {
     expect(await scene.open('north', 'fifth', 'south', 'west')).toBe(OPENED);
   });
 
-  test('a dealer that gives one member something false is passed over by all', async () => {
+  test('a dealer that gives one member an invalid box is left out by all', async () => {
     const scene = await grown();
     const shares = scene.shares('north');
     const [honest, other] = [scene.deal('north', shares), scene.deal('north', shares)];
@@ -131,7 +131,7 @@ describe('after a fifth institution has joined', () => {
     expect(await scene.open('fifth', 'east', 'south', 'west')).toBe(OPENED);
   });
 
-  test('a member that objects to an honest dealer changes the choice at most, and holds up nothing', async () => {
+  test('a member that objects to an honest dealer can change the choice of deals, but cannot block it', async () => {
     const scene = await grown();
     await scene.turn(...FOUR);
     const { deals = [] } = readResharing(scene.world.chain.get, scene.grant.id) ?? {};
@@ -148,7 +148,7 @@ describe('after a fifth institution has joined', () => {
     expect(await scene.open('fifth', 'east', 'south', 'north')).toBe(OPENED);
   });
 
-  test('a dealer that was killed goes on from the ledger: it deals once, and confirms what it dealt', async () => {
+  test('a dealer that was killed resumes from the ledger, deals only once, and confirms', async () => {
     const scene = await grown();
     await scene.turn('north', 'east');
     scene.kill('north');
@@ -163,7 +163,7 @@ describe('after a fifth institution has joined', () => {
 });
 
 describe('the ledger refuses', () => {
-  test('a deal of something else, twice, by who holds nothing, for another epoch, or when nothing changed', async () => {
+  test('a deal of the wrong shares, a second deal, and a deal by a non-holder, for another epoch or without a change', async () => {
     const still = await ResharingFixture.create();
     const early = {
       owner: still.grant.id,
@@ -183,7 +183,7 @@ describe('the ledger refuses', () => {
     );
     expect(scene.send('north', 'reshare.deal', { ...deal, boxes: deal.boxes.slice(1) })).toBe('shares-wrong');
     expect(scene.send('north', 'reshare.deal', { ...deal, epoch: 2 })).toBe('reshare-not-due');
-    // Another node cannot pass on what is north's: the constants are those of north's index.
+    // Another node cannot submit north's deal, because its constant commitments belong to north's index.
     expect(scene.send('east', 'reshare.deal', deal)).toBe('commitments-wrong');
     expect(scene.send('fifth', 'reshare.deal', scene.deal('fifth', mine))).toBe('not-a-holder');
     expect(scene.send('stranger', 'reshare.deal', deal)).toBe('sender-unknown');
@@ -193,7 +193,7 @@ describe('the ledger refuses', () => {
     expect(scene.send('east', 'reshare.deal', scene.deal('east', others))).toBe('reshare-not-due');
   });
 
-  test('a confirmation of too few deals, of none that is there, out of order, or said twice in time', async () => {
+  test('a confirmation with the wrong number of deals, unknown or unordered deals, or repeated within the window', async () => {
     const scene = await grown();
     const grant = scene.grant.id;
     const say = (deals: Uint8Array[]): string =>
@@ -213,7 +213,7 @@ describe('the ledger refuses', () => {
     expect(readResharing(scene.world.chain.get, grant)!.confirmations).toHaveLength(1);
   });
 
-  test('a person who says it is a node, and a node that says it is a person', async () => {
+  test("a person posing as a node, and a person's transaction in a node's name", async () => {
     const scene = await grown();
     const { chain } = scene.world;
     const body = { owner: scene.grant.id, epoch: 1, deals: [scene.grant.id] };
@@ -228,7 +228,7 @@ describe('the ledger refuses', () => {
 });
 
 describe('after an institution has left', () => {
-  test('those who stayed hold all of it: a delegate opens with one holder gone and another down', async () => {
+  test('the remaining members hold the grant, and a delegate opens it with one of them down', async () => {
     const scene = await grown();
     await scene.settle(...FIVE);
     scene.leave('north', 'west', 'east', 'south', 'fifth');
@@ -241,23 +241,23 @@ describe('after an institution has left', () => {
       const up = staying.filter((name) => name !== down);
       expect(await scene.open(...up)).toBe(OPENED);
     }
-    // Who left holds no share that counts, and deals no more.
+    // The former member holds no valid share.
     expect(await scene.open('north')).toBe('no-share');
     expect(readInstitution(scene.world.chain.get, node('north').id)?.untilHeight).not.toBeNull();
   });
 
-  test('and was lost with its disk: another in its place serves what it served', async () => {
+  test('with its disk lost, its replacement serves the same grants', async () => {
     const scene = await ResharingFixture.create();
     scene.join('fifth', 'west', 'south', 'east');
     scene.leave('north', 'west', 'south', 'east', 'fifth');
-    // North never dealt: the three others are the threshold.
+    // North never dealt, and the three other holders meet the threshold.
     await scene.settle('east', 'south', 'west', 'fifth');
     expect(scene.grant.threshold).toBe(3);
     expect(names(scene.grant.shares)).toEqual(['east', 'fifth', 'south', 'west']);
     expect(await scene.open('fifth', 'east', 'west')).toBe(OPENED);
   });
 
-  test('before it was done for an epoch, deals for that epoch are of no use in the next', async () => {
+  test('during a re-sharing, the deals of the old epoch are not valid in the next', async () => {
     const scene = await grown();
     await scene.turn('north', 'east', 'south');
     const early = readResharing(scene.world.chain.get, scene.grant.id)!;

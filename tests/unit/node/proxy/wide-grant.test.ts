@@ -21,11 +21,14 @@ let world: ProxyFixture;
 
 beforeEach(async () => {
   world = await ProxyFixture.create();
-  // In charge of Maria since today: the ledger lets her grant, and nobody has sealed her any seed.
+  // Carol is newly in charge of Maria: the ledger lets her grant, but nobody has given her any seeds.
   world.chain.assign('maria', 'carol', 'north');
 });
 
-/** What Bob reads of a record under a grant with whatever proxies convert for him, trying the labels of `known`. */
+/**
+ * Bob's attempt to read a record under a grant, using the labels of `known`. Returns the text or an error
+ * code.
+ */
 async function read(
   name: string,
   { grantId, rekey }: { grantId: Uint8Array; rekey: number },
@@ -65,21 +68,21 @@ async function read(
 }
 
 describe('a grant wider than its grantor’s own right', () => {
-  test('opens under the grant of who holds the seed: the control', async () => {
+  test('control: a grant from a holder of the seed opens the record', async () => {
     expect(await read('vital', world, world.vitals)).toBe('plaintext of vital');
   });
 
-  test('of a custodian without seeds is taken, converted, and opens nothing: whatever she makes up', async () => {
+  test('is accepted and converted but opens nothing, if a custodian without seeds invents them', async () => {
     for (const [i, guess] of ['', 'generation', 'generation seed ', 'other seed'].entries()) {
       const made = deriveCompartment(backend, sha256(utf8(guess)), VITALS);
       const grant = world.grantOf('carol', made, { nonce: new Uint8Array(16).fill(20 + i) });
-      // Bob may even know the true labels, from a grant of Alice: the converted key is another one.
+      // Even if Bob knows the true labels from Alice's grant, the converted key is wrong.
       expect(await read('vital', grant, made)).toBe('open-failed');
       expect(await read('vital', grant, world.vitals)).toBe('open-failed');
     }
   });
 
-  test('with the seed of an earlier generation opens nothing of a later one', async () => {
+  test('opens nothing of a later generation with the seed of an earlier one', async () => {
     const later = { ...VITALS, generation: 1 };
     const renewed = deriveCompartment(backend, sha256(utf8('renewed seed')), later);
     await world.anchor('alice', 'maria', 'later', renewed);
@@ -91,7 +94,7 @@ describe('a grant wider than its grantor’s own right', () => {
     expect(await read('later', honest, renewed)).toBe('plaintext of later');
   });
 
-  test('made of the shares and points of another’s grant converts nothing: they name their grant', async () => {
+  test('converts nothing with the shares and points of another grant, because they are bound to that grant', async () => {
     const { rekeys, shares: held } = readGrant(world.chain.get, world.grantId)!;
     const shares = held.map(({ node, boxes }) => ({ node, box: boxes[0]! }));
     const own = deriveCompartment(backend, sha256(utf8('made up')), VITALS);
@@ -100,12 +103,12 @@ describe('a grant wider than its grantor’s own right', () => {
       changed: { rekeys, shares },
     });
     expect(await read('vital', { ...copied, rekey: world.rekey }, world.vitals)).toBe('share-invalid');
-    // Nor with the points alone, and shares of her own making.
+    // The same holds for copied points with shares of her own.
     const points = world.grantOf('carol', own, { nonce: new Uint8Array(16).fill(41), changed: { rekeys } });
     expect(await read('vital', { ...points, rekey: world.rekey }, world.vitals)).toBe('share-invalid');
   });
 
-  test('of one compartment opens nothing of another of the same patient', async () => {
+  test('opens no other compartment of the same patient', async () => {
     await world.anchor('alice', 'maria', 'lab', world.labs);
     expect(await read('lab', world, world.labs)).toBe('open-failed');
     expect(await read('lab', world, world.vitals)).toBe('open-failed');
@@ -113,7 +116,7 @@ describe('a grant wider than its grantor’s own right', () => {
 });
 
 describe('two grants with different conditions', () => {
-  test('leave transactions of one size and audit lines that differ in ids alone', () => {
+  test('have transactions of the same size, and audit entries that differ only in their ids', () => {
     const one = world.grantOf('alice', world.vitals, { nonce: new Uint8Array(16).fill(50) });
     const other = world.grantOf('alice', world.labs, { nonce: new Uint8Array(16).fill(51) });
     expect(one.wire.length).toBe(other.wire.length);
@@ -127,7 +130,7 @@ describe('two grants with different conditions', () => {
       action,
     });
     expect(seen(a!)).toEqual(seen(b!));
-    // The control: a node that had the seed would tell them apart by the record's label.
+    // Control: a node that had the seed could tell them apart by the record's label.
     const { header: link } = readRecord(world.chain.get, world.recordId('vital'))!;
     const header = decodeRecordHeader(world.blocks.get(link.toString())!);
     expect([slotFor(header, world.vitals) >= 0, slotFor(header, world.labs) >= 0]).toEqual([true, false]);

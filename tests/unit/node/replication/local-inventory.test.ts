@@ -3,7 +3,7 @@ import { linkOf, toHex, uint32 } from '#crypto';
 import type { PrivateRow } from '#storage';
 import { LocalInventory } from '../../../../node/replication/local-inventory.ts';
 
-/** A disk with so many records, and the rows that outlive a process. */
+/** A disk with `count` records, and rows that survive a restart. */
 function diskOf(count: number) {
   const headers = Array.from({ length: count + 10 }, (_, i) => linkOf('raw', uint32(i)));
   const rows = new Map<string, Uint8Array | null>();
@@ -39,7 +39,7 @@ function diskOf(count: number) {
 
 const never = (): boolean => false;
 
-test('after a crash a node says at once what it knew and what is new, and then looks at all of it again', async () => {
+test('after a crash, a node reports its saved inventory and new records first, and then checks everything again', async () => {
   const disk = diskOf(1_000);
   const first = await disk.start();
   await first.examine(never);
@@ -54,7 +54,7 @@ test('after a crash a node says at once what it knew and what is new, and then l
   expect([disk.looks, own.held.has(500)]).toEqual([1_010, false]);
 });
 
-test('who is stopped before it has looked again goes on doubting', async () => {
+test('a node that stops before it has finished rechecking starts rechecking again', async () => {
   const disk = diskOf(100);
   const first = await disk.start();
   await first.examine(never);
@@ -66,7 +66,7 @@ test('who is stopped before it has looked again goes on doubting', async () => {
   expect(await (await disk.start()).examine(() => true)).toBe(true);
 });
 
-test('a disk that was emptied meanwhile is not spoken of as it was, and one at rest is not written to', async () => {
+test('the saved inventory of an emptied disk is discarded, and an unchanged inventory is not written again', async () => {
   const disk = diskOf(100);
   const first = await disk.start();
   await first.examine(never);

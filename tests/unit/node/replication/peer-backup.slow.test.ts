@@ -28,7 +28,7 @@ interface House {
   isOld: boolean;
 }
 
-/** Four institutions that can reach each other; the accounts of the first are what is looked at. */
+/** Four connected institutions. The tests examine the accounts of the first. */
 class Houses {
   readonly clock = new TestClock();
   readonly houses: House[] = [];
@@ -44,7 +44,7 @@ class Houses {
     this.wraps = this.#begin();
   }
 
-  /** A file of accounts, new or the one of before, and the machinery that looks after it. */
+  /** Opens a new or the existing accounts file, and starts its peer backup. */
   #begin(isNew = true): WrapStore {
     if (isNew) this.#file += 1;
     const wraps = new WrapStore(dataLayout(this.dataDir).accounts, new Uint8Array(32), () =>
@@ -129,7 +129,7 @@ const doors = [{ lookup: sha256(utf8('door')), box: utf8('behind the door') }];
 const labels = (wraps: WrapStore): string[] =>
   wraps.list(maria).map(({ box }) => new TextDecoder().decode(box));
 
-it('ways into accounts are there again after the disk was lost, those that were removed are not', async () => {
+it('credentials come back after the disk was lost, and removed ones do not', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   world.wraps.put(maria, wrapOf('one'), world.clock.now(), doors);
@@ -147,7 +147,7 @@ it('ways into accounts are there again after the disk was lost, those that were 
   await world.close();
 });
 
-it('a wrap with a flipped bit comes back from the others, also when its page is changed first', async () => {
+it('a wrap with a flipped bit is restored from the others, even if its page is changed first', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   const [old, fresh] = [wrapOf('old'), wrapOf('fresh')];
@@ -210,11 +210,11 @@ it('a damaged e-mail address is replaced, and one that no other member has yet i
   await world.close();
 });
 
-it('what is written before the others have answered is added to what they kept, and never in its place', async () => {
+it('changes made before the others have answered are merged with their backup, and never replace it', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   const [old, fresh] = [wrapOf('old'), wrapOf('fresh')];
-  // On one page.
+  // Put both wraps on the same page.
   fresh.lookup[0] = old.lookup[0]!;
   world.wraps.put(maria, old, world.clock.now());
   await world.clock.pass(5 * SECOND_MS);
@@ -232,7 +232,7 @@ it('what is written before the others have answered is added to what they kept, 
   await world.close();
 });
 
-it('other institutions see neither lookup nor box, and can not make a page up', async () => {
+it('other institutions see neither lookup nor box, and cannot forge a page', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   world.wraps.put(maria, wrapOf('one'), world.clock.now());
@@ -251,7 +251,7 @@ it('other institutions see neither lookup nor box, and can not make a page up', 
   await world.close();
 });
 
-it('accounts of an earlier release are kept by others too, also beside institutions that run one', async () => {
+it('existing accounts are backed up too, even if one institution runs an earlier release', async () => {
   const world = new Houses();
   world.houses[1]!.isOld = true;
   world.wraps.put(maria, wrapOf('one'), world.clock.now());

@@ -5,10 +5,10 @@ import { ReplicationFixture, type Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
 const ROUNDS = 4;
-/** `COPY_SEEDS=100` plays so many sequences. */
+/** Set `COPY_SEEDS`, for example to 100, to run more sequences. */
 const SEEDS = Number(process.env['COPY_SEEDS'] ?? 2);
 
-/** Draws 0 to `below` - 1, the same for the same seed. */
+/** A seeded generator of integers from 0 to `below` - 1. */
 function drawing(seed: number): (below: number) => number {
   let state = sha256(utf8(`sequence ${seed}`));
   return (below) => {
@@ -18,7 +18,7 @@ function drawing(seed: number): (below: number) => number {
 }
 
 it.each(Array.from({ length: SEEDS }, (_, i) => i))(
-  'records outlive any sequence in which at most f institutions are away or lose their disks at a time: %i',
+  'records survive any sequence in which at most f institutions are offline or lose their disks at a time: %i',
   async (seed) => {
     const draw = drawing(seed);
     const size = [4, 7, 10][seed % 3]!;

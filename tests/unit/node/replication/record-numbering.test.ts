@@ -6,12 +6,12 @@ import { openLedgerStore, type LedgerStore } from '#storage';
 import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../../sdk/support/clinic.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
-describe('the numbers of records', () => {
+describe('record numbers', () => {
   let clinic: Clinic;
   let uploaded: { recordId: Uint8Array; header: { toString(): string } }[];
   const stores: LedgerStore[] = [];
 
-  /** A node's register over the chain so far. */
+  /** A node's record numbering, which follows the chain on demand. */
   const open = (directory = scratchDirectory()) => {
     const store = openLedgerStore(directory);
     stores.push(store);
@@ -51,7 +51,7 @@ describe('the numbers of records', () => {
     for (const store of stores) store.close();
   });
 
-  it('are the same at every node, however it goes through the chain, and found again by the record', () => {
+  it('are the same at every node, whatever its step size, and can be looked up by record id', () => {
     const [first, second] = [open(), open()];
     first.follow();
     all(first);
@@ -66,7 +66,7 @@ describe('the numbers of records', () => {
     expect(first.numbering.numberOf(new Uint8Array(32))).toBeUndefined();
   });
 
-  it('go on after a restart where they were', () => {
+  it('continue after a restart', () => {
     const { directory, numbering, follow, store } = open();
     follow();
     numbering.advance(clinic.network.height - 1);
@@ -78,7 +78,7 @@ describe('the numbers of records', () => {
     expect(again.numbering.count).toBe(uploaded.length);
   });
 
-  it('stay when a record is erased, which then is nobody’s to keep', async () => {
+  it('do not change when a record is erased, although that record is no longer retained', async () => {
     const node = open();
     const { recordId } = uploaded[1]!;
     await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);

@@ -23,7 +23,7 @@ function setOf(list: readonly boolean[]): RecordBitmap {
   return set;
 }
 
-test('counts words of records as one would count record by record', () => {
+test('counting a word at a time gives the same result as counting record by record', () => {
   const world = fc.record({
     held: bits,
     gone: bits,
@@ -77,7 +77,7 @@ test('counts words of records as one would count record by record', () => {
   );
 });
 
-test('asks about no more single records of a million that lack a copy than it has work for', () => {
+test('examines only as many individual records as it queues for repair, even if a million lack a copy', () => {
   const own = { held: new RecordBitmap(), gone: new RecordBitmap() };
   for (let i = 0; i < 16; i += 1) own.held.replace(i, new Uint8Array(SECTION_RECORDS / 8).fill(0xff));
   const member = new PeerInventory(Uint8Array.of(1), 0);

@@ -14,24 +14,21 @@ const status = (disk: Disk) => disk.repair.status;
 afterEach(async () => world.close());
 
 describe('copies of records', () => {
-  it.each([4, 7])(
-    'are all there again after every disk of %i was lost, one after the other',
-    async (size) => {
-      open(size);
+  it.each([4, 7])('are all restored after each of %i disks is lost in turn', async (size) => {
+    open(size);
+    await world.clock.pass(MINUTE_MS);
+    for (const disk of world.disks) {
+      await world.lose(disk);
+      expect(world.fewestCopies()).toBe(world.copies - 1);
+      world.start(disk);
       await world.clock.pass(MINUTE_MS);
-      for (const disk of world.disks) {
-        await world.lose(disk);
-        expect(world.fewestCopies()).toBe(world.copies - 1);
-        world.start(disk);
-        await world.clock.pass(MINUTE_MS);
-        expect(world.fewestCopies()).toBe(world.copies);
-        for (const one of world.disks)
-          expect(status(one)).toEqual({ records: 60, short: 0, away: 0, lost: 0, secondsLeft: 0 });
-      }
-    },
-  );
+      expect(world.fewestCopies()).toBe(world.copies);
+      for (const one of world.disks)
+        expect(status(one)).toEqual({ records: 60, short: 0, away: 0, lost: 0, secondsLeft: 0 });
+    }
+  });
 
-  it('are said to be short while they are', async () => {
+  it('are reported as short while they cannot be replaced', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [first, second] = world.disks as [Disk, Disk];
@@ -45,7 +42,7 @@ describe('copies of records', () => {
       expect(status(disk)).toMatchObject({ short, away: 0, lost: 0, secondsLeft: null });
   });
 
-  it('count as complete while people go on writing and the last copies are under way', async () => {
+  it('count as complete while new records are written and their last copies are in transit', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [late] = world.disks as [Disk];
@@ -61,7 +58,7 @@ describe('copies of records', () => {
     }
   });
 
-  it('stay where they are while an institution may come back, and are made elsewhere when it stays away', async () => {
+  it('are not replaced during a short outage of an institution, but are after a long one', async () => {
     open(7);
     await world.clock.pass(MINUTE_MS);
     const [gone, ...others] = world.disks as [Disk, ...Disk[]];
@@ -74,7 +71,7 @@ describe('copies of records', () => {
     expect(others.map((disk) => status(disk)?.short)).toEqual(others.map(() => 0));
   });
 
-  it('do not wait anew for who is away when the others restart', async () => {
+  it('are replaced after the same outage even if the other members restart meanwhile', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [gone, ...others] = world.disks as [Disk, ...Disk[]];
@@ -92,7 +89,7 @@ describe('copies of records', () => {
     ).toBe(true);
   });
 
-  it('are known again after a restart without a look at each, unless some were lost meanwhile or the node was killed', async () => {
+  it('are not all rechecked after a restart, unless some were lost meanwhile or the node was killed', async () => {
     open(4, 2_000);
     await world.clock.pass(MINUTE_MS);
     const [disk] = world.disks as [Disk];
@@ -129,7 +126,7 @@ describe('copies of records', () => {
     expect(full.blocks.size).toBe(before);
   });
 
-  it('of a holder that only says that it has them are made by others', async () => {
+  it('are replaced when a holder falsely claims to have them', async () => {
     open(7);
     await world.clock.pass(MINUTE_MS);
     const [liar] = world.disks as [Disk];
@@ -139,7 +136,7 @@ describe('copies of records', () => {
     expect(world.fewestCopies()).toBe(world.copies);
   });
 
-  it('that vanish from a disk in use are found by the questions of others, and come back', async () => {
+  it("are restored when the others' challenges find that they vanished from a running node", async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [emptied] = world.disks as [Disk];
@@ -148,7 +145,7 @@ describe('copies of records', () => {
     expect(world.fewestCopies()).toBe(world.copies);
   });
 
-  it('are made for and by members of a release that does not speak of them', async () => {
+  it('are repaired to and from members of a release without the repair protocol', async () => {
     open(4);
     const [old, other] = world.disks as [Disk, Disk];
     old.isOld = true;
@@ -162,7 +159,7 @@ describe('copies of records', () => {
     }
   });
 
-  it('of erased records are neither missed nor made', async () => {
+  it('are neither counted as missing nor made for erased records', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [lost] = world.disks as [Disk];
@@ -182,7 +179,7 @@ describe('copies of records', () => {
       expect(status(disk)).toEqual({ records: 40, short: 0, away: 0, lost: 0, secondsLeft: 0 });
   });
 
-  it('that no institution has any more are called lost, and only when all were asked', async () => {
+  it('are reported as lost only after every institution was asked', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [witness, ...others] = world.disks as [Disk, ...Disk[]];

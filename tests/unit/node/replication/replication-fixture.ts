@@ -7,7 +7,7 @@ import { placement, type PrivateRow } from '#storage';
 
 export const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Time that passes only when it is told to, and gives what was begun the turns that it needs. */
+/** A manual clock that lets pending asynchronous work run between its timers. */
 export class TestClock {
   #nowMs = 0;
   readonly #timers = new Set<{ atMs: number; run: () => void }>();
@@ -50,13 +50,13 @@ export interface Disk {
   rows: Map<string, Uint8Array>;
   repair: ReplicaRepair;
   isUp: boolean;
-  /** Says that it holds everything, and answers every proof with nothing. */
+  /** Claims to hold everything, and fails every proof. */
   lies: boolean;
-  /** Takes no copies. */
+  /** Refuses copies. */
   isFull: boolean;
-  /** Runs a release that does not know the protocol of copies. */
+  /** Runs a release without the repair protocol. */
   isOld: boolean;
-  /** How often it was looked for a record here. */
+  /** Number of times that a record was looked up on this disk. */
   looks: number;
 }
 
@@ -93,12 +93,12 @@ export class ReplicationFixture {
     for (const { repair } of this.disks) repair.start();
   }
 
-  /** Copies of a record that there are to be. */
+  /** The target number of copies of a record. */
   get copies(): number {
     return replicaCount(this.disks.length);
   }
 
-  /** Stores records as an upload does: with the first in placement order that are in reach. */
+  /** Stores records as an upload does, at the first reachable nodes in placement order. */
   write(count: number): void {
     for (let i = 0; i < count; i += 1) {
       const number = this.records.length;
@@ -139,7 +139,7 @@ export class ReplicationFixture {
     for (const { repair, isUp } of this.disks) if (isUp) repair.wake();
   }
 
-  /** Ends with an empty disk; the key alone is left. */
+  /** Stops the node and empties its disk, leaving only its key. */
   async lose(disk: Disk): Promise<void> {
     await this.stop(disk);
     disk.blocks = new Map();
@@ -162,7 +162,7 @@ export class ReplicationFixture {
   }
 
   #repair(own: Omit<Disk, 'repair'>): ReplicaRepair {
-    // As the ledger has it, unless that was lost as well.
+    // The numbering survives a restart, unless the disk was lost.
     let count = own.rows.size === 0 ? 0 : this.records.length;
     const record = (number: number) => {
       const found = this.records[number];

@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const close of closing.splice(0).toReversed()) await close();
 });
 
-/** A node that keeps attachments which the others have too. */
+/** A node with `count` attachments, which the other members also have. */
 function openKeeper(count: number, store: LedgerStore = openLedgerStore(scratchDirectory())) {
   const clock = new TestClock();
   const links = new BlockReferences(store);
@@ -85,7 +85,7 @@ it('is not held up by attachments that nobody has any more', async () => {
   expect(node.attachments.missing()).toBe(100);
 });
 
-it('finds an attachment that rotted before anybody reads it', async () => {
+it('finds a corrupt attachment before anybody reads it', async () => {
   const node = openKeeper(50);
   node.start();
   await node.clock.pass(MINUTE_MS);
@@ -96,7 +96,7 @@ it('finds an attachment that rotted before anybody reads it', async () => {
   expect(node.asked()).toBe(1);
 });
 
-it('finds a record that rotted, and the others bring it back', async () => {
+it('finds a damaged record, and the others restore it', async () => {
   const world = new ReplicationFixture(4);
   closing.push(() => world.close());
   world.write(500);

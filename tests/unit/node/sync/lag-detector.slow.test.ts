@@ -28,7 +28,7 @@ const LEFT_AT = 4;
 const OWN = utf8('own');
 const source = new SourceChain();
 const { syncInto, follow } = source;
-/** That of block 2 is the first. */
+/** The source's transactions, one for each block, starting with block 2. */
 const transactions: Uint8Array[] = [];
 
 async function goOn(blocks: number): Promise<void> {
@@ -42,7 +42,7 @@ beforeAll(async () => {
 
 afterAll(() => source.store.close());
 
-/** A member that was there for the first blocks, with a row of its own and its state in pages. */
+/** A member that has only the first blocks, with a private row and its state in pages. */
 async function absent(): Promise<TestChain> {
   const chain = new TestChain();
   await follow(chain, LEFT_AT);
@@ -59,7 +59,7 @@ function expectLevel({ application, store }: TestChain): void {
   expect(store.get('room', OWN)).toEqual(OWN);
 }
 
-/** Takes the blocks that it lacks; then it has every one, and knows where each transaction is. */
+/** Runs the backfill, and checks that the node has every block and can find each transaction. */
 async function expectWhole(chain: TestChain): Promise<void> {
   const { backfill } = syncInto(chain);
   backfill.start();
@@ -78,8 +78,8 @@ async function expectUntouched(chain: TestChain): Promise<void> {
   await expectWhole(chain);
 }
 
-describe('a member that was away for long', () => {
-  test('takes the state of the others, goes on from it, and keeps what it had', async () => {
+describe('a member after a long outage', () => {
+  test('installs a snapshot, continues from it, and keeps its own data', async () => {
     const chain = await absent();
     const shares: number[] = [];
     const onPause = (): void => void shares.push(snapshotSync.progress!.done / snapshotSync.progress!.all);
@@ -91,13 +91,13 @@ describe('a member that was away for long', () => {
     expect(chain.store.blockAt(LEFT_AT + 1)).toBeUndefined();
     await goOn(2);
     await follow(chain);
-    // As a crash leaves it: the database does not know the newest blocks.
+    // Simulate a crash, in which the database does not have the newest blocks yet.
     const crashed = new TestChain(chain.copy());
     chain.store.close();
     await expectWhole(crashed);
   });
 
-  test('is whole after a kill at any moment, before or after the snapshot is installed', async () => {
+  test('recovers from a kill at any moment, before or after the snapshot is installed', async () => {
     const heights = new Set<number>();
     const killed = await restartsAfterEachCrashPoint(source, await absent(), ({ lagDetector }) =>
       lagDetector.installSnapshot(),
@@ -123,22 +123,25 @@ describe('a member that was away for long', () => {
     await expectWhole(chain);
   });
 
-  test.each(['lacks', 'has'])('has a backup that is whole while it %s the missed blocks', async (what) => {
-    const chain = await absent();
-    const { lagDetector, backfill } = syncInto(chain);
-    await lagDetector.installSnapshot();
-    await goOn(1);
-    await follow(chain);
-    if (what === 'has') backfill.start();
-    await untilTrue(() => backfill.isWhole);
-    const backup = scratchDirectory();
-    await chain.store.allSynced();
-    await copyLedger(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
-    chain.store.close();
-    await expectWhole(new TestChain(backup));
-  });
+  test.each(['lacks', 'has'])(
+    'can be restored from a backup made while it %s the missed blocks',
+    async (what) => {
+      const chain = await absent();
+      const { lagDetector, backfill } = syncInto(chain);
+      await lagDetector.installSnapshot();
+      await goOn(1);
+      await follow(chain);
+      if (what === 'has') backfill.start();
+      await untilTrue(() => backfill.isWhole);
+      const backup = scratchDirectory();
+      await chain.store.allSynced();
+      await copyLedger(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
+      chain.store.close();
+      await expectWhole(new TestChain(backup));
+    },
+  );
 
-  test('drops a waiting transaction that a missed block has', async () => {
+  test('drops a pending transaction that a missed block includes', async () => {
     const chain = await absent();
     expect(chain.application.mempool.admit(transactions.at(-1)!, true).kind).toBe('new');
     await syncInto(chain).lagDetector.installSnapshot();
@@ -146,7 +149,7 @@ describe('a member that was away for long', () => {
     chain.store.close();
   });
 
-  test('tells nobody that his nonce is used while the block with his transaction may be missing', async () => {
+  test('does not report a nonce as used while the block with that transaction may be missing', async () => {
     const chain = await absent();
     const { lagDetector, backfill } = syncInto(chain);
     await lagDetector.installSnapshot();
@@ -189,13 +192,13 @@ describe('a member that was away for long', () => {
       'it is shown other blocks than it missed',
       { tellPast: () => serveBackfill(source.application, encode(2)) },
     ],
-  ])('goes on block by block when %s', async (_name, init) => {
+  ])('replays block by block when %s', async (_name, init) => {
     const chain = await absent();
     expect(await syncInto(chain, init).lagDetector.installSnapshot()).toBe(false);
     await expectUntouched(chain);
   });
 
-  test('takes no state of a chain that does not go on from its own head', async () => {
+  test('refuses a snapshot of a chain that does not extend its own head', async () => {
     const chain = new TestChain();
     await chain.commit();
     await register(chain, 'somebody else');
@@ -204,7 +207,7 @@ describe('a member that was away for long', () => {
     chain.store.close();
   });
 
-  test('takes no state under rules that it does not know, and takes it after an update', async () => {
+  test('refuses a snapshot under unknown rules, and installs it after an upgrade', async () => {
     const newer = new SourceChain();
     await newer.commit();
     const chain = new TestChain();
@@ -218,7 +221,7 @@ describe('a member that was away for long', () => {
     for (const { store } of [chain, newer]) store.close();
   });
 
-  test('notices it while it runs, tries again after a failure, and leaves nothing of that on the disk', async () => {
+  test('notices its lag while running, retries after a failure, and leaves no staged data behind', async () => {
     const chain = await absent();
     const rests: number[] = [];
     const events: string[] = [];
@@ -249,7 +252,7 @@ describe('a member that was away for long', () => {
   });
 });
 
-describe('while it was away an institution joined, and left again', () => {
+describe('a member that missed an institution joining and leaving', () => {
   let changed: SourceChain;
 
   beforeAll(async () => {
@@ -266,20 +269,23 @@ describe('while it was away an institution joined, and left again', () => {
 
   afterAll(() => changed.store.close());
 
-  test.each([1, 7])('it proves both changes to others at once, having left at block %i', async (height) => {
-    const chain = new TestChain();
-    await changed.follow(chain, height);
-    const { lagDetector, backfill } = changed.syncInto(chain);
-    expect(await lagDetector.installSnapshot()).toBe(true);
-    expect(chain.application.changes()).toEqual(changed.application.changes());
-    backfill.start();
-    await untilTrue(() => backfill.isWhole);
-    chain.restart(2);
-    expect(chain.application.head()).toEqual(changed.application.head());
-    chain.store.close();
-  });
+  test.each([1, 7])(
+    'can prove both changes to others at once, having stopped at block %i',
+    async (height) => {
+      const chain = new TestChain();
+      await changed.follow(chain, height);
+      const { lagDetector, backfill } = changed.syncInto(chain);
+      expect(await lagDetector.installSnapshot()).toBe(true);
+      expect(chain.application.changes()).toEqual(changed.application.changes());
+      backfill.start();
+      await untilTrue(() => backfill.isWhole);
+      chain.restart(2);
+      expect(chain.application.head()).toEqual(changed.application.head());
+      chain.store.close();
+    },
+  );
 
-  test('it takes nothing from a member that keeps the changes to itself', async () => {
+  test('refuses a snapshot from a member that omits the changes', async () => {
     const chain = new TestChain();
     const tell: ResponseTamperer = (_peer, said, request) => (isOffer(request) ? said.with(2, {}) : said);
     const { snapshotSync } = changed.syncInto(chain, { tell });
@@ -292,7 +298,7 @@ describe('while it was away an institution joined, and left again', () => {
     chain.store.close();
   });
 
-  test('it keeps no false certificate that comes with the block of a change', async () => {
+  test('does not store a forged certificate that comes with the block of a change', async () => {
     const chain = new TestChain();
     const tellPast = (_peer: Uint8Array, bytes: Uint8Array): Uint8Array => {
       const said = decodePeerMessage(bytes);

@@ -50,14 +50,14 @@ function serve(state: LedgerState) {
   return { time, answer, weight, download };
 }
 
-test('a state of any number of pieces comes in small messages', async () => {
+test('a state with any number of pieces is transferred in small messages', async () => {
   const pieces = byTier(4_000, FLAT_PIECES_MAX + 1);
   const { answer, download } = serve(stateOf(pieces));
   const sizes: number[] = [];
   expect(await download(({ length }) => sizes.push(length))).toBe(pieces);
   expect(sizes.length).toBeGreaterThan(pieces);
   expect(sizes.filter((size) => size > 73_000)).toEqual([]);
-  // An older release is offered only what it can take.
+  // An older release is offered only a state that fits its flat outline.
   expect(answer() === null).toBe(pieces > FLAT_PIECES_MAX);
 });
 

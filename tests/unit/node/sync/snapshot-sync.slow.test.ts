@@ -28,7 +28,7 @@ beforeAll(async () => {
 afterAll(() => source.store.close());
 
 describe('a node without a ledger', () => {
-  test('begins with the state of the others, votes on it, and has the blocks before afterwards', async () => {
+  test('starts from a snapshot, continues from it, and backfills the earlier blocks', async () => {
     const chain = new TestChain();
     const { snapshotSync, backfill, asked, woken } = syncInto(chain);
     await snapshotSync.run();
@@ -54,7 +54,7 @@ describe('a node without a ledger', () => {
     chain.store.close();
   });
 
-  test('goes on after a kill with the pieces that it has', async () => {
+  test('resumes after a kill without fetching the same pieces again', async () => {
     const chain = new TestChain();
     const received: string[] = [];
     const giving =
@@ -74,7 +74,7 @@ describe('a node without a ledger', () => {
     chain.store.close();
   });
 
-  test('takes the state from an older release', async () => {
+  test('installs a snapshot from an older release', async () => {
     const chain = new TestChain();
     await syncInto(chain, {
       tell: (_peer, said, request) => asOlderRelease(said, request),
@@ -95,7 +95,7 @@ describe('a node without a ledger', () => {
     chain.store.close();
   });
 
-  test('is whole after a kill at any moment of its beginning', async () => {
+  test('recovers from a kill at any moment of its first sync', async () => {
     const { height } = source.application;
     const heights = new Set<number>();
     for (const chain of await restartsAfterEachCrashPoint(source, new TestChain(), ({ snapshotSync }) =>
@@ -111,7 +111,7 @@ describe('a node without a ledger', () => {
     expect([...heights]).toEqual([0, height]);
   });
 
-  test('begins with the state as it was offered while blocks go on', async () => {
+  test('installs the offered state even though new blocks are committed meanwhile', async () => {
     const chain = new TestChain();
     let isChanged = false;
     const { height } = source.application;
@@ -132,7 +132,7 @@ describe('a node without a ledger', () => {
   });
 
   test.each(forgedResponses(source))(
-    'is not misled by %s, and takes the state from the next',
+    'is not misled by %s, and gets the snapshot from the next member',
     async (_name, lie) => {
       const chain = new TestChain();
       const tell: ResponseTamperer = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
@@ -144,7 +144,7 @@ describe('a node without a ledger', () => {
     },
   );
 
-  test('begins with the first block where the ledger is small, or nobody has one', async () => {
+  test('replays from the first block when nobody offers a snapshot', async () => {
     const chain = new TestChain();
     const { snapshotSync, asked } = syncInto(chain, { tell: () => null });
     await snapshotSync.run();
@@ -155,7 +155,7 @@ describe('a node without a ledger', () => {
     chain.store.close();
   });
 
-  test('takes older blocks from nobody who changes them', async () => {
+  test('refuses tampered blocks during the backfill', async () => {
     const chain = new TestChain();
     const lies: Uint8Array[] = [];
     const { snapshotSync, backfill } = syncInto(chain, {

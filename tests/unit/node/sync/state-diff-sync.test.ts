@@ -10,7 +10,7 @@ const BLOCKS = 8;
 const REGISTERED = 2;
 const [HONEST, LIAR] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 
-/** Of successive blocks: key, value, key, value. */
+/** For each consecutive block, a list of alternating keys and values. */
 type Told = (Uint8Array | null)[][];
 
 const source = new TestChain();
@@ -29,7 +29,7 @@ beforeAll(async () => {
 
 afterAll(() => source.store.close());
 
-/** A node that takes all blocks of the source, and hears from each peer what `tell` makes of the truth. */
+/** Syncs a node with the source's blocks. `tell` may tamper with each peer's state diffs. */
 async function join(
   tell: (peer: Uint8Array, told: Told) => unknown,
   { peers = [HONEST], newest = BLOCKS + STATE_DIFF_LAG_MIN, from = new TestChain(), through = BLOCKS } = {},
@@ -64,12 +64,12 @@ async function join(
 const truth = (_peer: Uint8Array, told: Told): Told => told;
 
 describe('a node that is far behind', () => {
-  test('has the state of the others without checking what their quorum has checked, also after a restart', async () => {
+  test('reaches the same state without re-executing certified blocks, and keeps it across a restart', async () => {
     const told = await join(truth);
     const executed = await join(truth, { newest: BLOCKS });
     expect(executed.asked).toEqual([]);
     expect([told.executed, executed.executed]).toEqual([0, REGISTERED * (BLOCKS - 1)]);
-    // What is left are the certificates within the blocks.
+    // The remaining signature checks are for the certificates inside the blocks.
     expect(executed.signatures - told.signatures).toBeGreaterThanOrEqual(REGISTERED * (BLOCKS - 1));
     for (const { chain } of [told, executed]) {
       expect(chain.application.state.root).toEqual(source.application.state.root);
@@ -79,7 +79,7 @@ describe('a node that is far behind', () => {
     }
   });
 
-  test('goes on where it was when it was killed on the way', async () => {
+  test('resumes after a kill', async () => {
     const { chain } = await join(truth, { through: 4 });
     chain.restart(3);
     expect(chain.application.height).toBe(4);
@@ -98,17 +98,17 @@ describe('a node that is far behind', () => {
     ['rows of another block', (told) => told.toReversed()],
     ['a key without a value', (told) => told.map((rows) => rows.slice(0, -1))],
     ['something else', () => 'rows'],
-  ])('is not misled by %s, and asks the next', async (_name, lie) => {
+  ])('is not misled by %s, and asks the next peer', async (_name, lie) => {
     const tell = (peer: Uint8Array, told: Told): unknown => (peer === LIAR ? lie(told) : told);
     const { chain, asked, executed } = await join(tell, { peers: [HONEST, LIAR] });
     expect(asked).toEqual([LIAR, HONEST]);
-    // At most the block about which it lied.
+    // At most the block with the false diff is executed.
     expect(executed).toBeLessThanOrEqual(REGISTERED);
     expect(chain.application.state.root).toEqual(source.application.state.root);
     chain.store.close();
   });
 
-  test('executes the blocks when nobody tells', async () => {
+  test('executes the blocks when no peer supplies diffs', async () => {
     const { chain, asked } = await join(() => {
       throw new Error('refused');
     });

@@ -11,7 +11,7 @@ import { silentLogger, TestChain } from '../test-chain.ts';
 
 export const [HONEST, LIAR] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 
-/** An answer as it was decoded: changed on purpose, so of any form. */
+/** A decoded answer, which may have any shape because tests tamper with it. */
 // oxlint-disable-next-line typescript/no-explicit-any
 type DecodedResponse = any;
 export type ResponseTamperer = (peer: Uint8Array, said: DecodedResponse, request: number[]) => unknown;
@@ -21,12 +21,12 @@ interface Peers extends Partial<ConstructorParameters<typeof LagDetector>[0]> {
   readonly peers?: readonly Uint8Array[];
   readonly pieceWeightMax?: number;
   readonly tellPast?: (peer: Uint8Array, said: Uint8Array) => Uint8Array;
-  /** Whenever the node lets others have their turn. */
+  /** Called whenever the node yields to the event loop. */
   readonly onPause?: () => void;
   readonly aheadMs?: () => number;
 }
 
-/** Gives the transaction. */
+/** Registers a patient in a new block, and returns the transaction. */
 export async function register(chain: TestChain, name: string): Promise<Uint8Array> {
   const { publicKeys: keys } = person(name);
   const body = { role: 'patient', home: node('north').id, keys, profile: null } as const;
@@ -36,9 +36,12 @@ export async function register(chain: TestChain, name: string): Promise<Uint8Arr
   return wire;
 }
 
-/** The ledger of the members that stayed. */
+/** The ledger of the members that stayed online. */
 export class SourceChain extends TestChain {
-  /** What another node does with members that give what `tell` makes of the truth. */
+  /**
+   * Creates the sync components of `chain`, with this ledger as its peers. `tell` may tamper with their
+   * answers.
+   */
   readonly syncInto = (chain: TestChain, init: Peers = {}) => {
     const { tell = (_peer, said) => said, tellPast = (_peer, said) => said, peers = [HONEST] } = init;
     const clock = {
@@ -94,7 +97,7 @@ export class SourceChain extends TestChain {
     return { snapshotSync, lagDetector, backfill, asked, woken: () => blocks };
   };
 
-  /** Goes on with the blocks that were made here since. */
+  /** Commits this ledger's newer blocks to `chain`. */
   readonly follow = async (chain: TestChain, height = this.application.height): Promise<void> => {
     for (let at = chain.application.height + 1; at <= height; at += 1) {
       const { block, certificate } = this.application.blockAt(at)!;
