@@ -10,12 +10,12 @@ import { openReadOnly } from './read-only-database.ts';
 import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
-/** Of the chain, before Ctrl-C is heard. */
+/** Ledger blocks that are copied before yielding to the event loop, so that Ctrl-C is noticed. */
 const BLOCKS_AT_ONCE = 16;
 const [CHUNK_BYTES, SECTOR_BYTES] = [1024 * 1024, 4096];
 
 /**
- * A whole copy of a small database that another process may be writing: one moment of it, without its log.
+ * Copies a consistent snapshot of a small database that another process may be writing, without its log.
  * @throws StorageError `write-failed`
  */
 export async function copyDatabase(from: string, to: string): Promise<void> {
@@ -38,8 +38,8 @@ interface LedgerCopyOptions {
 }
 
 /**
- * The same of a ledger, with its blocks in it too. A copy that was broken off goes on: with the blocks of its moment once it has
- * all rows of that, and among the rows if the ledger has not changed.
+ * Copies a consistent snapshot of a ledger, including its blocks, into one database. An interrupted copy
+ * resumes: always once its rows are complete, and before that only if the ledger has not changed.
  * @throws StorageError `write-failed`
  */
 export async function copyLedger(
@@ -67,7 +67,9 @@ export async function copyLedger(
   }
 }
 
-/** The highest block of a copy that `copyLedger` made: read where it lies, whatever its size, and nothing is left beside it. */
+/**
+ * Reads the highest block of a copy that `copyLedger` made. It reads in place, and leaves no files behind.
+ */
 export function readLedgerHead(file: string): StoredBlock | undefined {
   const database = openReadOnly(file, { isAtRest: true });
   try {
@@ -82,7 +84,9 @@ export function readLedgerHead(file: string): StoredBlock | undefined {
   }
 }
 
-/** What is wrong with a database that nobody writes, in SQLite's words; undefined when nothing is. */
+/**
+ * Returns SQLite's description of the damage in a database that nobody is writing; undefined if it is intact.
+ */
 export function checkDatabaseIntegrity(file: string): string | undefined {
   try {
     const database = openReadOnly(file, { isAtRest: true });
@@ -97,7 +101,9 @@ export function checkDatabaseIntegrity(file: string): string | undefined {
   }
 }
 
-/** Size and SHA-256 (hex) of a file; with `to`, of the very bytes that are on the disk there afterwards. */
+/**
+ * Returns a file's size and SHA-256 (hex). With `to`, it also durably copies exactly the hashed bytes there.
+ */
 export async function hashFile(
   path: string,
   {

@@ -14,7 +14,7 @@ import { basename, join } from 'node:path';
 import { InlineSyncBudget, withPreallocation } from './inline-sync.ts';
 import { GroupSync } from './group-sync.ts';
 
-/** A block as it is stored: `changes` are rows as `encodeRows` makes them. */
+/** A stored block. `changes` holds rows encoded by `encodeRows`. */
 export interface ChainEntry {
   readonly height: number;
   readonly block: Uint8Array;
@@ -38,15 +38,16 @@ export const sizeOf = ({ block, certificate, changes }: ChainEntry): number =>
   HEADER_BYTES + block.length + certificate.length + changes.length;
 
 /**
- * Blocks one behind the other, each written once and never changed:
+ * An append-only file of ledger blocks. Each entry has this layout:
  *
  *   offset  bytes
  *        0     16  height, and the lengths of block, certificate and changes, big-endian, 4 bytes each
  *       16     16  SHA-256(name of the file, bytes 0..16, what follows), first 16 bytes
  *       32      n  block, certificate, changes
  *
- * The name is random, so that nothing which somebody puts into a block is ever taken for an entry. What was written since the
- * last sync may be there in part after a crash: the first entry that can not be read ends the file, as in a write-ahead log.
+ * The file's name is random, so that bytes which somebody puts into a block can never pass for an entry. A
+ * crash may leave the writes since the last sync incomplete. The first unreadable entry therefore ends the
+ * file, as in a write-ahead log.
  */
 export class ChainFile {
   readonly path: string;
@@ -54,12 +55,15 @@ export class ChainFile {
   readonly #name: Buffer;
   readonly #sync: GroupSync;
   readonly #wait = new InlineSyncBudget();
-  /** Where the next entry goes; what lies behind is room for it, or the rest of a write that did not end. */
+  /**
+   * Where the next entry goes. Any bytes beyond it are preallocated space or the remains of an interrupted
+   * write.
+   */
   #end = 0;
-  /** Of the file, while only zeros are known to lie behind that: the last write here has ended well. */
+  /** The file's size, if the last write succeeded and so only zeros follow `#end`. */
   #size: number | undefined;
 
-  /** @param flags of `open`: `wx+` makes the file, `r+` and `r` open it */
+  /** @param flags as for `open`: `wx+` creates the file, and `r+` and `r` open it */
   constructor(file: string, flags: 'wx+' | 'r+' | 'r') {
     this.path = file;
     this.#fd = openSync(file, flags, 0o600);
@@ -74,7 +78,7 @@ export class ChainFile {
     return this.#end;
   }
 
-  /** Gives where the entry is, durable after `synced` or `syncNow`. */
+  /** Appends an entry and returns its position. It is durable after `synced` or `syncNow`. */
   append(entry: ChainEntry): number {
     const parts = [entry.block, entry.certificate, entry.changes];
     const bytes = Buffer.concat([new Uint8Array(HEADER_BYTES), ...parts]);
@@ -86,7 +90,8 @@ export class ChainFile {
     const written = withPreallocation(bytes, at, size);
     this.#size = undefined;
     let done = 0;
-    // The room may be cut short: a disk that is nearly full takes the block all the same.
+    // Only the entry must be written in full, so that a nearly full disk still takes the block without the
+    // padding.
     while (done < bytes.length) done += writeSync(this.#fd, written, done, written.length - done, at + done);
     this.#size = Math.max(size, at + done);
     this.#end += bytes.length;
@@ -94,7 +99,7 @@ export class ChainFile {
     return at;
   }
 
-  /** The entry of this height at this place; undefined when there is none, or a damaged one. */
+  /** Reads the entry of this height at this position; undefined if it is missing or damaged. */
   read(at: number, height: number): ChainEntry | undefined {
     const header = Buffer.alloc(HEADER_BYTES);
     if (!this.#fill(header, at) || header.readUInt32BE(0) !== height) return undefined;
@@ -116,7 +121,9 @@ export class ChainFile {
     };
   }
 
-  /** Where these entries are that follow each other from a height on. The next one is appended behind them. */
+  /**
+   * Returns the positions of the consecutive entries from `height` at `at`. The next append goes after them.
+   */
   follow(at: number, height: number): Map<number, number> {
     const found = new Map<number, number>();
     this.#end = at;
@@ -164,7 +171,10 @@ export class ChainFile {
     return true;
   }
 
-  /** One character for each byte. In one call: to set up a hash takes longer than a small block does. */
+  /**
+   * The checksum as a Latin-1 string. It is hashed in one call, because setting up a hash costs more than a
+   * small block.
+   */
   #sumOf(bytes: Uint8Array): string {
     const summed = Buffer.concat([this.#name, bytes.subarray(0, SUM_AT), bytes.subarray(HEADER_BYTES)]);
     return hash('sha256', summed, 'binary').slice(0, HEADER_BYTES - SUM_AT);

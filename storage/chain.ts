@@ -11,22 +11,25 @@ import { STEP_BYTES } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
 /**
- * The blocks of a ledger. They lie in a file beside its database, which has the positions of all but the newest; those of
- * earlier versions, and of a backup, lie in its tables `blocks` and `changes`. A position is written when its block is on the
- * disk, so a block that is not where its position says is damage, and never the trace of a crash. Blocks that came from others
- * without their changes lie in `blocks` as well: after a snapshot the file continues above the snapshot's height.
+ * The blocks of a ledger. They are stored in a file beside the database, which records the positions of all
+ * but the newest. A position is written only once its block is on disk, so a block that is not at its
+ * position is damage, and never the result of a crash.
+ *
+ * Earlier releases and backups keep blocks in the tables `blocks` and `changes` instead. Blocks that were
+ * fetched from other members without their changes are also in `blocks`: after a snapshot, the file continues
+ * above the snapshot's height.
  */
 export class Chain {
   readonly #database: DatabaseSync;
   readonly #directory: string;
   readonly #statements = new Map<string, StatementSync>();
-  /** Made with the first block. */
+  /** Created with the first block. */
   #file: ChainFile | undefined;
   #height: number;
-  /** Of blocks whose positions the database does not have yet, in their order. */
+  /** Positions that are not in the database yet, by height, in order. */
   #newest = new Map<number, number>();
 
-  /** @throws StorageError `read-failed` when the file is gone, or damaged before the newest blocks */
+  /** @throws StorageError `read-failed` if the file is missing, or damaged before the newest blocks */
   constructor(database: DatabaseSync, file: string, mode: 'write' | 'read' = 'write') {
     this.#database = database;
     this.#directory = dirname(file);
@@ -52,12 +55,12 @@ export class Chain {
     this.#file.syncNow();
   }
 
-  /** Of the newest block; 0 on an empty chain. */
+  /** The height of the newest block; 0 for an empty chain. */
   get height(): number {
     return this.#height;
   }
 
-  /** Blocks whose positions the database does not have yet. */
+  /** Number of blocks whose positions are not in the database yet. */
   get unwritten(): number {
     return this.#newest.size;
   }
@@ -86,9 +89,9 @@ export class Chain {
     }
   }
 
-  /** The blocks after a height that changed something, and what: as `encodeRows` made it. */
+  /** The encoded changes of each block above `height` that changed anything. */
   *changesAfter(height: number): Generator<Pick<ChainEntry, 'height' | 'changes'>> {
-    // A statement of its own: two may walk at a time.
+    // The statement is not cached, because two iterations may run at once.
     const changes = this.#database.prepare('SELECT * FROM changes WHERE height > ? ORDER BY height');
     for (const row of changes.iterate(height))
       yield {
@@ -98,7 +101,7 @@ export class Chain {
     for (const entry of this.inFile(height)) if (entry.changes.length > 0) yield entry;
   }
 
-  /** Within a transaction of the caller: puts those blocks from elsewhere that the file does not have. */
+  /** Stores the fetched blocks that the file does not have. Call it within a transaction. */
   put(blocks: Iterable<Omit<ChainEntry, 'changes'>>): void {
     const insert = this.#prepare('INSERT OR REPLACE INTO blocks VALUES (?, ?, ?, ?)');
     for (const { height, block, certificate } of blocks) {
@@ -129,7 +132,7 @@ export class Chain {
     this.#file?.syncNow();
   }
 
-  /** Within a transaction of the caller, after `syncNow`: writes the positions that the database does not have. */
+  /** Writes the pending positions. Call it within a transaction, after `syncNow`. */
   writePositions(): void {
     for (const [height, position] of this.#newest)
       this.#prepare('INSERT OR REPLACE INTO positions VALUES (?, ?, ?)').run(
@@ -137,7 +140,7 @@ export class Chain {
       );
   }
 
-  /** The transaction is there for good. */
+  /** Call it once the transaction of `writePositions` has committed. */
   positionsWritten(): void {
     this.#newest.clear();
   }
@@ -170,7 +173,7 @@ export class Chain {
     return verifyRow(this.#database, table, this.#prepare(`SELECT * FROM ${table} ${clause}`).get(...values));
   }
 
-  /** The file is there before the database says so: after a crash between the two nobody asks for it. */
+  /** Creates the file before the database names it, so that a crash in between leaves only an unused file. */
   #make(): ChainFile {
     const name = `chain-${randomBytes(8).toString('hex')}.log`;
     const file = new ChainFile(join(this.#directory, name), 'wx+');
@@ -187,9 +190,9 @@ export class Chain {
 }
 
 /**
- * Takes the blocks that lie in a file beside the database `from` into `copy`, a copy of it that nobody else has open: then it
- * is whole by itself. A position goes when its block has come, so what was broken off goes on. Says after each block which it
- * was, and which is the last.
+ * Makes `copy`, a copy of the database `from` that nobody else has open, self-contained by importing the
+ * blocks from the chain file. Each position is deleted when its block is imported, so an interrupted import
+ * resumes. Yields each block's height with the last height.
  */
 export function* importChainFile(
   copy: DatabaseSync,
@@ -203,7 +206,8 @@ export function* importChainFile(
   const chain = new Chain(copy, from, 'read');
   try {
     const known = highest('positions');
-    // The file may have gone far since the rows were copied: only those of so many blocks are made again at a start.
+    // The file may have grown since the rows were copied, and start-up restores the rows of only this many
+    // blocks.
     const last = Math.min(chain.height, Math.max(known, highest('blocks')) + BLOCKS_PER_WRITE - 1);
     const next = copy.prepare('SELECT min(height) AS height FROM positions');
     const [block, changes, gone] = [
@@ -224,7 +228,7 @@ export function* importChainFile(
       gone.run(height);
       reached = Math.max(reached, height);
       bytes += entry.block.length + entry.certificate.length + entry.changes.length;
-      // The newest position stays until the end: the blocks without one are found behind it.
+      // The newest position is kept until the end, because the blocks without positions are found after it.
       if (bytes >= stepBytes && height < known) {
         copy.exec('COMMIT; BEGIN');
         bytes = 0;

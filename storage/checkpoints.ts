@@ -1,16 +1,25 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { Worker } from 'node:worker_threads';
 
-/** Of the write-ahead log, before its pages go to their places: each goes there once, however often it was written. */
+/**
+ * Size of the write-ahead log at which a checkpoint starts. Each page is then copied once, however often it
+ * changed.
+ */
 const LOG_BYTES_MAX = 16 * 1024 * 1024;
-/** So much longer, and SQLite does it within a write: when the thread has failed, or can not keep up. */
+/**
+ * At this multiple of the limit, SQLite checkpoints during a write, in case the thread has failed or cannot
+ * keep up.
+ */
 const LONGEST = 4;
-/** What SQLite puts before each page of the log. */
+/** Size of the header before each page in the log. */
 const FRAME_BYTES = 24;
-/** Of pages that whoever empties the log brings to their places himself: some hundredths of a second. */
+/** Maximum bytes that `empty` checkpoints synchronously, which takes a few hundredths of a second. */
 const EMPTIED_BYTES_MAX = 4 * 1024 * 1024;
 
-/** As text, so that the package stays one file. What is written meanwhile has its turn: the log begins anew when nothing is left. */
+/**
+ * The worker's source, inlined so that the package stays one file. It repeats the checkpoint to include
+ * concurrent writes, because the log restarts only when nothing is left in it.
+ */
 const THREAD = `
   const { parentPort, workerData } = require('node:worker_threads');
   const { DatabaseSync } = require('node:sqlite');
@@ -38,8 +47,8 @@ const THREAD = `
 `;
 
 /**
- * Brings the pages of a database's write-ahead log to their places. That waits for the disk, so a thread does it, and whoever
- * writes meanwhile does not notice.
+ * Checkpoints a database's write-ahead log. That waits for the disk, so it runs in a worker thread and does
+ * not delay writers.
  */
 export class Checkpoints {
   readonly #database: DatabaseSync;
@@ -61,19 +70,23 @@ export class Checkpoints {
     database.exec(`PRAGMA journal_size_limit = ${LONGEST * bytesMax}`);
   }
 
-  /** To be called after writes. */
+  /** Starts a checkpoint if one is due. Call it after writes. */
   look(): void {
     const { log, waiting } = this.#bytes();
     if (log >= this.#bytesMax && waiting > 0) this.#begin();
   }
 
-  /** Leaves nothing in the log. @returns false when much is in it, or somebody reads an older moment: to be tried again */
+  /**
+   * Checkpoints and truncates the log.
+   * @returns false if the log is too long or a reader holds an older snapshot; the caller should try again
+   */
   empty(): boolean {
     if (this.#bytes().waiting > EMPTIED_BYTES_MAX) {
       this.#begin();
       return false;
     }
-    // Nothing is to wait for a reader that may take an hour. Blocked, it answers a row that says so, and no error.
+    // Do not wait for a reader, which may take an hour. A blocked checkpoint returns `busy` instead of
+    // throwing.
     const timeoutMs = Number(this.#database.prepare('PRAGMA busy_timeout').get()?.['timeout']);
     this.#database.exec('PRAGMA busy_timeout = 0');
     try {
@@ -83,7 +96,7 @@ export class Checkpoints {
     }
   }
 
-  /** Nobody waits for what is under way: the next to open the database finds it in the log. */
+  /** Abandons a running checkpoint. Its pages stay in the log for whoever opens the database next. */
   close(): void {
     this.#isRunning = true;
     void this.#thread?.terminate();

@@ -10,9 +10,9 @@ import { StorageError } from './storage-error.ts';
 const [SQLITE_BUSY, SQLITE_FULL] = [5, 13];
 
 /**
- * Writes the database of a ledger that nobody has open once more, beside it, and puts that in its place: SQLite uses free pages
- * again but gives none back, and leaves those half empty from which rows went (https://www.sqlite.org/lang_vacuum.html). The
- * ledger is whole at every moment, and what was broken off goes on unless the ledger was opened since.
+ * Compacts a closed ledger's database by copying it and replacing the original. SQLite reuses free pages but
+ * never returns them, and leaves pages half empty after deletions (https://www.sqlite.org/lang_vacuum.html).
+ * The ledger is intact at every moment, and an interrupted run resumes unless the ledger was opened since.
  * @throws StorageError `directory-locked` while a backup reads it; `disk-full`, `write-failed`
  */
 export function* compactDatabase(directory: string, stepBytes?: number): Generator<CopyStep> {
@@ -25,13 +25,16 @@ export function* compactDatabase(directory: string, stepBytes?: number): Generat
   } catch (cause) {
     const code = cause instanceof Error && 'errcode' in cause ? cause.errcode : undefined;
     if (code === SQLITE_BUSY) throw new StorageError('directory-locked', { cause });
-    // The node needs the room more.
+    // Delete the partial copy, because the node needs the disk space.
     removeCopy(copy);
     throw new StorageError(code === SQLITE_FULL ? 'disk-full' : 'write-failed', { cause });
   }
 }
 
-/** A log of the old file must never lie beside the new one. Whoever opens the ledger next begins another. */
+/**
+ * Leaves WAL mode, so that the old file's log cannot end up beside the new file. The next open starts a new
+ * log.
+ */
 function leaveLog(file: string): void {
   using database = new DatabaseSync(file);
   const mode = database.prepare('PRAGMA journal_mode = DELETE').get()?.['journal_mode'];

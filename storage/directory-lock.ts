@@ -8,18 +8,22 @@ const [SQLITE_BUSY, SQLITE_NOTADB] = [5, 26];
 const LOCK_FILE = 'lock.sqlite';
 const HOLDER_FILE = 'lock.holder';
 const HOLDER_TEXT_MAX = 16;
-/** The locks of this process: a database that nothing refers to is closed by the garbage collector, and its lock gone. */
+/**
+ * Keeps this process's locks referenced. The garbage collector would otherwise close a database and release
+ * its lock.
+ */
 const HELD = new Set<DatabaseSync>();
 
 /**
- * Takes the data directory for this process, so that two processes never sign from one journal.
+ * Locks the data directory for this process, so that two processes never sign from one journal.
  *
- * The lock is the file lock that SQLite takes for an exclusive transaction: the system releases it when the process
- * ends in any way, so a lock is never stale and a reused pid cannot be mistaken for the holder. The holder's pid lies
- * beside it as text, only to be named in the error.
+ * The lock is the file lock that SQLite takes for an exclusive transaction. The system releases it however
+ * the process ends, so a lock is never stale and a reused pid cannot be mistaken for the holder. The holder's
+ * pid is written to a separate file, only so that errors can name it.
  *
  * @returns the release function; calling it twice is harmless.
- * @throws StorageError `directory-locked` with fact `pid` (0 when the holder has not written it yet); `write-failed`
+ * @throws StorageError `directory-locked` with fact `pid` (0 when the holder has not written it yet);
+ * `write-failed`
  */
 export function lockDirectory(directory: string): () => void {
   mkdirSync(directory, { recursive: true });
@@ -41,7 +45,7 @@ export function lockDirectory(directory: string): () => void {
   try {
     writeFileSync(holder, `${process.pid}\n`, { mode: 0o600 });
   } catch {
-    // On a full disk the lock holds without its note, and must still be released.
+    // On a full disk the lock works without the pid file, and must still be released.
   }
   return () => {
     if (!HELD.delete(database)) return;
@@ -51,13 +55,15 @@ export function lockDirectory(directory: string): () => void {
   };
 }
 
-/** The process that holds a data directory, as far as its note tells; takes no lock and writes nothing. */
+/**
+ * The process that holds a data directory, according to its pid file. It takes no lock and writes nothing.
+ */
 export function lockHolderPid(directory: string): number | undefined {
   const pid = readPid(join(directory, HOLDER_FILE));
   try {
     return pid > 0 && process.kill(pid, 0) ? pid : undefined;
   } catch (error) {
-    // Of another user: it is there all the same.
+    // EPERM means that the process exists but belongs to another user.
     return error instanceof Error && 'code' in error && error.code === 'EPERM' ? pid : undefined;
   }
 }

@@ -2,14 +2,17 @@ import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { StorageError } from './storage-error.ts';
 
-/** Left for ledger and journal: a node that cannot write these stops. */
+/** Space reserved for the ledger and the journal, because a node that cannot write them stops. */
 export const DISK_RESERVE_BYTES = 512 * 1024 * 1024;
-/** How long one look at the disk counts. */
+/** How long a measurement of the free space is reused. */
 const LOOK_MS = 1_000;
-/** What one more file counts for, so that the reserve is 8,192 of them as well. */
+/** The bytes that one free inode counts as, so that the reserve also covers 8,192 files. */
 const FILE_BYTES = 64 * 1024;
 
-/** Small blocks use up the files (inodes) of a disk before its bytes. One that makes them as needed says that it has none. */
+/**
+ * Free space, limited by free inodes, which small files use up first. A file system with dynamic inodes
+ * reports 0 files.
+ */
 export const availableBytes = ({
   bavail,
   bsize,
@@ -18,7 +21,7 @@ export const availableBytes = ({
 }: Pick<StatsFs, 'bavail' | 'bsize' | 'files' | 'ffree'>): number =>
   Math.min(bavail * bsize, files === 0 ? Number.POSITIVE_INFINITY : ffree * FILE_BYTES);
 
-/** Refuses uploads before the disk is full, so that what was agreed can always be written. */
+/** Refuses uploads before the disk is full, so that committed blocks can always be written. */
 export class DiskSpace {
   readonly #directory: string;
   readonly #reserveBytes: number;

@@ -34,9 +34,9 @@ export interface Block {
 }
 
 export interface BlockstoreOptions extends PackSetOptions {
-  /** Hears how many blocks of an earlier release have been moved into packs so far. */
+  /** Called with the number of blocks of an earlier release that have been moved into packs so far. */
   readonly onMigration?: (blocks: number) => void;
-  /** Hears of every `put` that the disk has failed. */
+  /** Called for every `put` that fails because of the disk. */
   readonly onWriteFailure?: (error: unknown) => void;
 }
 
@@ -158,7 +158,10 @@ export class DurableBlockstore extends BaseBlockstore {
     return this.isErased(cid) ? undefined : await this.findEvenErased(cid);
   }
 
-  /** As `find`, for retention: an erased header that is not deleted yet names the blocks that go with it. */
+  /**
+   * As `find`, but for retention, which needs an erased header to find the blocks that must be deleted with
+   * it.
+   */
   async findEvenErased(cid: CID): Promise<Uint8Array | undefined> {
     const key = keyOf(cid);
     return (await this.#store.find(key)) ?? this.#legacy?.find(key);

@@ -2,8 +2,8 @@ import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs';
 import { StorageError } from './storage-error.ts';
 
 /**
- * Brings a file to the disk while the process goes on with other work. Calls made while that runs share the next one. Once a
- * sync has failed, all do: nobody knows what the disk holds.
+ * Syncs a file without blocking the process. Calls made during a sync share the next one. After one sync
+ * fails, all later ones fail too, because the disk's contents are then unknown.
  */
 export class GroupSync {
   readonly #file: string;
@@ -15,13 +15,13 @@ export class GroupSync {
   #synced = 0;
   #failure: StorageError | undefined;
 
-  /** @param before writes what is to be synced, once for all calls that share a sync */
+  /** @param before writes the data to be synced, once for all calls that share a sync */
   constructor(file: string, before: () => void = () => undefined) {
     this.#file = file;
     this.#before = before;
   }
 
-  /** To be called after each write that is not synced by itself. */
+  /** Call it after each write that is not already synced. */
   wrote(): void {
     this.#written += 1;
   }
@@ -45,7 +45,7 @@ export class GroupSync {
     return this.#next;
   }
 
-  /** As `sync`, while the process waits. */
+  /** As `sync`, but blocking. */
   now(): void {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.isDone) return;
@@ -57,7 +57,7 @@ export class GroupSync {
     this.#synced = this.#written;
   }
 
-  /** After what is under way. */
+  /** Closes the file once any running sync has finished. */
   close(): void {
     const end = (): void => {
       if (this.#fd !== undefined) closeSync(this.#fd);
@@ -79,7 +79,7 @@ export class GroupSync {
     this.#synced = Math.max(this.#synced, written);
   }
 
-  /** Windows syncs only what may be written. */
+  /** Opens the file for writing, because Windows cannot sync a read-only handle. */
   #open(): number {
     return (this.#fd ??= openSync(this.#file, 'r+'));
   }

@@ -2,7 +2,7 @@ import { createHash, hash } from 'node:crypto';
 import { StorageError } from './storage-error.ts';
 
 /**
- * A journal file is a row of groups. A group is what one data sync made durable:
+ * A journal file is a sequence of groups. A group holds the records that one sync made durable:
  *
  *   offset  bytes
  *        0      4  magic "PHRJ"
@@ -10,22 +10,26 @@ import { StorageError } from './storage-error.ts';
  *       12      4  payload length in bytes, big-endian
  *       16      8  SHA-256(sequence, payload), first 8 bytes
  *       24      8  SHA-256(bytes 0..24), first 8 bytes
- *       32      n  payload: records, each a 4-byte big-endian length and its bytes, and filling bytes FF up to the end
- *                  of the page; the first release did not fill
+ *       32      n  payload: records, each a 4-byte big-endian length and its bytes, and padding bytes FF up to the end
+ *                  of the page; the first release did not pad
  *
- * So each group begins on a page of its own: a sync writes no page that it need not, and none that holds earlier votes.
- * Behind the last group may lie zeros, as room for the next.
- * A group is written only after the one before it is synced. So an unreadable group that something readable follows
- * was durable once and is damage; an unreadable last group may be a write that a crash cut short.
+ * Each group therefore starts on its own page, so a sync writes no more pages than it must, and none that
+ * holds earlier votes. Preallocated zeros may follow the last group.
+ *
+ * A group is written only after the previous one is synced. An unreadable group that is followed by a readable
+ * one was therefore durable once, and is damage. An unreadable last group may be a write that a crash cut short.
  */
 export const GROUP_HEADER_BYTES = 32;
 const MAGIC = Buffer.from('PHRJ');
 const SUM_BYTES = 8;
-/** What systems write at once, however little of it has changed. */
+/** The unit in which the system writes, however little of it has changed. */
 export const JOURNAL_PAGE_BYTES = 4096;
-/** No record is so long. Not zeros: those say that a sector was never written. */
+/**
+ * Padding, which no record length can equal. Zeros are not used, because they mark a sector that was never
+ * written.
+ */
 const FILLING = 0xffffffff;
-/** Disks write sectors of at least this size whole; one never written reads as zeros in a fresh file. */
+/** Disks write sectors of at least this size atomically. An unwritten one reads as zeros in a new file. */
 const SECTOR_BYTES = 512;
 
 export interface JournalScan {
@@ -35,7 +39,10 @@ export interface JournalScan {
   readonly groups: number;
 }
 
-/** One group as it goes to the disk at `position` of the file. @param sequence 1 for the first group of a file */
+/**
+ * Encodes one group, to be written at `position` in the file.
+ * @param sequence 1 for the first group of a file
+ */
 export function encodeGroup(sequence: number, records: readonly Uint8Array[], position: number): Uint8Array {
   const bytes = records.reduce((sum, record) => sum + 4 + record.byteLength, GROUP_HEADER_BYTES);
   const end = Math.ceil((position + bytes) / JOURNAL_PAGE_BYTES) * JOURNAL_PAGE_BYTES;
@@ -47,7 +54,7 @@ export function encodeGroup(sequence: number, records: readonly Uint8Array[], po
     group.set(record, offset);
     offset += record.byteLength;
   }
-  // The sequence stands before the payload for a moment, so that both are hashed in one call.
+  // The sequence is placed just before the payload for now, so that both can be hashed in one call.
   group.writeBigUInt64BE(BigInt(sequence), GROUP_HEADER_BYTES - 8);
   group.write(sum(group.subarray(GROUP_HEADER_BYTES - 8)), 16, 'latin1');
   group.set(MAGIC, 0);
@@ -91,7 +98,7 @@ function groupEnd(file: Buffer, offset: number, sequence: number): number | unde
   return expected.equals(file.subarray(offset + 16, offset + 24)) ? end : undefined;
 }
 
-/** Sequence of a group header with a right checksum at `offset`, or undefined. */
+/** The sequence in the group header at `offset`; undefined unless the header's checksum is valid. */
 function headerSequence(file: Buffer, offset: number): number | undefined {
   if (offset + GROUP_HEADER_BYTES > file.byteLength) return undefined;
   if (!file.subarray(offset, offset + 4).equals(MAGIC)) return undefined;
@@ -111,13 +118,13 @@ function isTorn(file: Buffer, offset: number, sequence: number): boolean {
   if (headerSequence(file, offset) === sequence) {
     const end = offset + GROUP_HEADER_BYTES + file.readUInt32BE(offset + 12);
     if (end > file.byteLength) return true;
-    // One group is one write: nothing can lie behind the last one.
+    // A group is one write, so nothing can follow a torn one.
     if (end < file.byteLength) return false;
   }
   return hasZeroSector(file, offset);
 }
 
-/** Up to the last sector that was written: the zeros behind it say nothing of the group before them. */
+/** Cuts off the zeros after the last written sector, which say nothing about the group before them. */
 function withoutPreallocation(file: Buffer): Buffer {
   const written = file.findLastIndex((byte) => byte !== 0) + 1;
   return file.subarray(0, Math.ceil(written / SECTOR_BYTES) * SECTOR_BYTES);
@@ -143,7 +150,7 @@ function hasZeroSector(file: Buffer, offset: number): boolean {
 function splitRecords(payload: Buffer, groupOffset: number): Uint8Array[] {
   const records: Uint8Array[] = [];
   let offset = 0;
-  // Fewer bytes than a length has are filling as well.
+  // Fewer than four remaining bytes are padding too.
   while (offset + 4 <= payload.byteLength && payload.readUInt32BE(offset) !== FILLING) {
     const start = offset + 4;
     const end = start + payload.readUInt32BE(offset);
@@ -159,7 +166,7 @@ function payloadSum(sequence: Uint8Array, payload: Uint8Array): Buffer {
   return createHash('sha256').update(sequence).update(payload).digest().subarray(0, SUM_BYTES);
 }
 
-/** One character for each byte. */
+/** The checksum as a Latin-1 string. */
 function sum(bytes: Uint8Array): string {
   return hash('sha256', bytes, 'binary').slice(0, SUM_BYTES);
 }

@@ -22,13 +22,13 @@ import { StorageError } from './storage-error.ts';
 /** Largest record, in bytes: a proposal with its justification fits. */
 export const JOURNAL_RECORD_BYTES_MAX = 32 * 1024 * 1024;
 
-/** Linux can write and sync in one call: one trip to another thread and back, not two. */
+/** Linux can write and sync in one call, which saves a round trip to another thread. */
 const DSYNC = process.platform === 'linux' ? constants.O_DSYNC : 0;
 
 export const JOURNAL_FILE = 'journal.log';
 const REWRITE_FILE = 'journal.rewrite';
 
-/** What the journal asks of the disk; a test passes one that fails. */
+/** The disk operations that the journal needs. Tests pass a disk that fails. */
 export interface JournalDisk {
   /** Writes all of `bytes` at `position`. */
   write(fd: number, bytes: Uint8Array, position: number): Promise<void>;
@@ -36,7 +36,9 @@ export interface JournalDisk {
   datasync(fd: number): Promise<void>;
 }
 
-/** The write-ahead log of consensus: what is synced here before it is sent is known after any crash. */
+/**
+ * The write-ahead log of consensus. A message that is synced here before it is sent is known after any crash.
+ */
 export interface Journal {
   /** Adds a record (copied) to the open group; not durable before a later `sync` resolves. */
   append(record: Uint8Array): void;
@@ -49,11 +51,11 @@ export interface Journal {
   /** The durable records, oldest first. */
   replay(): Iterable<Uint8Array>;
   /**
-   * Replaces everything appended before the call by `records`, in one step that a crash either did or did not.
-   * Records appended after the call follow them.
+   * Atomically replaces everything appended before the call with `records`. Records appended after the call
+   * follow them.
    */
   rewrite(records: Iterable<Uint8Array>): Promise<void>;
-  /** Bytes on the disk; a caller rewrites when it grows. */
+  /** Size on disk, from which the caller decides when to rewrite. */
   readonly bytes: number;
   close(): Promise<void>;
 }
@@ -70,10 +72,10 @@ interface Group {
 class GroupJournal implements Journal {
   readonly #directory: string;
   readonly #disk: JournalDisk;
-  /** Undefined while the file is replaced, and for good when that failed. */
+  /** Undefined while the file is being replaced, and permanently if that failed. */
   #fd: number | undefined;
   #bytes: number;
-  /** Of the file: behind its groups lie zeros. */
+  /** The file's size, including the preallocated zeros after its groups. */
   #size: number;
   #sequence: number;
   #group: Group = newGroup();
@@ -172,7 +174,7 @@ class GroupJournal implements Journal {
   async #replace(records: readonly Uint8Array[]): Promise<void> {
     const bytes = records.length === 0 ? new Uint8Array(0) : encodeGroup(1, records, 0);
     const path = join(this.#directory, JOURNAL_FILE);
-    // Windows lets nobody rename over a file that is open.
+    // Windows cannot rename over an open file.
     this.#release();
     await replaceFile(path, join(this.#directory, REWRITE_FILE), bytes);
     this.#fd = openSync(path, constants.O_RDWR | DSYNC);
@@ -192,7 +194,7 @@ class GroupJournal implements Journal {
 }
 
 /**
- * Opens the journal under `directory`, made when absent. A torn tail is cut off; see journal-format.ts for what counts.
+ * Opens or creates the journal in `directory`, and cuts off a torn tail (see journal-format.ts).
  * @throws StorageError `journal-corrupt` | `read-failed`
  */
 export function openJournal(directory: string, options: JournalOptions = {}): Journal {

@@ -9,7 +9,10 @@ import { CHECKED_TABLES, verifyRow, verifyRowCount, type CheckedTable } from './
 import { StateRows } from './state-rows.ts';
 import { StorageError } from './storage-error.ts';
 
-/** A read-only view of a ledger that its node may be writing. The height is that of the opening; rows may be newer. */
+/**
+ * A read-only view of a ledger that its node may be writing. The height is fixed when it is opened; rows may
+ * be newer.
+ */
 export interface LedgerReader
   extends Pick<LedgerStore, 'blockAt' | 'get' | 'range' | 'stateRows'>, Disposable {
   readonly height: number;

@@ -3,26 +3,39 @@ import { CHECKED_TABLES, checksumOf } from './row-checksum.ts';
 import { StorageError } from './storage-error.ts';
 
 export const DATABASE_FILE = 'ledger.sqlite';
-/** The same rows without free pages, until they are all there. */
+/** The compacted copy of the database, while it is being written. */
 export const COMPACTED_FILE = 'compacted.sqlite';
-/** Blocks after which their positions, and rows that nobody waits for, are written: what one block makes the next mostly replaces. */
+/**
+ * Maximum blocks between writes of positions and deferred rows. The next block usually replaces a block's
+ * rows.
+ */
 export const BLOCKS_PER_WRITE = 16;
 
 /**
- * Whether a node does its chores before the block of this height. The same at every node: a quorum waits for its slowest member,
- * so four that pause together hold up one block, and four that pause in turn hold up four.
+ * Whether a node does its maintenance before the block of this height. It is the same on every node, because
+ * a quorum waits for its slowest member: four nodes that pause together delay one block, but in turn they
+ * delay four.
  */
 export const isMaintenanceHeight = (height: number): boolean => height % (BLOCKS_PER_WRITE - 1) === 0;
 
-/** Rows are small and lie all over the file by their hashes, so each costs a page: pages are small. */
+/**
+ * Pages are small, because rows are small and scattered by their hashes, so that each write dirties a whole
+ * page.
+ */
 export const PAGE_BYTES = 1024;
-/** Of a database whose pages are made smaller: some seconds. A larger one keeps them. */
+/**
+ * Largest database whose page size is migrated, which takes a few seconds. A larger one keeps its page size.
+ */
 const REPAGED_BYTES_MAX = 1024 ** 3;
 
-/** Version of the tables below, kept in `PRAGMA user_version`; a store of another version is refused, not guessed at. */
+/**
+ * The schema version, kept in `PRAGMA user_version`. Older stores are migrated, and newer ones are refused.
+ */
 export const LEDGER_SCHEMA_VERSION = 5;
 
-/** What the first release made. New rows of `state` and `transactions` lie elsewhere; those that are here stay. */
+/**
+ * The first release's tables. New state and transaction rows are stored elsewhere, but existing ones stay.
+ */
 const FIRST_SCHEMA = `
   CREATE TABLE blocks (height INTEGER PRIMARY KEY, block BLOB NOT NULL, certificate BLOB NOT NULL) STRICT;
   CREATE TABLE transactions (
@@ -34,21 +47,24 @@ const FIRST_SCHEMA = `
   ) STRICT, WITHOUT ROWID;
 `;
 /**
- * The state is read from its pages, which are made of these rows: so they are kept as they came, one behind the other. `recent`
- * is the log of private rows.
+ * `changes` keeps each block's state rows in order. The state is read from pages, which are built from these
+ * rows. `recent` is the log of private rows.
  */
 const SECOND_SCHEMA = `
   CREATE TABLE changes (height INTEGER PRIMARY KEY, rows BLOB NOT NULL) STRICT;
   CREATE TABLE recent (number INTEGER PRIMARY KEY, rows BLOB NOT NULL) STRICT;
 `;
 
-/** Newer blocks, with what they change, lie in a file beside the database: each is written once there, and twice here. */
+/**
+ * Newer blocks and their changes are in a file beside the database, where each is written once instead of
+ * twice.
+ */
 const THIRD_SCHEMA = `
   CREATE TABLE chain_file (name TEXT NOT NULL) STRICT;
   CREATE TABLE positions (height INTEGER PRIMARY KEY, position INTEGER NOT NULL) STRICT;
 `;
 
-/** A state of others gathers in `coming`; once it has taken the place of `state`, `base` has its height. */
+/** A snapshot is staged in `coming`. Once it has replaced `state`, `base` has its height. */
 const FOURTH_SCHEMA = `
   CREATE TABLE coming (key BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
   CREATE TABLE base (height INTEGER NOT NULL) STRICT;
@@ -73,16 +89,19 @@ export const MIGRATIONS = [FIRST_SCHEMA, SECOND_SCHEMA, THIRD_SCHEMA, FOURTH_SCH
 export const schemaVersionOf = (database: DatabaseSync): number =>
   Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
 
-/** The first release had pages of 4096 bytes. All or nothing after any crash, and again at the next start when it did not go. */
+/**
+ * Shrinks the first release's 4096-byte pages. It is atomic across a crash, and is retried at the next start
+ * if it fails.
+ */
 export function migratePageSize(database: DatabaseSync): void {
   const one = (name: string): number => Number(database.prepare(`PRAGMA ${name}`).get()?.[name]);
   const pageBytes = one('page_size');
   if (pageBytes === PAGE_BYTES || one('page_count') * pageBytes > REPAGED_BYTES_MAX) return;
   try {
-    // Pages have one size as long as there is a write-ahead log.
+    // The page size cannot be changed in WAL mode.
     database.exec(`PRAGMA journal_mode = DELETE; PRAGMA page_size = ${PAGE_BYTES}; VACUUM`);
   } catch {
-    // Somebody reads it, or the disk has no room for a copy: it works as it is.
+    // Somebody is reading the database, or the disk has no room for a copy. The old page size still works.
   } finally {
     database.exec('PRAGMA journal_mode = WAL');
   }
@@ -94,7 +113,7 @@ export function migrate(database: DatabaseSync): void {
   if (version < 0 || version > LEDGER_SCHEMA_VERSION)
     throw new StorageError('schema-unknown', { facts: { version, known: LEDGER_SCHEMA_VERSION } });
   database.function('checksum_of', { varargs: true }, checksumOf);
-  // One transaction, the version with it: a crash leaves either no tables or all.
+  // One transaction that includes the version, so that a crash leaves all of the migration or none of it.
   const tables = MIGRATIONS.slice(version).join('');
   database.exec(`BEGIN IMMEDIATE; ${tables} PRAGMA user_version = ${LEDGER_SCHEMA_VERSION}; COMMIT;`);
 }

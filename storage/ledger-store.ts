@@ -25,7 +25,7 @@ import { STATE_NAMESPACE, StateRows, type StateRow } from './state-rows.ts';
 import { StorageError } from './storage-error.ts';
 
 const BUSY_TIMEOUT_MS = 5_000;
-/** With a block lies as well where its transactions are, for `findTransaction`: hash -> u32 height | u32 position. */
+/** hash -> u32 height | u32 position, for `findTransaction`. These rows are also stored with each block. */
 const PLACES = 'transaction-places';
 
 export type StoredBlock = Pick<ChainEntry, 'height' | 'block' | 'certificate'>;
@@ -38,23 +38,25 @@ export interface LedgerCommit extends StoredBlock {
 }
 
 /**
- * Chain, state and this node's own small rows, in an SQLite database and a file of blocks beside it. All calls but `synced`
- * are synchronous, and what they wrote is on the disk when they return (WAL journal, `synchronous=FULL`), if they do not say
- * otherwise. No row is on the disk before the blocks that were committed before it.
+ * The chain, the state and this node's private rows, in an SQLite database and a file of blocks beside it.
+ * All methods except `synced` and `allSynced` are synchronous. Unless they say otherwise, their writes are
+ * durable when they return (WAL journal, `synchronous=FULL`). No row reaches the disk before the blocks that
+ * were committed before it.
  */
 export interface LedgerStore {
   /** The highest block, or undefined on an empty chain. */
   head(): StoredBlock | undefined;
   /**
-   * Block, certificate, state rows and transaction index: all or nothing after any crash. They are on the disk when `synced`
-   * has resolved, so that nothing else waits for it.
-   * @throws StorageError `height-out-of-order` unless `height` is the head's plus one (1 on an empty chain); `write-failed`
+   * Stores the block, certificate, state rows and transaction index, atomically across a crash. They are
+   * durable only once `synced` resolves, so that the sync need not block other work.
+   * @throws StorageError `height-out-of-order` unless `height` is the head's plus one (1 on an empty chain);
+   * `write-failed`
    */
   commit(commit: LedgerCommit): void;
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /**
-   * Puts blocks of others, up to the head, on the disk with the next `write`.
-   * @throws StorageError `height-out-of-order` for one above the head; `write-failed`
+   * Stores backfilled blocks at or below the head. They become durable with the next `write`.
+   * @throws StorageError `height-out-of-order` for a block above the head; `write-failed`
    */
   putBlocks(blocks: readonly Omit<LedgerCommit, 'changes'>[]): void;
   readonly stagedSnapshot: StagedSnapshot;
@@ -66,26 +68,32 @@ export interface LedgerStore {
   installSnapshot(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void;
   findTransaction(hash: Uint8Array): { height: number; index: number } | undefined;
   readonly stateRows: StateRows;
-  /** The state in pages, made from its rows and kept beside them: opened when first asked for, closed with the store. */
+  /**
+   * The state's pages, which are built from its rows. They are opened on first use and closed with the store.
+   */
   pages(): StatePages;
   /** Writes a row that is private to this node, in a namespace such as 'evidence'. See also node/ledger/local-rows.ts. */
   put(namespace: string, key: Uint8Array, value: Uint8Array): void;
   get(namespace: string, key: Uint8Array): Uint8Array | undefined;
   delete(namespace: string, key: Uint8Array): void;
-  /** Sets rows, or removes them with null, all in one transaction: one wait for the disk, not one a row. */
+  /** Sets rows, or removes them with null, in one transaction and so with one disk sync. */
   update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
-  /** As `update` over several namespaces: all or nothing after any crash. */
+  /** As `update`, over several namespaces. It is atomic across a crash. */
   write(rows: Iterable<PrivateRow>): void;
   /**
-   * As `write`, without waiting for the disk: the rows are there at once, and reach the disk together, with the next `write`
-   * or some blocks later. For what is found again from the chain, or was promised to nobody.
+   * As `write`, without waiting for the disk. The rows are readable at once, and reach the disk together with
+   * the next `write` or a few blocks later. Use it for data that can be derived from the chain again or was
+   * promised to nobody.
    */
   writeSoon(rows: Iterable<PrivateRow>): void;
-  /** Goes up when rows of `writeSoon` were written: what it showed while this stood still reaches the disk in one step. */
+  /**
+   * Increases whenever deferred rows are written. Rows deferred while it has one value reach the disk
+   * atomically.
+   */
   readonly timesWritten: number;
-  /** Resolves when every commit and `write` before is on the disk. @throws StorageError `write-failed` */
+  /** Resolves when all earlier commits and writes are on disk. @throws StorageError `write-failed` */
   synced(): Promise<void>;
-  /** As `synced`, with what `writeSoon` showed before. */
+  /** As `synced`, and also for earlier calls of `writeSoon`. */
   allSynced(): Promise<void>;
   /** The rows of a namespace, in key order. */
   list(namespace: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
@@ -97,18 +105,19 @@ export interface LedgerStore {
     from?: Uint8Array,
   ): [key: Uint8Array, value: Uint8Array][];
   /**
-   * Brings private rows that were deleted off the disk as well: freed pages are overwritten (`secure_delete`), and both logs,
-   * that of the rows and the write-ahead log, are left without the old ones.
-   * @returns false when much is left to be done, or somebody reads an older moment of the database, as a backup does: to be tried again
+   * Removes deleted private rows from the disk too. Freed pages are overwritten (`secure_delete`), and both
+   * the row log and the write-ahead log are emptied.
+   * @returns false if much work remains or a reader, such as a backup, holds an older snapshot; the caller
+   * should try again
    */
   scrub(): boolean;
   close(): void;
 }
 
 export interface LedgerStoreInit {
-  /** Hears of damage before the call that met it throws. */
+  /** Called when damage is found, before the call that found it throws. */
   readonly onDamage?: DamageListener;
-  /** Bounds that a test makes small. */
+  /** Limits that tests can lower. */
   readonly rowLogBytesMax?: number;
   readonly logBytesMax?: number;
 }
@@ -123,7 +132,7 @@ class SqliteLedgerStore implements LedgerStore {
   readonly #log: GroupSync;
   readonly #checkpoints: Checkpoints;
   readonly #statements = new Map<string, StatementSync>();
-  /** The first release kept the places of transactions in a table, to which nothing is added any more. */
+  /** Whether the first release's `transactions` table has rows. Nothing is added to it any more. */
   readonly #hasFirstPlaces: boolean;
   readonly #onDamage: DamageListener | undefined;
   #pages: StatePages | undefined;
@@ -137,7 +146,7 @@ class SqliteLedgerStore implements LedgerStore {
     this.stateRows = new StateRows(database, this.#chain);
     this.stagedSnapshot = new StagedSnapshot(database, this.#directory, (change) => this.#unsynced(change));
     this.#rows = new PrivateRows(database, init.rowLogBytesMax);
-    // Written once for all who wait for the same sync. `close` has written everything.
+    // Deferred rows are written once for all callers that share a sync. After `close`, none are left.
     this.#log = new GroupSync(`${file}-wal`, () => {
       if (this.#open) this.#unsynced(() => this.#rows.write([]));
     });
@@ -157,7 +166,8 @@ class SqliteLedgerStore implements LedgerStore {
     if (commit.height !== expected) {
       throw new StorageError('height-out-of-order', { facts: { expected, height: commit.height } });
     }
-    // Before the block, which is not on the disk yet. Of a young ledger at once: by its rows a lost part of the disk is noticed.
+    // Flush before appending the block, which is not on disk yet. A young ledger flushes with every block,
+    // because its rows are needed to detect a lost part of the disk.
     const isDue = expected <= BLOCKS_PER_WRITE || isMaintenanceHeight(expected);
     if (isDue || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
       this.#unsynced(() => this.#rows.write([]));
@@ -178,7 +188,7 @@ class SqliteLedgerStore implements LedgerStore {
   putBlocks(blocks: readonly Omit<LedgerCommit, 'changes'>[]): void {
     const above = blocks.find((block) => block.height > this.#chain.height);
     if (above) throw new StorageError('height-out-of-order', { facts: { height: above.height } });
-    // What is below the head can be had again.
+    // No sync is needed, because blocks below the head can be fetched again.
     this.#unsynced(() => this.#chain.put(blocks));
     for (const { height, transactions = [] } of blocks) this.writeSoon(placesOf(height, transactions));
   }
@@ -250,7 +260,7 @@ class SqliteLedgerStore implements LedgerStore {
   }
 
   async allSynced(): Promise<void> {
-    // The blocks first: the process would stand still for them when the rows are written.
+    // Sync the blocks first. Otherwise, writing the rows would block the process to sync them.
     await this.synced();
     await this.#log.sync();
   }
@@ -283,7 +293,7 @@ class SqliteLedgerStore implements LedgerStore {
     try {
       this.write([]);
     } catch {
-      // Rows that nobody waits for may be lost.
+      // Deferred rows may be lost.
     }
     this.#open = false;
     this.#log.close();
@@ -300,7 +310,10 @@ class SqliteLedgerStore implements LedgerStore {
     return { height, block, certificate, changes: encodeRows([...rows, ...places]) };
   }
 
-  /** A crash may have taken the private rows of the newest blocks: where their transactions are stands with the blocks as well. */
+  /**
+   * Restores the transaction index of the newest blocks, which a crash may have lost, from the copy in each
+   * block's entry.
+   */
   #restorePlaces(): void {
     const { height, unwritten } = this.#chain;
     for (let at = Math.max(1, height - Math.max(unwritten, BLOCKS_PER_WRITE)); at <= height; at += 1) {
@@ -320,7 +333,7 @@ class SqliteLedgerStore implements LedgerStore {
     }
   }
 
-  /** All of it is on the disk when this returns, or nothing after any crash. */
+  /** Runs a transaction that is atomic across a crash, and durable when this returns. */
   #write(change: () => void): void {
     this.#assertOpen();
     let isCommitted = false;
@@ -338,7 +351,7 @@ class SqliteLedgerStore implements LedgerStore {
     this.#checkpoints.look();
   }
 
-  /** The write-ahead log is written in order: a crash takes the end of it and nothing before. */
+  /** Commits without a sync. The write-ahead log is written in order, so a crash loses only its end. */
   #unsynced(change: () => void): void {
     this.#assertOpen();
     this.#database.exec('PRAGMA synchronous = NORMAL');
@@ -383,14 +396,14 @@ const placesOf = (height: number, transactions: readonly Uint8Array[]): PrivateR
   });
 
 /**
- * Opens the ledger database under `directory`, made when absent.
+ * Opens or creates the ledger database in `directory`.
  * @throws StorageError `schema-unknown` | `read-failed`
  */
 export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): LedgerStore {
   mkdirSync(directory, { recursive: true });
-  // A compaction that was broken off is of no use from here on, and would keep rows that are erased.
+  // An interrupted compaction cannot resume once the ledger is opened, and its copy would keep erased rows.
   removeCopy(join(directory, COMPACTED_FILE));
-  // Whoever opens or closes it beside this process, a backup or a check, holds it alone for a moment.
+  // The timeout is for a backup or check, which briefly locks the database when it opens or closes it.
   const file = join(directory, DATABASE_FILE);
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
   try {

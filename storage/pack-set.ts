@@ -24,7 +24,10 @@ export interface PackSetOptions extends PackOptions {
    */
   readonly mode?: 'live' | 'archive' | 'read';
   readonly onDamage?: DamageListener;
-  /** Whether a block, by the SHA-256 of its bytes, was erased: it is neither taken nor given any more. Default: none. */
+  /**
+   * Whether the block with this SHA-256 was erased, so that it is neither stored nor served. Default: none
+   * is.
+   */
   readonly isErased?: (digest: Uint8Array, offered?: Uint8Array) => boolean;
   /** A pack is closed once it has reached this size. Default: 32 MiB. */
   readonly packBytesMax?: number;
@@ -43,7 +46,8 @@ export const isAt = (copy: Copy | undefined, pack: Pack, offset: number): boolea
 /**
  * The packs of a store with their index. The caller runs one change at a time. Two invariants hold:
  *
- * - Packs and tombstones are the truth. They reach the disk before the index changes, so it can always be rebuilt.
+ * - Packs and tombstones are the source of truth. They reach the disk before the index changes, so it can
+ *   always be rebuilt.
  * - A block has at most one copy without a tombstone, so deleting that copy leaves no other behind.
  */
 export class PackSet {

@@ -13,7 +13,7 @@ interface Write {
   readonly block: PackBlock;
   /** A copy that does not count, because it could not be read. */
   readonly unreadable?: Copy;
-  /** Asked when the write has its turn, so that it cannot undo an erasure that came meanwhile. */
+  /** Checked just before the write, so that it cannot undo an erasure that happened meanwhile. */
   readonly isRefused?: () => boolean;
   outcome?: 'written' | 'refused' | Copy;
 }
@@ -23,7 +23,7 @@ export class PackStore {
   readonly directory: string;
   readonly options: PackSetOptions;
   readonly #queue = new KeyedQueue();
-  /** Ids of packs that a reader has looked for in vain. */
+  /** Ids of packs that a reader has failed to find. */
   readonly #missing = new Set<number>();
   #set: PackSet | undefined;
   #group: { readonly writes: Write[]; readonly done: Promise<void> } | undefined;
@@ -103,7 +103,7 @@ export class PackStore {
       try {
         await (data === undefined ? this.forget(copy.pack) : this.#discard(copy));
       } catch {
-        // The disk takes no tombstone. The block is lost all the same.
+        // The tombstone could not be written, but the block is lost either way.
         return undefined;
       }
     }

@@ -11,7 +11,7 @@ import { compareBytes, DOMAIN, hash } from '#crypto';
  */
 export function placement(key: Uint8Array, nodes: readonly Uint8Array[], r: number): Uint8Array[] {
   const weighed = nodes.map((node) => ({ node, weight: hash(DOMAIN.placement, key, node) }));
-  // Equal weights mean equal ids; the order of ids then keeps the result independent of the order of the list.
+  // Ties are broken by id, so that the result does not depend on the order of the list.
   weighed.sort((a, b) => compareBytes(b.weight, a.weight) || compareBytes(a.node, b.node));
   return weighed.slice(0, Math.max(0, r)).map(({ node }) => node);
 }

@@ -3,21 +3,27 @@ import { verifyRow, verifyRowCount, withChecksum, type Row } from './row-checksu
 import { decodeRows, encodeRows, estimateRowBytes, type PrivateRow } from './row-log.ts';
 import { SortedMap } from './sorted-map.ts';
 
-/** Of the log, before its rows go to their places: more costs memory, and time at the start. */
+/** Size of the row log at which its rows move to the table. A larger log costs memory and start-up time. */
 const ROW_LOG_BYTES_MAX = 16 * 1024 * 1024;
-/** Of rows that nobody waits for. */
+/** Size of the deferred rows at which they should be written. */
 const SOON_BYTES_MAX = 1024 * 1024;
-/** Rows that go to their places with each one that is written, so that this ends long before the log is full again. */
+/** Rows moved to the table for each row written, so that moving ends long before the log is full again. */
 const PLACED_WITH_EACH = 4;
 const PLACED_MIN = 32;
 const ABSENT_NAMES_MAX = 16_384;
-/** Of a log that is full again before its old part is gone: else each turn would be longer than the one before. */
+/**
+ * How much faster the old log is dropped if the new part is already full. Otherwise each cycle would outlast
+ * the last.
+ */
 const DROPPED_WITH_EACH = 4;
-/** What `settle` does at a time: some tenths of a second. */
+/** Limits for one call of `settle`, which takes a few tenths of a second. */
 const SETTLED_ROWS_MAX = 5_000;
 const SETTLED_BYTES_MAX = 2 * 1024 * 1024;
 
-/** What is going to its place: the log up to `through`, and of that the rows before this name are there, or all of them. */
+/**
+ * Progress of moving the log up to entry `through` into the table: the rows before `name` are done, or all of
+ * them.
+ */
 interface Moving {
   readonly through: number;
   readonly name: string;
@@ -25,28 +31,33 @@ interface Moving {
 }
 
 /**
- * Rows by namespace and key. Most keys are hashes, so that each row has a page of its own to change, and that twice. So what is
- * written goes to the end of a log, the table `recent`, and is found in memory; later all goes to its place in the order of
- * the places, where many rows share a page. Everything happens within the transactions of the caller.
+ * Rows by namespace and key. Most keys are hashes, so writing a row in place would dirty its own page, which
+ * is then written twice. Writes are therefore appended to a log, the table `recent`, and served from memory.
+ * Later they are moved to the table `private` in key order, so that many rows share a page. Everything runs
+ * within the caller's transactions.
  */
 export class PrivateRows {
   readonly #database: DatabaseSync;
   readonly #logBytesMax: number;
   readonly #statements = new Map<string, StatementSync>();
-  /** The newest values by the names of their rows, null for what was removed: text takes less memory than bytes. */
+  /**
+   * The newest values by row name, with null for a removed row. Strings take less memory than byte arrays.
+   */
   readonly #fresh = new SortedMap<string | null>();
-  /** What the caller's transaction has changed there, as it was. */
+  /** The previous values of the `#fresh` entries that the current transaction changed, for a rollback. */
   readonly #former = new Map<string, string | null | undefined>();
-  /** Names that the table `private` was found not to have. Every read of a block asks whether it was erased. */
+  /**
+   * Names known to be absent from the table `private`. Every block read checks whether the block was erased.
+   */
   readonly #absent = new Set<string>();
   #logBytes = 0;
   #moving: Moving | undefined;
-  /** Found already, and written with whatever is written next; by name. */
+  /** Deferred rows by name. They are already readable, and are saved with the next write. */
   #soon = new Map<string, PrivateRow>();
   #soonBytes = 0;
   #isWriting = false;
   #timesWritten = 0;
-  /** Bytes that came to the log and have not been removed from its beginning in turn. */
+  /** Bytes that were appended to the log and not yet matched by bytes dropped from its start. */
   #budgetBytes = 0;
 
   constructor(database: DatabaseSync, logBytesMax = ROW_LOG_BYTES_MAX) {
@@ -70,7 +81,7 @@ export class PrivateRows {
     if (this.#absent.has(name)) return undefined;
     const row = this.#prepare('SELECT * FROM private WHERE room = ? AND key = ?').get(namespace, key);
     if (row !== undefined) return this.#entryOf(row)[1];
-    // What is absent within a transaction may be back after its rollback.
+    // Do not cache an absence within a transaction, because a rollback may bring the row back.
     if (this.#database.isTransaction) return undefined;
     if (this.#absent.size >= ABSENT_NAMES_MAX) this.#absent.clear();
     this.#absent.add(name);
@@ -82,7 +93,7 @@ export class PrivateRows {
     return [key as Uint8Array, value as Uint8Array];
   }
 
-  /** As `LedgerStore.range`; a negative limit is none. */
+  /** As `LedgerStore.range`. A negative limit means no limit. */
   range(namespace: string, prefix: Uint8Array, limit: number, from: Uint8Array): [Uint8Array, Uint8Array][] {
     const found: [Uint8Array, Uint8Array][] = [];
     if (limit === 0) return found;
@@ -90,7 +101,7 @@ export class PrivateRows {
     return found;
   }
 
-  /** Those at their places in between the fresh ones, which stand for what is at theirs. */
+  /** Merges the table's rows with the rows in memory, which take precedence, in key order. */
   *#rowsFrom(namespace: string, prefix: Uint8Array, from: Uint8Array): Generator<[Uint8Array, Uint8Array]> {
     const [end, beginning] = [afterPrefix(prefix), nameOf(namespace, prefix)];
     const sql = `SELECT * FROM private WHERE room = ? AND key >= ? ${end ? 'AND key < ?' : ''} ORDER BY key`;
@@ -113,17 +124,20 @@ export class PrivateRows {
     }
   }
 
-  /** Whether rows go to their places with each `write`: then it should come often, so that each is short. */
+  /**
+   * Whether each `write` also moves rows to the table. Writes should then be frequent, so that each stays
+   * short.
+   */
   get isMoving(): boolean {
     return this.#moving?.areAllThere === false;
   }
 
-  /** How often what `writeSoon` showed has been written: all that it shows while this stands still is written in one step. */
+  /** Number of writes so far. Rows deferred while it has one value are written in one transaction. */
   get timesWritten(): number {
     return this.#timesWritten;
   }
 
-  /** Shows rows from now on, and writes them with the next `write`. Gives whether so many wait that it should come now. */
+  /** Makes rows readable now, and saves them with the next `write`. Returns true if that write is due. */
   writeSoon(rows: readonly PrivateRow[]): boolean {
     for (const row of rows) {
       const [namespace, key, value] = row;
@@ -135,7 +149,7 @@ export class PrivateRows {
     return this.#soonBytes > SOON_BYTES_MAX;
   }
 
-  /** These, behind all that waits. */
+  /** Writes the deferred rows, and then these. */
   write(later: readonly PrivateRow[]): void {
     for (const [namespace, key, value] of later) this.#change(nameOf(namespace, key), value && textOf(value));
     const rows = [...this.#soon.values(), ...later];
@@ -152,7 +166,10 @@ export class PrivateRows {
     if (this.#logBytes > this.#logBytesMax) this.#moving ??= this.#begin();
   }
 
-  /** The caller's transaction is on the disk, or did not happen: then what was on its way begins anew. */
+  /**
+   * Call it when the transaction ends. After a rollback, it restores the rows in memory and restarts any
+   * move.
+   */
   ended(isCommitted: boolean): void {
     if (!isCommitted) {
       this.#moving = undefined;
@@ -167,13 +184,13 @@ export class PrivateRows {
   }
 
   /**
-   * Brings rows to their places until the log, which has what was removed or replaced since, is empty.
-   * @returns false when there is more than a moment's work left
+   * Moves rows to the table until the log, which still holds removed and replaced values, is empty.
+   * @returns false if more work remains than fits in one call
    */
   settle(): boolean {
     this.write([]);
     const isEmpty = (): boolean => this.#prepare('SELECT 1 FROM recent LIMIT 1').get() === undefined;
-    // Twice: what was on its way already is not all.
+    // Two passes, because a move that was already running does not cover the newest entries.
     for (let i = 0; i < 2 && !isEmpty(); i += 1) {
       this.#moving ??= this.#begin();
       if (!this.#moving.areAllThere) this.#move(this.#moving, SETTLED_ROWS_MAX);
@@ -191,7 +208,10 @@ export class PrivateRows {
     return { through: this.#lastNumber(), name: '', areAllThere: false };
   }
 
-  /** Within the caller's transaction; undefined for a row that is at its place. */
+  /**
+   * Changes a row in memory, remembering its value for a rollback. Undefined means that the table has the
+   * row.
+   */
   #change(name: string, value: string | null | undefined): void {
     if (!this.#former.has(name)) this.#former.set(name, this.#fresh.get(name));
     this.#put(name, value);
@@ -230,8 +250,8 @@ export class PrivateRows {
   }
 
   /**
-   * Removes about as much of the log as comes to it, which then takes the same pages. The oldest first: whatever a crash
-   * leaves ends with the newest value of each key.
+   * Drops about as many bytes from the log as are appended, so that it reuses the same pages. The oldest
+   * entries go first, so whatever a crash leaves still ends with the newest value of each key.
    */
   #drop(through: number, bytes: number): void {
     const oldest = this.#prepare(
@@ -262,10 +282,12 @@ export class PrivateRows {
 }
 
 const NAMESPACE_END = '\0';
-/** A small array has no memory of its own until somebody asks for it, which costs more than a copy. */
+/**
+ * A scratch buffer. Accessing a small array's `buffer` allocates memory for it, which costs more than a copy.
+ */
 const small = Buffer.alloc(64);
 
-/** One character for each byte: names sort as keys do in the database. */
+/** Converts bytes to Latin-1, so that names sort as keys do in the database. */
 function textOf(bytes: Uint8Array): string {
   if (bytes.length > small.length)
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
@@ -276,11 +298,11 @@ function textOf(bytes: Uint8Array): string {
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 const nameOf = (namespace: string, key: Uint8Array): string => `${namespace}${NAMESPACE_END}${textOf(key)}`;
 
-/** The first key after all that begin with `prefix`; undefined when there is none, as for no prefix at all. */
+/** The first key after all that start with `prefix`; undefined if there is none, as for an empty prefix. */
 function afterPrefix(prefix: Uint8Array): Uint8Array | undefined {
   const last = prefix.findLastIndex((byte) => byte !== 0xff);
   if (last < 0) return undefined;
-  // The `slice` of a Buffer is no copy, so it would change the caller's key.
+  // A Buffer's `slice` does not copy, so using it would modify the caller's key.
   const end = new Uint8Array(prefix.subarray(0, last + 1));
   end[last] = (end[last] ?? 0) + 1;
   return end;

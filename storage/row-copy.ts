@@ -3,24 +3,29 @@ import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { PAGE_BYTES } from './ledger-schema.ts';
 
-/** What becomes durable at a time, about: a break loses no more. */
+/** Approximate bytes committed in each step, which bounds the work that an interruption loses. */
 export const STEP_BYTES = 8 * 1024 * 1024;
-/** One row may be a block of megabytes, the next thousand empty ones. */
+/**
+ * Maximum rows in a step. Rows vary from megabytes to nothing, so the size of earlier ones is a poor guide.
+ */
 const STEP_ROWS_MAX = 16_384;
 const BUSY_TIMEOUT_MS = 10_000;
-/** A copy has this table until it is whole, with the stamp of what is copied. */
+/** A table that exists only until the copy is complete, and holds the source's stamp. */
 const COPYING = 'copying';
 
-/** Bytes of the copy so far, and those of the pages that the source has in use: the copy gets no larger, or hardly. */
+/**
+ * The copy's size so far, and the size of the source's used pages, which the copy exceeds slightly at most.
+ */
 export interface CopyStep {
   readonly bytes: number;
   readonly total: number;
 }
 
 /**
- * Copies one moment of a ledger's database, which another process may be writing, row by row and so without its free pages.
- * `VACUUM INTO` does that in one step, of which nothing is left after a break (https://www.sqlite.org/lang_vacuum.html). This
- * goes on where it was, also after a kill, if the source has not changed since; else it begins anew.
+ * Copies a consistent snapshot of a ledger's database, which another process may be writing. It goes row by
+ * row, and so omits free pages. `VACUUM INTO` does the same in one step, but loses everything if interrupted
+ * (https://www.sqlite.org/lang_vacuum.html). This copy resumes, even after a kill, unless the source has
+ * changed.
  */
 export function* copyRows(from: string, to: string, stepBytes = STEP_BYTES): Generator<CopyStep> {
   if (!(yield* goOn(from, to, stepBytes))) {
@@ -29,19 +34,19 @@ export function* copyRows(from: string, to: string, stepBytes = STEP_BYTES): Gen
   }
 }
 
-/** Whether `copyRows` came to its end there. */
+/** Whether `copyRows` finished writing this file. */
 export function isCopyComplete(file: string): boolean {
   if (!existsSync(file)) return false;
   using copy = new DatabaseSync(file);
   return numberOf(copy, 'user_version') > 0;
 }
 
-/** The journal first: beside a new file of the name it would be played back into that. */
+/** Removes the journal first, because it would be replayed into a new file of the same name. */
 export function removeCopy(file: string): void {
   for (const path of [`${file}-journal`, file]) rmSync(path, { force: true });
 }
 
-/** @returns false when what lies there is of another moment */
+/** Starts or resumes the copy. @returns false if the existing file is a copy of another snapshot */
 function* goOn(from: string, to: string, stepBytes: number): Generator<CopyStep, boolean> {
   closeSync(openSync(to, 'a', 0o600));
   using copy = new DatabaseSync(to, { timeout: BUSY_TIMEOUT_MS });
@@ -54,7 +59,7 @@ function* goOn(from: string, to: string, stepBytes: number): Generator<CopyStep,
     const all = tables.map(({ sql }) => `${String(sql)};`).join('');
     copy.exec(`BEGIN; ${all} CREATE TABLE ${COPYING} (stamp TEXT); COMMIT`);
   }
-  // A read that is under way keeps its moment through every commit (https://www.sqlite.org/lang_transaction.html).
+  // An open read keeps its snapshot across commits (https://www.sqlite.org/lang_transaction.html).
   const moment = copy.prepare('SELECT 1 FROM source.sqlite_schema').iterate();
   moment.next();
   const stamp = stampOf(from);
@@ -70,14 +75,16 @@ function* goOn(from: string, to: string, stepBytes: number): Generator<CopyStep,
   return true;
 }
 
-/** In order of key, behind the last row that the copy has. Says after each step how large the copy is. */
+/**
+ * Copies a table in key order, after the last row that the copy has. Yields the copy's size after each step.
+ */
 function* copyTable(copy: DatabaseSync, table: string, stepBytes: number): Generator<number> {
   const keys = copy
     .prepare("SELECT name FROM pragma_table_info(?, 'main') WHERE pk > 0 ORDER BY pk")
     .all(table);
   const insert = `INSERT INTO main.${table} SELECT * FROM source.${table}`;
   if (keys.length === 0) {
-    // Those of one row.
+    // Tables without a primary key have only one row.
     copy.exec(`BEGIN; DELETE FROM main.${table}; ${insert}; COMMIT`);
     return;
   }
@@ -101,7 +108,10 @@ function* copyTable(copy: DatabaseSync, table: string, stepBytes: number): Gener
   }
 }
 
-/** The same text for the same contents. Null while a log has a part of them: then nothing tells. */
+/**
+ * Identifies the file's contents. Null while the write-ahead log holds part of them, since they cannot be
+ * identified then.
+ */
 function stampOf(file: string): string | null {
   if ((statSync(`${file}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0) return null;
   const { dev, ino, size, mtimeNs } = statSync(file, { bigint: true });

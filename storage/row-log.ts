@@ -1,15 +1,17 @@
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 
-/** A row of this node alone: set, or removed with null. */
+/** A row that is private to this node. A null value removes it. */
 export type PrivateRow = readonly [namespace: string, key: Uint8Array, value: Uint8Array | null];
 
-/** Begins rows that are compressed; no name of a namespace is so long. */
+/** The first byte of compressed rows. No namespace is that long, so it cannot be a length. */
 const COMPRESSED = 0xff;
-/** Less is mostly hashes, and takes longer to set up the compressor for than to write. */
+/** Shorter input is mostly hashes, and setting up the compressor takes longer than writing it. */
 const COMPRESSED_BYTES_MIN = 1024;
 const FAST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 
-/** Rows that are written together name the same records and people again and again. */
+/**
+ * Encodes rows, compressed if that helps: rows that are written together repeat the same records and people.
+ */
 export function encodeRows(rows: readonly PrivateRow[]): Uint8Array {
   const plain = plainRows(rows);
   if (plain.length < COMPRESSED_BYTES_MIN) return plain;
@@ -23,11 +25,14 @@ export function decodeRows(bytes: Uint8Array): PrivateRow[] {
   return rowsIn(new Uint8Array(buffer, byteOffset, length));
 }
 
-/** What rows take in memory, about. */
+/** The approximate memory that rows take. */
 export const estimateRowBytes = (rows: readonly PrivateRow[]): number =>
   rows.reduce((sum, [, key, value]) => sum + key.length + (value?.length ?? 0), 0);
 
-/** For each row: u8 length and name of its namespace, u16 length and key, u32 length plus one and value; 0 for none. */
+/**
+ * Each row is a u8 length and the namespace, a u16 length and the key, and a u32 length plus one (0 for null)
+ * and the value.
+ */
 function plainRows(rows: readonly PrivateRow[]): Buffer {
   let size = 0;
   for (const [namespace, key, value] of rows)
@@ -50,7 +55,7 @@ function plainRows(rows: readonly PrivateRow[]): Buffer {
   return bytes;
 }
 
-/** Namespaces are constants of the program. */
+/** Encoded namespaces. They are constants of the program, so the cache is bounded. */
 const names = new Map<string, Uint8Array>();
 
 function nameOf(namespace: string): Uint8Array {

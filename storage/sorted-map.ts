@@ -1,14 +1,14 @@
-/** Keys of a run: so many make room for a new one, at most. */
+/** Maximum keys in a run, which bounds how many an insertion has to shift. */
 const RUN_KEYS_MAX = 512;
-/** New keys are put in order together: one by one, each would fetch the runs from memory anew. */
+/** New keys are inserted in batches, because one at a time each would load the runs from memory again. */
 const UNSORTED_MAX = 256;
 
-/** A map by text that can also be gone through in the order of its keys, from any of them on. */
+/** A map with string keys that can be iterated in key order from any key. */
 export class SortedMap<V> {
   readonly #values = new Map<string, V>();
-  /** The keys in order, cut into runs; none is empty. */
+  /** The keys in order, split into non-empty runs. */
   readonly #runs: string[][] = [];
-  /** Those that are not in a run yet. */
+  /** Keys that are not in a run yet. */
   #unsorted: string[] = [];
 
   get(key: string): V | undefined {
@@ -30,7 +30,7 @@ export class SortedMap<V> {
     if (run.length === 0) this.#runs.splice(at, 1);
   }
 
-  /** The entries whose keys are this one or come after it. Nothing is to change meanwhile. */
+  /** The entries from `key` on. The map must not change during the iteration. */
   *from(key: string): Generator<[key: string, value: V]> {
     this.#sort();
     for (let at = this.#runOf(key); at < this.#runs.length; at += 1) {
@@ -59,7 +59,7 @@ export class SortedMap<V> {
     if (run.length > RUN_KEYS_MAX) this.#runs.splice(at + 1, 0, run.splice(RUN_KEYS_MAX / 2));
   }
 
-  /** The last run that begins at the key or before it, or else the first. */
+  /** The last run that starts at or before `key`, or else the first run. */
   #runOf(key: string): number {
     let [low, high] = [0, this.#runs.length];
     while (low < high) {
@@ -71,7 +71,7 @@ export class SortedMap<V> {
   }
 }
 
-/** Where the key is in a run, or would be. */
+/** The key's index in a run, or where it would be inserted. */
 function placeIn(run: readonly string[], key: string): number {
   let [low, high] = [0, run.length];
   while (low < high) {

@@ -6,7 +6,7 @@ import { openStatePages, PAGES_FILE, type StatePages } from './state-pages.ts';
 import type { StateRow } from './state-rows.ts';
 
 const STAGED_PAGES_FILE = 'coming.pages';
-/** No statement stays open while the node goes on writing. */
+/** Rows are read in batches, so that no statement stays open while the node writes. */
 const ROWS_AT_ONCE = 4_000;
 
 /**
@@ -41,7 +41,7 @@ export class StagedSnapshot {
     return rows;
   }
 
-  /** Puts rows in the place of those that `between` gives. @throws StorageError `write-failed` */
+  /** Replaces the rows in the range that `between` would return. @throws StorageError `write-failed` */
   replace(from: Uint8Array, to: Uint8Array | undefined, rows: Iterable<StateRow>): void {
     this.#transact(() => {
       this.#database
@@ -62,21 +62,21 @@ export class StagedSnapshot {
     }
   }
 
-  /** Empty pages for these rows. */
+  /** Creates an empty page file for the staged rows. */
   newPages(): StatePages {
     this.#dropPages();
     this.#pages = openStatePages(this.#directory, STAGED_PAGES_FILE);
     return this.#pages;
   }
 
-  /** Frees the disk of a state that is not needed any more. @throws StorageError `write-failed` */
+  /** Deletes a staged snapshot that is no longer needed. @throws StorageError `write-failed` */
   drop(): void {
     this.#dropPages();
     if (this.#database.prepare('SELECT 1 FROM coming').get() !== undefined)
       this.#transact(() => this.#dropping('DELETE FROM coming'));
   }
 
-  /** Within a transaction of the caller: the rows are the ledger's state at this height. */
+  /** Makes the staged rows the ledger's state at this height. Call it within a transaction. */
   takeRows(height: number): void {
     this.#dropping(`DROP TABLE state; ALTER TABLE coming RENAME TO state;
       CREATE TABLE coming (key BLOB PRIMARY KEY, value BLOB NOT NULL, checksum INTEGER) STRICT, WITHOUT ROWID`);
@@ -84,7 +84,10 @@ export class StagedSnapshot {
     this.#database.prepare('INSERT INTO base VALUES (?, ?)').run(...withChecksum(height));
   }
 
-  /** After that transaction, when the ledger's own pages are closed. Pages that a crash leaves behind their rows are made anew. */
+  /**
+   * Makes the staged pages the ledger's, after `takeRows` has committed and the old pages are closed. If a
+   * crash comes first, the outdated pages are rebuilt.
+   */
   takePages(): void {
     if (this.#pages === undefined) return;
     this.close();
@@ -101,7 +104,10 @@ export class StagedSnapshot {
     rmSync(join(this.#directory, STAGED_PAGES_FILE), { force: true });
   }
 
-  /** Every node has these rows, and the chain says them as well: to write over them would put a whole state into the log. */
+  /**
+   * Deletes without overwriting, which would write a whole state to the log. Every node and the chain have
+   * these rows.
+   */
   #dropping(sql: string): void {
     this.#database.exec('PRAGMA secure_delete = FAST');
     try {

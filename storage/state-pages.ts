@@ -7,18 +7,20 @@ import { StorageError } from './storage-error.ts';
 
 export const PAGES_FILE = 'state.pages';
 const FORMAT = 1;
-/** A page takes whole slots. The first two hold a head each, written in turn. */
+/** A page occupies whole slots. The first two slots each hold a head, and are written alternately. */
 const SLOT_BYTES = 4096;
 const HEADS = 2;
-/** The size of a file that a node has used, at least. */
+/** The minimum size of a page file that a node has used. */
 export const PAGES_BYTES_MIN = HEADS * SLOT_BYTES;
 /** length (4) | CRC-32 (4), before the bytes of a page or head. */
 const FRAME_BYTES = 8;
-/** The number of a page is its first slot times this, plus how many it takes. */
+/** A page's number is its first slot times this, plus its number of slots. */
 const SLOTS_MAX = 4096;
-/** Pages that are read lie side by side in arrays of this size: to make one for each takes longer than to read it. */
+/**
+ * Pages are read into shared buffers of this size, because allocating one for each costs more than the read.
+ */
 const SCRATCH_BYTES = 16 * SLOT_BYTES;
-/** Of the page that lists free ones, and of heads: see `read`. */
+/** The mark of heads and of the free list's pages; see `read`. */
 const OWN_MARK = 0x50485253;
 /**
  * Page numbers that the free list names directly. It is rewritten with every save, and serving a large snapshot holds back
@@ -29,9 +31,11 @@ const BUNDLE_NUMBERS_MAX = (SLOT_BYTES - FRAME_BYTES) / 8 - 1;
 /** The slot count of a negated number, under which free bundles are kept. */
 const BUNDLES = -1;
 
-/** What was saved last: u32 format | four doubles | name. */
+/** Describes the last saved state: u32 format | four doubles | name. */
 interface Head {
-  /** How often it was saved, height, the page that lists free ones (0 for none), slots in use. */
+  /**
+   * The four doubles: the save counter, the height, the free list's page (0 for none) and the slots in use.
+   */
   readonly turn: number;
   readonly height: number;
   readonly free: number;
@@ -48,18 +52,18 @@ interface StatePagesOptions {
 }
 
 export interface StateSave {
-  /** Everything up to this block is in the state, and what the state is called. */
+  /** The state includes every block up to `height`. `name` identifies it in the pages. */
   readonly height: number;
   readonly name: Uint8Array;
-  /** Pages that this state does without, and who may still read them; without a reader nobody does. */
+  /** Pages that this state no longer uses. They stay reserved while `reader`, if there is one, is alive. */
   readonly obsolete: readonly number[];
   readonly reader?: WeakRef<object> | undefined;
 }
 
 /**
- * The state of the ledger in pages, in a file of their own. All of it follows from the rows of the ledger: where it is missing
- * or damaged it is made anew, and no backup needs it. A page is never written over while the state that was saved last, or
- * anybody in this process, needs it: so what was saved last is whole after any crash, without a log.
+ * The ledger's state in pages, in a separate file. It is derived from the ledger's rows, so it is rebuilt if
+ * missing or damaged, and backups omit it. A page is never overwritten while the last saved state or any
+ * reader in this process needs it. The last saved state therefore survives any crash without a log.
  */
 export class StatePages {
   readonly #file: number;
@@ -67,17 +71,17 @@ export class StatePages {
   readonly #options: StatePagesOptions;
   #head: Head;
   #slots: number;
-  /** Free pages by how many slots they have. */
+  /** Free pages, by their number of slots. */
   readonly #free = new Map<number, number[]>();
-  /** Obsolete as soon as a head is on the disk that does without them. */
+  /** Saves whose heads are not on disk yet, so that their obsolete pages are still needed. */
   #unsaved: StateSave[] = [];
-  /** Free as soon as their readers are gone, the oldest first. */
+  /** Saves whose obsolete pages become free when their readers are gone, oldest first. */
   #waiting: StateSave[] = [];
   /** Bundles whose pages were released. The saved head may still name them, so they become obsolete with the next save. */
   #opened: number[] = [];
-  /** Every page that is written goes through it. */
+  /** The reusable buffer for writing pages. */
   #buffer = Buffer.alloc(4 * SLOT_BYTES);
-  /** Where the next page is read to. */
+  /** The buffer that the next page is read into. */
   #scratch = Buffer.alloc(0);
   #isSaving = false;
   #isDamaged = false;
@@ -97,12 +101,12 @@ export class StatePages {
     return this.#head;
   }
 
-  /** Does the last save still wait for the disk? */
+  /** Whether the last save is still waiting for the disk. */
   get isSaving(): boolean {
     return this.#isSaving;
   }
 
-  /** Was a damaged page read? Then nothing more is saved, and whoever opens the file next finds it empty. */
+  /** Whether a damaged page was read. Nothing more is saved then, and the file opens as empty next time. */
   get isDamaged(): boolean {
     return this.#isDamaged;
   }
@@ -130,7 +134,10 @@ export class StatePages {
     return error;
   }
 
-  /** Writes a page and gives its number. After a crash it is free unless it was saved. @throws StorageError `write-failed` */
+  /**
+   * Writes a page and returns its number. After a crash it is free unless it was saved.
+   * @throws StorageError `write-failed`
+   */
   add(page: Uint8Array, mark: number): number {
     this.#assertOpen();
     this.#openBundles();
@@ -144,7 +151,9 @@ export class StatePages {
     return number;
   }
 
-  /** Makes a state what is found when the file is opened next. Returns at once; `isSaving` until the disk has it. */
+  /**
+   * Saves a state, so that the next open finds it. Returns at once; `isSaving` is true until it is on disk.
+   */
   save(save: StateSave): void {
     const head = this.#headOf(save);
     const sync = promisify(fdatasync);
@@ -155,7 +164,7 @@ export class StatePages {
       await sync(this.#file);
       this.#saved(head);
     };
-    // What a disk did not take is saved with the next, or made anew after a start.
+    // A failed save is covered by the next one, or the pages are rebuilt after a restart.
     void write()
       .catch(() => undefined)
       .finally(() => {
@@ -164,7 +173,7 @@ export class StatePages {
       });
   }
 
-  /** As `save`, and the disk has it when this returns. */
+  /** As `save`, but durable when it returns. */
   saveNow(save: StateSave): void {
     const head = this.#headOf(save);
     fdatasyncSync(this.#file);
@@ -173,7 +182,7 @@ export class StatePages {
     this.#saved(head);
   }
 
-  /** Begins anew: nothing was saved, and nobody reads what was there. */
+  /** Discards all saved states. Nobody may still be reading them. */
   clear(): void {
     this.#clearHeads();
     this.#isDamaged = false;
@@ -188,7 +197,9 @@ export class StatePages {
     this.#isOpen = false;
   }
 
-  /** Writes the list of what will be free when this is saved and nobody of this process is there. */
+  /**
+   * Writes the list of the pages that will be free after this save and a restart, and returns the new head.
+   */
   #headOf(save: StateSave): Head {
     this.#assertOpen();
     while (this.#waiting[0] !== undefined && this.#waiting[0].reader?.deref() === undefined)
@@ -282,7 +293,7 @@ export class StatePages {
     const read = readSync(this.#file, buffer, 0, size, first * SLOT_BYTES);
     const end = FRAME_BYTES + buffer.readUInt32BE(0);
     if (end === FRAME_BYTES || end > read) return undefined;
-    // No Buffer, whose `slice` is no copy.
+    // Not a Buffer, because a Buffer's `slice` does not copy.
     const page = new Uint8Array(buffer.buffer, buffer.byteOffset + FRAME_BYTES, end - FRAME_BYTES);
     if (crc32(page, mark >>> 0) !== buffer.readUInt32BE(4)) return undefined;
     this.#scratch = buffer.subarray(end);
@@ -290,7 +301,7 @@ export class StatePages {
   }
 
   #writeSlots(first: number, page: Uint8Array, mark: number): void {
-    // Whole slots: of a part, the disk is asked for the rest first.
+    // Write whole slots, because a partial write makes the system read the rest first.
     const size = SLOT_BYTES * slotsFor(page.length);
     const buffer = this.#bufferOf(size);
     buffer.writeUint32BE(page.length, 0);
@@ -313,7 +324,7 @@ export class StatePages {
   }
 }
 
-/** Opens the pages in a directory that is there. */
+/** Opens or creates the page file in an existing directory. */
 export function openStatePages(
   directory: string,
   name = PAGES_FILE,

@@ -3,13 +3,13 @@ import type { Chain } from './chain.ts';
 import { verifyRow } from './row-checksum.ts';
 import { decodeRows } from './row-log.ts';
 
-/** A row of the ledger's state: set, or removed with null. */
+/** A row of the ledger's state. A null value removes it. */
 export type StateRow = readonly [key: Uint8Array, value: Uint8Array | null];
 
 /** State rows are stored with the block that changed them, under an empty namespace. */
 export const STATE_NAMESPACE = '';
 
-/** What the blocks did to the state, as the ledger keeps it: the source from which its pages are made. */
+/** The stored state changes of the blocks, from which the state's pages are built. */
 export class StateRows {
   readonly #database: DatabaseSync;
   readonly #chain: Chain;
@@ -20,8 +20,8 @@ export class StateRows {
   }
 
   /**
-   * Up to this height a store has the state itself and no changes: one of the first release, and one that took the state
-   * of others. 0 for every other store.
+   * The height up to which the store has the state itself instead of each block's changes. It is 0 except for
+   * a store of the first release, or one that installed a snapshot.
    */
   get baseHeight(): number {
     const row = this.#database
@@ -35,7 +35,7 @@ export class StateRows {
     return Number(row?.['height'] ?? 0);
   }
 
-  /** The state at that height: the rows after a key, in order of key. */
+  /** The rows of the state at `baseHeight` that follow the key `after`, in key order. */
   *base(after: Uint8Array): Generator<StateRow> {
     const rows = this.#database.prepare('SELECT * FROM state WHERE key > ? ORDER BY key');
     for (const row of rows.iterate(after)) {
@@ -53,7 +53,7 @@ export class StateRows {
       yield { height: at, rows: rowsOf(changes) };
   }
 
-  /** The changes of one block; undefined where there is none, and for those with which none lie. */
+  /** The changes of one block; undefined if the block is missing or not above `baseHeight`. */
   at(height: number): readonly StateRow[] | undefined {
     const entry = height > this.baseHeight ? this.#chain.at(height) : undefined;
     return entry && rowsOf(entry.changes);

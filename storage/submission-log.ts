@@ -1,21 +1,22 @@
 import { closeSync, constants, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 
-/** What was added since the file was last made anew, at most: a start goes through all of it. */
+/** Maximum bytes appended before the file is rewritten, since start-up reads all of it. */
 const ADDED_BYTES_MAX = 256 * 1024;
-/** In the length of an entry: the same bytes that came before were refused. */
+/** A flag in an entry's length, which marks an earlier entry with the same bytes as refused. */
 const WITHDRAWN = 2 ** 31;
 
 /**
- * Transactions that were submitted at this node, so that they survive the death of its process. Entries are a 4-byte
- * big-endian length and that many bytes. Nothing is synced, and no failure is told: before its block nobody was promised
- * that a transaction survives a power cut or a full disk. Whoever reads them checks their signatures, so none has a sum.
+ * Logs the transactions submitted at this node, so that they survive a crash of its process. An entry is a
+ * 4-byte big-endian length followed by that many bytes. Nothing is synced and write errors are ignored,
+ * because an uncommitted transaction is not promised to survive a power cut or a full disk. Entries need no
+ * checksum, since their signatures are verified after reading.
  */
 export class SubmissionLog {
   readonly #file: string;
   #fd: number;
   #end = 0;
   #added = 0;
-  /** What was in the file when it was opened and not withdrawn, oldest first. Most of it is in blocks. */
+  /** The entries found at opening that were not withdrawn, oldest first. Most are already in blocks. */
   readonly #found: Uint8Array[];
 
   constructor(file: string) {
@@ -40,7 +41,7 @@ export class SubmissionLog {
     return this.#added > ADDED_BYTES_MAX;
   }
 
-  /** What the process before this one left; given once. */
+  /** Returns the previous process's entries, only once. */
   takeFound(): Uint8Array[] {
     return this.#found.splice(0);
   }
@@ -49,12 +50,15 @@ export class SubmissionLog {
     this.#append(entryOf(wire, 0));
   }
 
-  /** Its sender is told that it was refused: it must not come back with the next start. One that is in a block can not. */
+  /**
+   * Marks a transaction as refused, so that the next start does not resubmit it. A committed one cannot
+   * return anyway.
+   */
   withdraw(wire: Uint8Array): void {
     this.#append(entryOf(wire, WITHDRAWN));
   }
 
-  /** Puts these in the place of everything, in one step. */
+  /** Atomically replaces all entries with these. */
   replace(wires: readonly Uint8Array[]): void {
     const bytes = Buffer.concat(wires.map((wire) => entryOf(wire, 0)));
     this.#added = 0;
@@ -76,17 +80,17 @@ export class SubmissionLog {
 
   close(): void {
     if (this.#fd !== -1) closeSync(this.#fd);
-    // Its number may soon be that of another file.
+    // The descriptor's number may be reused for another file.
     this.#fd = -1;
   }
 
   #append(entry: Buffer): void {
     this.#added += entry.length;
     try {
-      // The next one goes over what was written in part.
+      // After a partial write, the next entry overwrites it.
       if (writeSync(this.#fd, entry, 0, entry.length, this.#end) === entry.length) this.#end += entry.length;
     } catch {
-      // See above.
+      // Write errors are ignored; see the class comment.
     }
   }
 }

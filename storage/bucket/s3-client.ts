@@ -212,7 +212,7 @@ export const isAbsence = (error: unknown): boolean =>
 export const isTransient = ({ status, code }: BucketError): boolean =>
   TRANSIENT_STATUSES.has(status) || TRANSIENT_CODES.has(code);
 
-/** `fetch` takes no view of a SharedArrayBuffer. */
+/** `fetch` does not accept a view of a SharedArrayBuffer. */
 const unshared = (bytes: Uint8Array): Uint8Array<ArrayBuffer> =>
   bytes.buffer instanceof ArrayBuffer
     ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
