@@ -7,9 +7,9 @@ import type { ConsensusPorts, RestartApproval } from './ports.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 
 /**
- * Ticks with a quorum in reach for which a node listens after its start, before it signs anything. This gives
- * the others time to repeat the votes that it cast before it went down. It delays nothing while there is no
- * quorum, since nothing can be decided then.
+ * Number of ticks for which a node must hear a quorum after its start, before it signs anything. This gives
+ * the others time to repeat the votes that it cast before it went down. The wait delays nothing while there
+ * is no quorum, since nothing can be decided then.
  */
 const LISTENING_TICKS = 2;
 

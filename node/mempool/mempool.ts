@@ -9,7 +9,7 @@ import {
 
 export const MEMPOOL_TRANSACTIONS_MAX = 4096;
 export const MEMPOOL_BYTES_MAX = 32 * 1024 * 1024;
-/** Maximum pending transactions from one sender, which also limits how far ahead a nonce is useful. */
+/** Maximum pending transactions from one sender, including those that wait for an earlier nonce. */
 export const MEMPOOL_SENDER_MAX = 64;
 /**
  * Maximum transactions from peers whose preconditions this node has not seen yet. They are retried after each

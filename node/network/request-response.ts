@@ -17,7 +17,7 @@ interface Served {
   readonly handler: RequestHandler;
   readonly options: HandleOptions;
   readonly limiter: RequestLimiter;
-  /** Of this node's own requests. Peers serve the protocol under the same limit, and would refuse more as `busy`. */
+  /** Queues this node's own requests, because peers apply the same limit and would refuse more as `busy`. */
   readonly queue: RequestQueue;
 }
 

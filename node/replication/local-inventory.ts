@@ -11,7 +11,10 @@ const STOPPED = 'copies-seen-through';
 const KEY = utf8('all');
 /** The same counts, in a row that also exists while the node runs. */
 const NOTED = utf8('noted');
-/** Records that are sampled at start-up to detect that the disk has lost data. */
+/**
+ * Records sampled at start-up to detect data loss. Losing a twentieth goes unnoticed at most once in
+ * thousands of starts.
+ */
 const SAMPLES = 256;
 const NONE = new Uint8Array(0);
 
