@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes, personIdOf, toHex } from '#crypto';
+import { compareBytes, equalBytes, isSealPublicKey, personIdOf, toHex } from '#crypto';
 import { ADMISSION_LIFETIME_MS_MAX, INSTITUTIONS_MAX, MEMBERS_MIN, SEATS_MAX } from '../bounds.ts';
 import { applicantId, applicantOf, CHANGE_DELAY_HEIGHTS, epochAt, readSchedule } from '../membership.ts';
 import type { Overlay } from '../overlay.ts';
@@ -37,6 +37,8 @@ const OUTCOME: Outcome = { patient: null, audit: null };
 const proposeAdmission: Rule<'membership.admit'> = (run, { body }) => {
   const applicant = applicantOf(body);
   const institution = applicantId(applicant);
+  // Every grant has a share for each member, so one unusable key would block them all.
+  if (run.rules >= RULES.usableMemberKeys) require(isSealPublicKey(applicant.sealKey), 'keys-invalid');
   requireNewInstitution(run, applicant);
   requireNewAdministrators(run.state, applicant);
   requireGood(run, applicant);

@@ -71,6 +71,8 @@ export const RULES = {
   checkpoints: 5,
   /** More writers of one patient, extensions of a running grant and teams of one institution. */
   lifetimeBounds: 5,
+  /** An applicant's seal key must be one that boxes can be sealed to. */
+  usableMemberKeys: 5,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

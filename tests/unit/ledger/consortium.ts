@@ -314,12 +314,13 @@ export class Consortium {
     name: string,
     fromHeight = this.height + 50,
     lifetimeMs = 40 * DAY_MS,
+    sealKey = node(name).seal.publicKey,
   ): Bodies['membership.admit'] {
-    const { validator, seal } = node(name);
+    const { validator } = node(name);
     const applicant = {
       name,
       validatorKey: validator.publicKey,
-      sealKey: seal.publicKey,
+      sealKey,
       peerId: `peer-${name}`,
       addresses: ['/ip4/127.0.0.1/tcp/4005'],
       administrators: [person(`${name}-admin-1`).publicKeys, person(`${name}-admin-2`).publicKeys],

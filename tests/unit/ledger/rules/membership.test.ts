@@ -126,6 +126,16 @@ describe('an institution joins', () => {
     expect(chain.send('north-admin-1', 'membership.admit', body)).toBe('ok');
   });
 
+  test.each([
+    [4, 'ok'],
+    [5, 'keys-invalid'],
+  ])('with a seal key that nothing can be sealed to gets under rules %i: %s', (rules, outcome) => {
+    const chain = new Consortium(genesisOf('test', rules));
+    const unusable = node('fifth').seal.publicKey.map(() => 0xff);
+    const body = chain.application('fifth', undefined, undefined, unusable);
+    expect(chain.send('north-admin-1', 'membership.admit', body)).toBe(outcome);
+  });
+
   test('never twice with the same keys, even after leaving, and never with an administrator who is already registered', () => {
     const { chain } = admitted(60);
     chain.advance(60);
