@@ -253,7 +253,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     status: async (options = {}) => {
       const ask = (path: string): Promise<NodeStatus> => api.get(path, statusSchema, options, 'no-session');
       const status = await ask('/status/details').catch((error: unknown) => {
-        // Release 0.1.0 has no details.
+        // Release 0.1.0 has no route for the detailed status.
         if (error instanceof ClientError && error.api?.code === 'not-found') return ask('/status');
         throw error;
       });

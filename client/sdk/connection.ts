@@ -70,7 +70,7 @@ export interface ConnectionInit {
 
 /** The verified connection of one person or device to one node, which all parts of a client share. */
 export class Connection {
-  /** Remembers which of the signatures were found good. */
+  /** Caches the signatures that have already been verified. */
   readonly backend: Backend;
   readonly signatures: SignaturePreverifier;
   readonly genesisBytes: Uint8Array;
@@ -92,7 +92,7 @@ export class Connection {
   readonly evidence: ClientEvidenceStore;
   readonly session: Session;
   readonly blocks: BlockClient;
-  /** Ids (hex) of records that this client erased or found erased: a search does not name them again. */
+  /** Hex ids of the records that this client erased or found erased. Searches leave them out. */
   readonly erased = new Set<string>();
   readonly submission: TransactionSubmitter;
   /** Nonces of uploads that got no answer, by a hash of their content. */
@@ -103,7 +103,9 @@ export class Connection {
   readonly #vault: Vault;
   #keys: PersonKeys | undefined;
 
-  /** @param previous a connection of the same client, from which this one takes what a restart cannot outdate */
+  /**
+   * @param previous an earlier connection of the same client, whose restart-independent state is carried over
+   */
   constructor(init: ConnectionInit, previous?: Connection) {
     // In the package, `phr-mesh/native` is a separate bundle and cannot install this itself.
     if (init.backend.sha256) useSha256(init.backend.sha256);
@@ -159,7 +161,7 @@ export class Connection {
     return this.#journal;
   }
 
-  /** Takes the same keys with former ones linked to them, which open older boxes from now on. */
+  /** Replaces the keys with the same keys linked to their predecessors, so that older boxes can be opened. */
   adoptFormerKeys(linked: PersonKeys): void {
     this.#keys = linked;
   }

@@ -43,12 +43,12 @@ export function checkAccountName(input: unknown): string {
 
 /** A passphrase, passkey or recovery code that the node stores for an account. */
 export interface CredentialInfo {
-  /** Hex; names the wrap to its owner. */
+  /** The credential's id, in hex. */
   readonly lookup: string;
   readonly kind: WrapKind;
-  /** What its owner calls it: an account name, a device. Empty when it can not be read. */
+  /** The owner's name for it, such as an account name or a device. Empty if it cannot be decrypted. */
   readonly label: string;
-  /** It was stored under other keys than this client's, and does not open them. */
+  /** True if it was stored under other keys and does not unlock this client's. */
   readonly isStale: boolean;
   readonly createdAtMs: number;
 }
@@ -61,7 +61,11 @@ export class Account {
     this.#connection = connection;
   }
 
-  /** Lets this account name and passphrase open the account. @throws ClientError `input-invalid`, `refused`, `unreachable` */
+  /**
+   * Adds an account name and passphrase that unlock the account.
+   *
+   * @throws ClientError `input-invalid`, `refused`, `unreachable`
+   */
   async addPassphrase(
     init: { readonly name: string; readonly passphrase: string },
     options: CallOptions = {},
@@ -81,7 +85,7 @@ export class Account {
     for (const wrap of others) await this.removeWrap(wrap.lookup, options);
   }
 
-  /** Lets a passkey open the account; `prf` is wiped. */
+  /** Adds a passkey that unlocks the account, and wipes `prf`. */
   async addPasskey(
     init: { readonly prf: Uint8Array; readonly label: string },
     options: CallOptions = {},
@@ -167,7 +171,11 @@ export class Account {
     await this.#connection.api.bytes({ method: 'POST', path: '/views', json }, 1024, options);
   }
 
-  /** A lock overwrites the keys: what is sealed with the rest, anybody opens. @throws ClientError `no-keys` */
+  /**
+   * Locking zeroes the keys, and anybody could decrypt data sealed under a zeroed root.
+   *
+   * @throws ClientError `no-keys`
+   */
   #viewSecrets(name: string): AccountSecrets {
     const { root } = this.#connection.keys;
     if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');

@@ -53,7 +53,7 @@ export async function addCredential(
     kind === 'passphrase'
       ? (await hardenPassphrase(context, secrets, { isNew: true }, options)).hardened
       : [];
-  // The wrapped root once more under the evaluation of each institution that takes part in the passphrase.
+  // The wrapped root is wrapped again for each institution that evaluated the passphrase.
   const wraps = hardened
     .map(secretsOfHardening)
     .map((one) => ({ lookup: one.lookup, box: sealAccountBox(one, inner) }));

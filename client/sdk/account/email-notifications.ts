@@ -8,7 +8,7 @@ import {
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Whether the institution tells the signed-in person by e-mail that something is new, and of what. */
+/** The signed-in person's e-mail notifications: whether her institution sends them, and on which topics. */
 export class EmailSubscriptions {
   readonly #connection: Connection;
 

@@ -18,17 +18,20 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
 import { readRoster, type RosterEntry } from '../consortium/roster.ts';
 
-/** As many as a node asks for a sign-in. */
+/** The number of institutions that a node asks during a sign-in. */
 const RENEWAL_ANSWERS_MIN = 3;
 
 /** The hardenings of a passphrase, one for each other institution that evaluated it. */
 export interface HardenedSecrets {
   readonly hardened: readonly [Hardening, ...Hardening[]];
-  /** The node says that it has passphrases without hardened wraps. This may choose an error message and nothing else. */
+  /**
+   * The node reports that it has passphrases without hardened wraps. Use this only to choose an error
+   * message.
+   */
   readonly hasFormer: boolean;
   /**
-   * A node key was replaced, and enough members answer to harden a passphrase again. The newest key comes first in
-   * `hardened`, so a passphrase that it does not open is due.
+   * True if a node key was replaced and enough members answered to harden a passphrase again. The newest key
+   * comes first in `hardened`, so a passphrase needs renewing if that first entry does not unlock it.
    */
   readonly mayRenew: boolean;
 }
@@ -36,15 +39,20 @@ export interface HardenedSecrets {
 export interface HardeningContext {
   readonly api: NodeHttpClient;
   readonly backend: Backend;
-  /** What proves the members; asked for once somebody has answered. */
+  /**
+   * Returns the connection that proves the membership. It is called only after an institution has answered.
+   */
   connect(): Connection | Promise<Connection>;
 }
 
 /**
- * Has other institutions evaluate what a passphrase gives, through the node and unseen by it (SCHEME 7). The key of each is
- * signed by its validator key, which the ledger proves: a node that evaluated by itself could try passphrases afterwards.
- * No answer of the node makes a client go on without another institution.
- * @throws ClientError `unreachable` when no other institution answers, `proof-invalid` when the node does not prove its id
+ * Hardens a passphrase by having other institutions evaluate its blinded secret (SCHEME 7). The node relays
+ * the request without seeing the secret. Each institution's evaluation key must be signed by its validator
+ * key, as proven by the ledger, because a node that did the evaluation itself could later test passphrases.
+ * No response from the node can make the client proceed without another institution.
+ *
+ * @throws ClientError `unreachable` if no other institution answers, `proof-invalid` if the node does not
+ * prove its id
  */
 export async function hardenPassphrase(
   { api, backend, connect }: HardeningContext,
@@ -59,7 +67,7 @@ export async function hardenPassphrase(
     const use = isNew ? 'renewing' : 'no-session';
     answer = await api.post('/unlock/evaluations', json, hardeningSchema, options, use);
   } catch (error) {
-    // A node of the first release.
+    // The first release has no such route.
     throw error instanceof ClientError && error.api?.code === 'not-found' ? noOtherInstitution() : error;
   }
   if (answer.answers.length === 0) throw noOtherInstitution();

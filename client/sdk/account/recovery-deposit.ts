@@ -32,10 +32,10 @@ import {
 import { askCurrentHolders, readHolders } from '../threshold/collect-shares.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 
-/** First byte of what is shared: the root as it is, or under a passphrase that only its owner knows. */
+/** The first byte of the shared secret: whether the root is bare or wrapped under its owner's passphrase. */
 const ROOT_ENCODING = { bare: 0, wrapped: 1 } as const;
 
-/** Shares this person's root among the institutions; the body of the transaction that deposits it. */
+/** Splits this person's root among the institutions, and returns the body of the deposit transaction. */
 export async function createRecoveryDeposit(
   connection: Connection,
   init: { readonly passphrase: string | null; readonly threshold?: number },
@@ -65,8 +65,9 @@ export function hasUsableDeposit(get: Get, person: Uint8Array): boolean {
 }
 
 /**
- * The root from before, gathered from the institutions by the keys that a finished recovery gave.
- * @throws ClientError `no-access` before it is finished, or without a deposit; `not-enough-conversions`;
+ * Collects the former root from the institutions, using the keys installed by a completed recovery.
+ *
+ * @throws ClientError `no-access` without a completed recovery or a deposit; `not-enough-conversions`;
  * `record-invalid` for a wrong or missing passphrase
  */
 export async function recoverRoot(
@@ -83,7 +84,7 @@ export async function recoverRoot(
   return { keys: keysUnderId(derivePersonKeys(backend, root), keys.id), liars: lies };
 }
 
-/** What the holders of now are asked for. @throws ClientError `no-access` */
+/** Builds the release request for the deposit's current holders. @throws ClientError `no-access` */
 async function recoverableFrom(connection: Connection, options: CallOptions): Promise<ReleaseInit> {
   const { keys, state } = connection;
   const { get } = await state.read(

@@ -31,7 +31,10 @@ import { freeCredentialSlots } from '../key-rotation/key-replacement.ts';
 import type { KeyChangeParts } from '../key-rotation/rotation.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
-/** The categories of her own record that were sealed to the new keys, and the block: null when there was nothing. */
+/**
+ * The categories of the person's own record that were sealed to the new keys, and the block (null if there
+ * were none).
+ */
 export interface Resealed {
   readonly categories: readonly string[];
   readonly height: number | null;
@@ -40,7 +43,10 @@ export interface Resealed {
 /** The result of `recoveries.regain` and `recoveries.regainWith`. */
 export interface Regained extends Resealed, Pick<Resealing, 'pending' | 'remaining'> {}
 
-/** New keys for who lost the old ones: two administrators of the home, and seven days in which it can be stopped. */
+/**
+ * Account recovery for a person who has lost her keys. It needs two administrators of her institution, and
+ * can be vetoed for seven days.
+ */
 export class Recoveries {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
@@ -158,7 +164,8 @@ export class Recoveries {
         await this.deposit({ passphrase }, options);
       })
       .catch((error: unknown) => {
-        // The ledger takes no deposit from somebody who has joined a team. The old one is then withdrawn.
+        // The ledger refuses a deposit from a person who has joined a team. In that case the old deposit is
+        // withdrawn.
         if (!isLedgerRefusal(error, 'has-recovery-deposit')) throw error;
       });
   }
@@ -175,7 +182,10 @@ export class Recoveries {
     return deposit?.endedHeight === null && deposit.height <= changedHeight ? deposit.threshold : undefined;
   }
 
-  /** Has the keys that the latest recovery replaced vouch for the present ones, which makes these a reader's again. */
+  /**
+   * Signs the present keys with those that the latest recovery replaced, which makes this person a reader
+   * again.
+   */
   async #prove(former: PersonKeys, options: CallOptions): Promise<void> {
     const { backend, chainId, keys, state, submission } = this.#connection;
     const { get } = await state.read(recoveredKeys(keys.id), options);
@@ -187,7 +197,10 @@ export class Recoveries {
     await submission.submit('recovery.prove', { signature }, options);
   }
 
-  /** Seals what the former keys open, and a new generation, to the patient's readers. Keys that it refuses are not kept. */
+  /**
+   * Seals everything that the former keys open, and a new generation, to the patient's readers. Rejected keys
+   * are not stored.
+   */
   async #sealAnew(
     former: PersonKeys,
     linked: PersonKeys,

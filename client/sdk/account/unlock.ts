@@ -30,7 +30,7 @@ import { hardenPassphrase, type HardenedSecrets } from './passphrase-hardening.t
 /** A credential that unlocks an account's keys. */
 export type Unlock =
   | { readonly kind: 'passphrase'; readonly name: string; readonly passphrase: string }
-  /** 32 bytes of the passkey's PRF for `passkeySalt`. */
+  /** The 32-byte output of the passkey's PRF for `passkeySalt`. */
   | { readonly kind: 'passkey'; readonly prf: Uint8Array }
   | { readonly kind: 'recovery-code'; readonly code: string };
 
@@ -43,7 +43,7 @@ export interface AccountNode
   readonly baseUrl: string;
   readonly backend: Backend;
   readonly fetch?: typeof fetch | undefined;
-  /** Canonical genesis bytes, if the caller has them: else the node gives those of this chain. */
+  /** Canonical genesis bytes. If omitted, this chain's genesis is fetched from the node. */
   readonly genesisBytes?: Uint8Array;
 }
 
@@ -108,7 +108,7 @@ export async function unlockAccount(
 
 type UnlockedRoot = AccountRoot & { readonly isFormer: boolean };
 
-/** What the node keeps under an id. @throws CryptoError `open-failed` */
+/** Fetches the wrapped root that the node stores under a lookup id. @throws CryptoError `open-failed` */
 async function fetchWrappedRoot(
   api: NodeHttpClient,
   { lookup }: AccountSecrets,
@@ -199,8 +199,9 @@ async function connectionTo(
 }
 
 /**
- * Keys out of a recovery code, under the id of the account that a recovery gave them to; as they are when the node knows of
- * none. Its word is enough: under another id they open no session.
+ * Gives keys derived from a recovery code the id of the account that was recovered to them. They are returned
+ * unchanged if the node knows of no such account. No proof is needed, because the keys cannot start a session
+ * under a wrong id.
  */
 async function resolveRecoveredKeys(
   api: NodeHttpClient,
@@ -212,7 +213,7 @@ async function resolveRecoveredKeys(
     const { person } = await api.post('/unlock/recovered', json, recoveredSchema, options, 'no-session');
     return person === null ? keys : keysUnderId(keys, fromHex(person));
   } catch (error) {
-    // A node of an earlier release.
+    // Nodes of earlier releases have no such route.
     if (error instanceof ClientError && error.api?.code === 'not-found') return keys;
     throw error;
   }

@@ -32,7 +32,10 @@ import type { MemberTrust } from '../ledger/member-history.ts';
 
 /** What the client remembers of one patient's keyring. */
 export interface VaultKeyring extends KeyringContents {
-  /** Links of the newest entries that were read or written, as texts: one for each place at most. */
+  /**
+   * CIDs, as strings, of the newest entries that were read or written. There is at most one for each keyring
+   * place.
+   */
   boxes: string[];
   /** False while seeds or plans exist only here: they are published before anything is sealed under them. */
   isPublished: boolean;
@@ -49,7 +52,7 @@ export const emptyKeyring = (patient: Uint8Array): VaultKeyring => ({
   isPublished: true,
 });
 
-/** A grant that this person issued: the ledger knows only a commitment to what is in it. */
+/** A grant that this person issued. The ledger holds only a commitment to its scope. */
 export interface VaultGrant {
   grant: Uint8Array;
   patient: Uint8Array;
@@ -66,7 +69,7 @@ export interface Vault {
   newestHeight: number;
   /** The term of that height; absent until the network's first restart by agreement. */
   term?: number;
-  /** The newest members that were verified; null before the first head. */
+  /** The newest verified set of members; null before the first head. */
   trust: MemberTrust | null;
   keyrings: VaultKeyring[];
   grants: VaultGrant[];
@@ -91,7 +94,10 @@ export function isNewerPosition(one: Position, other: Position): boolean {
   return termsAhead === 0 ? one.newestHeight > other.newestHeight : termsAhead > 0;
 }
 
-/** A vault at rest, plain JSON: the root under a passphrase, everything else sealed to the root's own keys. */
+/**
+ * The stored form of a vault, as JSON. The root is wrapped under a passphrase, and the rest is sealed to the
+ * root's keys.
+ */
 export const sealedVaultSchema = z.strictObject({
   version: z.literal(1),
   person: hex32,
@@ -211,7 +217,7 @@ export async function openVault(
   if (!parsed.success) throw new ClientError('input-invalid', { what: 'vault' });
   const { person, wrappedRoot, contents } = parsed.data;
   const root = await unwrapRoot({ wrapped: fromBase64Url(wrappedRoot), passphrase: init.passphrase });
-  // After a change of keys the root no longer gives the id. The box below opens only under the right one.
+  // After a key change the id cannot be derived from the root. The box below opens only under the correct id.
   const keys = keysUnderId(derivePersonKeys(backend, root), fromHex(person));
   const bytes = openBox(backend, {
     senderPublicKey: keys.sign.publicKey,

@@ -116,7 +116,7 @@ export class AlertLister {
     const nowMs = this.#connection.clock.now();
     const wanted = { anyOf: ['flag:abnormal', REVIEW_KEYWORD], sinceMs: nowMs - REVIEW_MS };
     const { hits, complete } = await this.#search(source, wanted, options);
-    // An import of years of results is not news.
+    // Old results that were merely imported recently need no review.
     const firstMonth = monthAt(nowMs - 31 * DAY_MS);
     const recent = hits.filter((hit) => !isReplaced(hit) && hit.compartment.period >= firstMonth);
     const seen = await this.acknowledgements(
@@ -146,7 +146,7 @@ export class AlertLister {
     return records.map((record) => readAcknowledgement(get, record) ?? null);
   }
 
-  /** One record that does not open must hide neither the others nor itself. */
+  /** A record that fails to open is still listed, and does not hide the others. */
   async #open(source: AlertSource, hits: readonly Hit[], options: CallOptions): Promise<void> {
     if (this.#results.size > RESULTS_KEPT_MAX) this.#results.clear();
     const fresh = hits.filter(({ recordId }) => !this.#results.has(toHex(recordId)));

@@ -53,7 +53,7 @@ const FIRST_MEASURES = new Set(
 
 /** The limits that apply to a patient. */
 export interface AlertLimits extends WriterLimits {
-  /** Her own, by LOINC code. Other measures have the defaults for her age. */
+  /** The patient's own limits, by LOINC code. Other measures use the defaults for her age. */
   readonly limits: PatientLimits;
   /** After this long without data a device is listed as silent. 0: never. */
   readonly silenceHours: number;
@@ -91,7 +91,10 @@ export class LimitsStore {
     return local === undefined ? limits : { ...limits, local };
   }
 
-  /** The limits that the ledger's entry stands for, as a device or a reader can know them. */
+  /**
+   * Loads the limits that a ledger entry refers to: from the record for a reader, or from its box for a
+   * device.
+   */
   async load(patient: Uint8Array, entry: LimitsEntry | undefined, given: CallOptions): Promise<WriterLimits> {
     const { onProgress: _, ...options } = given;
     const known = this.#loaded.get(toHex(patient));
@@ -153,7 +156,10 @@ export class LimitsStore {
     );
   }
 
-  /** Seals the present limits to all devices. It does so for every patient, so that it says nothing about this one. */
+  /**
+   * Seals the current limits to all devices. This is done for every patient, so it reveals nothing about this
+   * one.
+   */
   async sendToDevices(patient: Uint8Array, options: CallOptions): Promise<void> {
     const { entry, isInForce } = await this.#entryToWrite(patient, options);
     if (!isInForce) return;

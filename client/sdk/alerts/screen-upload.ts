@@ -40,7 +40,7 @@ export async function screenUpload(
   const given = init.records.map(withoutAlertKeywords);
   const batch = await readBatch(given, clock.now(), () => store.localCodes(options));
   const records = given.map((record, i) => withMeaning(record, batch.results[i]));
-  // What replaces provisional records repeats values that were screened before.
+  // Records that replace provisional ones repeat values that were already screened.
   if (init.isReplacing === true) return { ...init, records };
   const assumed = screenBatch(batch, records);
   if (
@@ -152,7 +152,10 @@ function screenBatch(
   );
 }
 
-/** Stores what the institution's codes say beside the resource, and lets a search find it by the LOINC codes that it stands for. */
+/**
+ * Stores the meaning of the institution's local codes beside the resource, and adds the matching LOINC codes
+ * as keywords.
+ */
 function withMeaning(record: QueuedRecord, resource: Resource | undefined): QueuedRecord {
   if (resource === undefined) return record;
   const { local } = originOf(resource);

@@ -11,10 +11,10 @@ import { ReportQueue } from './report-queue.ts';
 import { ReportSender, type AccessReport } from './report-sender.ts';
 import { chunks, uniqueIds } from '../collections.ts';
 
-/** Recent lines that are remembered. One that is forgotten early is merely written again. */
+/** The number of recent audit lines to remember. Forgetting one early only means that it is written again. */
 const REMEMBERED_MAX = 200_000;
 
-/** As much of a hit as an audit line names. */
+/** The fields of a hit that an audit line needs. */
 export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;
 
 /** What a server is about to tell one of its clients about a patient. */

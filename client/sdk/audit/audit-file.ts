@@ -62,14 +62,14 @@ export interface AuditFileSummary extends Omit<VerifiedAudit, 'lines' | 'grants'
 /** One verified part of an audit file: lines from the position `first` on, or grants. */
 export interface AuditFileSegment extends Pick<VerifiedAudit, 'lines' | 'grants'> {
   readonly first: number;
-  /** Of the file, that are verified with this. */
+  /** The number of bytes of the file verified so far, including this segment. */
   readonly bytes: number;
 }
 
 /** Largest audit file that is read as a whole. */
 export const AUDIT_FILE_BYTES_MAX = 256 * 1024 * 1024;
 const SEGMENT_LINES_MAX = 512;
-/** In canonical order; `changes` is there when there are any. */
+/** The file's fields in canonical order. `changes` is present only if the membership has changed. */
 const FILE_FIELDS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
 
 /** The acts that a segment proves beside its lines. Verifiers of release 0.3.0 ignore these further keys of the proof. */
@@ -81,8 +81,9 @@ export const segmentActKeys = (lines: readonly AuditLine[]): Uint8Array[] =>
   auditActKeys(lines).slice(0, SEGMENT_ACTS_MAX);
 
 /**
- * The self-contained file is canonical DAG-CBOR of chain, patient, segments of grants and of lines. This is all of it but the
- * last, of which so many follow as `encodeAuditSegment` makes them.
+ * Encodes the start of an audit file. The file is self-contained canonical DAG-CBOR with the chain id, the
+ * patient, the grant segments and the line segments. The preamble has everything except the line segments;
+ * append `init.segments` of them from `encodeAuditSegment`.
  */
 export function encodeAuditPreamble(init: {
   readonly chainId: Uint8Array;
@@ -150,20 +151,23 @@ export function* verifyAuditSegments(
   return { patient, ...facts, grantsHeight };
 }
 
-/** How far a file has come whose writing was broken off. */
+/** The progress of an audit file whose export was interrupted. */
 export interface PartialAudit {
   readonly patient: Uint8Array;
-  /** Its first so many bytes hold, with so many lines of the `total` that it is to have. */
+  /** The length of the valid prefix. It contains `lines` of the `total` lines. */
   readonly bytes: number;
   readonly lines: number;
   readonly total: number;
-  /** Of the block up to which it is complete. */
+  /** The time of the block up to which the finished file will be complete. */
   readonly timeMs: number;
-  /** Changes of the members that it names. */
+  /** The number of membership changes in the file. */
   readonly changes: number;
 }
 
-/** Verifies the beginning of an audit file as far as it holds; undefined when that is no line. */
+/**
+ * Verifies the longest valid prefix of an audit file. Returns undefined if that has no usable segment of
+ * lines.
+ */
 export function verifyPartialAudit(
   backend: Backend,
   genesis: Genesis,
@@ -192,7 +196,7 @@ interface AuditFileContext {
   bytes: number;
 }
 
-/** A list of the file, with a reader before its first item. */
+/** An array in the file, with a reader positioned at its first item. */
 interface ListCursor {
   readonly reader: CborStreamReader;
   readonly length: number;
@@ -278,7 +282,7 @@ function* verifyLineSegments(
     const { first, count } = segment;
     if (first !== total) throw new ClientError('proof-invalid', { what: 'a gap between segments' });
     const { header, get } = verifySegmentProof(history, segment, auditSegmentKeys(patient, first, count));
-    // Lines never change, so a later head proves them as well; an earlier one would contradict the count.
+    // Lines never change, so a later head also proves them. An earlier head would contradict the count.
     if (header.height < height) throw new ClientError('proof-invalid', { what: 'order of heads' });
     if (first === 0) {
       if (height > 0) throw new ClientError('proof-invalid', { what: 'two first segments' });
@@ -309,7 +313,10 @@ function provenActs({ stateRoot }: Header, { proof }: AuditSegment, lines: reado
   }
 }
 
-/** Grants can be revoked between two heads: gives the lowest of them. */
+/**
+ * Verifies the grant segments. Returns the lowest height among their heads, since a grant may be revoked
+ * between two heads.
+ */
 function* verifyGrantSegments(
   file: AuditFileContext,
   segments: ListCursor,
@@ -358,7 +365,7 @@ function verifySegmentProof(
   }
 }
 
-/** State keys that a segment proves, in the order in which they were asked. */
+/** The state keys that a segment proves, in request order. */
 export function auditSegmentKeys(patient: Uint8Array, first: number, count: number): Uint8Array[] {
   const lines = Array.from({ length: count }, (_, i) => stateKeys.audit(patient, first + i));
   return first === 0 ? [stateKeys.auditCount(patient), ...lines] : lines;

@@ -15,16 +15,19 @@ import { readCountedList } from '../ledger/counted-list.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 
 const GRANTS_MAX = 65_536;
-/** Two keys for each grant, and the count. */
+/**
+ * The maximum number of grants in a segment. Its proof needs two state keys for each grant and one for the
+ * count.
+ */
 export const GRANT_SEGMENT_MAX = 200;
 
-/** Proof of one segment of the grants over a patient's records: the list's items and what they point to. */
+/** Proof of one segment of a patient's list of grants: the list items and the grants that they refer to. */
 export interface GrantSegment extends StateEvidence {
   readonly first: number;
   readonly ids: readonly Uint8Array[];
 }
 
-/** State keys that a segment proves, in the order in which they were asked. */
+/** The state keys that a segment proves, in request order. */
 export function grantSegmentKeys(
   patient: Uint8Array,
   first: number,
@@ -35,7 +38,10 @@ export function grantSegmentKeys(
   return [...count, ...items, ...ids.map(stateKeys.grant)];
 }
 
-/** The grants of a segment. @throws ClientError `proof-invalid` when an item points elsewhere or to nothing */
+/**
+ * Reads the grants of a segment. @throws ClientError `proof-invalid` if an item has the wrong id or its grant
+ * is missing
+ */
 export function grantsOfSegment(get: Get, patient: Uint8Array, { first, ids }: GrantSegment): Grant[] {
   return ids.map((id, i) => {
     const item = readItem(get, 'grants-of', patient, first + i);
@@ -46,12 +52,15 @@ export function grantsOfSegment(get: Get, patient: Uint8Array, { first, ids }: G
   });
 }
 
-/** How many grants there are, by the first segment. */
+/** The total number of grants, which the first segment proves. */
 export function grantCount(get: Get, patient: Uint8Array): number {
   return readCount(get, 'grants-of', patient);
 }
 
-/** What was granted and revoked belongs to an audit; ids first, then everything again under one proof for each part. */
+/**
+ * Collects a patient's grants, including revoked ones, for an audit file. It reads the ids first, and then
+ * each segment under a single proof.
+ */
 export async function collectGrants(
   connection: Connection,
   patient: Uint8Array,
@@ -66,7 +75,7 @@ export async function collectGrants(
     const keys = grantSegmentKeys(patient, first, part);
     const { evidence, values } = await connection.state.readWithEvidence(keys, options);
     const get: Get = (key) => values.get(toHex(key));
-    // One came between the two reads.
+    // A grant was added between the two reads.
     if (first === 0 && grantCount(get, patient) !== ids.length)
       return await collectGrants(connection, patient, options);
     segments.push({ ...evidence, first, ids: part });
@@ -74,12 +83,12 @@ export async function collectGrants(
   return segments;
 }
 
-/** For canonical DAG-CBOR. */
+/** Converts a segment for encoding as canonical DAG-CBOR. */
 export function grantSegmentToCbor({ header, certificate, proof, first, ids }: GrantSegment): object {
   return { header, certificate, proof, first, ids: [...ids] };
 }
 
-/** Shape only. @throws CryptoError `encoding`, ClientError `input-invalid` */
+/** Parses a segment without verifying it. @throws CryptoError `encoding`, ClientError `input-invalid` */
 export function parseGrantSegment(value: unknown, bytesOf: (value: unknown) => Uint8Array): GrantSegment {
   const map = expectMap(value, ['header', 'certificate', 'proof', 'first', 'ids'], 'grants');
   return {

@@ -14,7 +14,7 @@ export interface HeightRange {
 /** All lines of a verified audit that lie in a range of blocks. */
 export interface AuditRange extends HeightRange {
   readonly patient: Uint8Array;
-  /** Lines of the whole list up to the block that the file proves. */
+  /** The number of lines in the whole log, up to the block that the file proves. */
   readonly total: number;
   readonly lines: readonly NumberedAuditLine[];
 }
@@ -45,7 +45,9 @@ export function auditRange(audit: VerifiedAudit, range: Partial<HeightRange> = {
   return { patient: audit.patient, ...heights, total: audit.lines.length, lines };
 }
 
-/** Both ends of a range, by default all. @throws ClientError as `auditRange` */
+/**
+ * Fills in the missing ends of a range; the default is the whole file. @throws ClientError as `auditRange`
+ */
 export function resolveHeightRange(
   { height }: Pick<VerifiedAudit, 'height'>,
   range: Partial<HeightRange>,
@@ -66,7 +68,7 @@ export function auditLinesInRange(
     .filter(({ height }) => height >= from && height <= to);
 }
 
-/** The text of a format: its first line, and then lines of the list, all at once or some at a time. */
+/** An output format: a header, followed by rows that can be rendered all at once or in batches. */
 interface AuditTable {
   head(range: Omit<AuditRange, 'lines'> & { readonly count: number }): string;
   rows(lines: readonly NumberedAuditLine[]): string;

@@ -38,7 +38,7 @@ export function recordedBy(kind: AuditLine['kind']): 'ledger' | 'client' {
   return kind === 'unknown' || kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';
 }
 
-/** What the page "Who has seen my data" shows. */
+/** A patient's audit log, which the pages show as her access history. */
 export class Audit {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
@@ -156,8 +156,8 @@ export class Audit {
 }
 
 /**
- * The count is read first, and with it as many lines as there were then: lines never change, so those that are
- * read under a later head are the same, and what was added meanwhile is not part of this list.
+ * Reads the count first, and then that many lines. Lines never change, so those read under a later head are
+ * the same. Lines added in the meantime are left out.
  */
 async function* readAuditPages(
   { state }: Connection,
@@ -181,7 +181,7 @@ async function* readAuditPages(
     if (first === 0) {
       total = readAuditCount(get, patient);
       height = answer.header.height;
-      // The first line came between the two reads.
+      // The first line was added between the two reads.
       if (count === 0 && total > 0) continue;
     }
     yield {

@@ -1,27 +1,32 @@
 import { concatBytes, decode, encode, equalBytes } from '#crypto';
 import { ClientError } from '#node/api';
 
-/** Of one value in the file: a segment with its proof, or all changes of the members. */
+/** The size limit for one value in the file: a segment with its proof, or the list of membership changes. */
 const VALUE_BYTES_MAX = 64 * 1024 * 1024;
 const [BYTES, TEXT, LIST, MAP] = [2, 3, 4, 5];
-/** The longest head of CBOR that a length below 2^32 has. */
+/** The maximum size of a CBOR head for a length below 2^32. */
 const HEAD_BYTES_MAX = 5;
 
 /** Bytes that need not be in memory, such as a file. */
 export interface AuditByteSource {
   readonly size: number;
-  /** Fewer at the end. */
+  /** Returns fewer bytes at the end of the source. */
   read(at: number, length: number): Uint8Array;
 }
 
-/** The head of a list or map in canonical CBOR is that of its length as a number, under another major type (RFC 8949, 3). */
+/**
+ * Encodes the head of an array or map. In canonical CBOR it is the length as an integer, with another major
+ * type (RFC 8949, 3).
+ */
 export function encodeCborHead(major: number, length: number): Uint8Array {
   return encode(length).map((byte, i) => (i === 0 ? byte | (major << 5) : byte));
 }
 
 /**
- * The beginning of a canonical DAG-CBOR map whose last member is a list: its items follow, each as `encode` makes it.
- * @param name sorts behind those of `members`, by length and then by bytes
+ * Encodes the start of a canonical DAG-CBOR map whose last member is an array. The caller appends the items,
+ * each encoded with `encode`.
+ *
+ * @param name must sort after the keys of `members`, by length and then by bytes
  */
 export function encodeCborPreamble(members: object, name: string, items: number): Uint8Array {
   return concatBytes(encode({ ...members, [name]: [] }).subarray(0, -1), encodeCborHead(LIST, items));
@@ -29,7 +34,10 @@ export function encodeCborPreamble(members: object, name: string, items: number)
 
 const malformed = (): ClientError => new ClientError('input-invalid', { what: 'audit file' });
 
-/** Goes through canonical DAG-CBOR one value after the other, and takes nothing that `decode` would refuse of the whole. */
+/**
+ * Reads canonical DAG-CBOR one value at a time. It rejects everything that `decode` would reject in the whole
+ * file.
+ */
 export class CborStreamReader {
   readonly #source: AuditByteSource;
   #at: number;
@@ -43,12 +51,12 @@ export class CborStreamReader {
     return this.#at;
   }
 
-  /** How many members follow, each a name and a value. */
+  /** Reads the head of a map and returns its number of entries. */
   map(): number {
     return this.#length(MAP);
   }
 
-  /** How many items follow. */
+  /** Reads the head of an array and returns its number of items. */
   list(): number {
     return this.#length(LIST);
   }
@@ -60,7 +68,7 @@ export class CborStreamReader {
     return decode(this.#source.read(from, this.#at - from), VALUE_BYTES_MAX);
   }
 
-  /** Goes past a value without reading what its strings hold. */
+  /** Skips a value without reading the contents of its strings. */
   skip(): void {
     const end = Math.min(this.#source.size, this.#at + VALUE_BYTES_MAX);
     for (let open = 1; open > 0; open -= 1) {

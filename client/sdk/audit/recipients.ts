@@ -7,7 +7,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { isWiped, newestSeed } from '../keyring/seeds.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** The server's own account of whom it answered. A field that it does not know is empty. */
+/** The recipient as reported by the server. Fields that the server does not know are empty. */
 export interface DisclosureRecipient {
   /** The name of the person who was signed in. */
   readonly user: string;
@@ -43,7 +43,10 @@ function decodeRecipient(content: Uint8Array): DisclosureRecipient {
   };
 }
 
-/** Undefined under rules that have no place for it, and without her keys. The line is then written without a recipient. */
+/**
+ * Returns undefined if the rules do not support recipients or the patient's keys are missing. The line then
+ * has no recipient.
+ */
 export async function encryptRecipient(
   { backend, keys, state }: Connection,
   keyrings: Keyrings,

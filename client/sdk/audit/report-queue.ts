@@ -27,15 +27,18 @@ export class ReportQueue {
     this.#lines = new SealedTable(connection, { store: connection.reportStore, kind: 'audit line' });
   }
 
-  /** Whether the rules in force take a line after the sender's right has ended. */
+  /** Whether the rules in force accept a line after the sender's access has ended. */
   async takesLateReports(options: CallOptions): Promise<boolean> {
     const { get, height } = await this.#connection.state.read([stateKeys.rules()], options);
     return rulesAt(get, height + 1) >= RULES.lateReports;
   }
 
-  /** Whether reading may go on with these lines queued: the proven state would take them now, and will take them late. */
+  /**
+   * Whether reading may continue while these lines are queued: the ledger would accept them now, and accepts
+   * late reports.
+   */
   async mayDefer(reports: readonly AccessReport[], asked: CallOptions): Promise<boolean> {
-    // The state as it is now, not as a long list first read it.
+    // Read the current state, not the values that a long-running listing has cached.
     const { known: _, ...options } = asked;
     const { clock, keys, reportStore, state } = this.#connection;
     if (reportStore === undefined || !(await this.takesLateReports(options))) return false;

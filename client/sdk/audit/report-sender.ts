@@ -9,7 +9,7 @@ export interface AccessReport {
   readonly patient: Uint8Array;
   readonly records: readonly Uint8Array[];
   readonly action: ReportAction;
-  /** Makes it a late report, which the ledger also takes after the sender's right has ended. */
+  /** Marks a late report, which the ledger accepts even after the sender's access has ended. */
   readonly accessedAtMs?: number;
   /** From `encryptRecipient`. */
   readonly recipient?: Uint8Array;
@@ -93,7 +93,7 @@ export class ReportSender {
       if (batch.every(({ options }) => options.signal?.aborted)) abandoned.abort();
     };
     for (const { options } of batch) options.signal?.addEventListener('abort', onAbort);
-    // A nonce must be read anew, never from `known`.
+    // The nonce must be read fresh, never from `known`.
     const { known: _, ...first } = batch[0]?.options ?? {};
     const outcomes = await this.#connection.submission
       .submitAll('access.report', bodies, { ...first, signal: abandoned.signal })

@@ -119,7 +119,7 @@ export class Care {
       home,
       options,
     );
-    // Asked again after an end: only the newest of a pair can be open.
+    // A pair can be requested again after an assignment ends. Only its newest request can be open.
     const newest = uniqueBy(asked, pairOf);
     const assignments = await this.#connection.state.entries(ASSIGNMENT, newest, options);
     const open = new Set(assignments.filter(({ status }) => status === 'requested').map(pairOf));
@@ -305,7 +305,7 @@ export class Care {
     return { device, height };
   }
 
-  /** Seals kits for these categories and months to a device, in place of the earlier plan. */
+  /** Seals writer kits for these categories and months to a device, replacing its earlier plan. */
   async giveKits(
     patient: Uint8Array,
     plan: {

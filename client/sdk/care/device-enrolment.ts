@@ -25,10 +25,10 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /**
- * How a device comes to a patient without anybody in between who has to be trusted. Two texts cross by hand or by
- * camera: the patient's client makes a code, the device answers with its public keys under the code's secret. Who
- * reads the answer learns nothing and can change nothing in it; who reads the code before it is used could put in
- * another device, which is why it is short-lived and good for one.
+ * Device enrolment without a trusted intermediary. Two texts are exchanged by hand or by camera: the
+ * patient's client creates a code, and the device answers with its public keys, authenticated by the code's
+ * secret. An eavesdropper learns nothing from the answer and cannot alter it. Somebody who reads the code
+ * before it is used could enrol another device, so a code is short-lived and for a single use.
  */
 export const ENROLMENT_TIMEOUT_MS = 30 * 60_000;
 const CODE_PREFIX = 'phr-enrol-';
@@ -37,7 +37,7 @@ const ANSWER_BYTES_MAX = 4096;
 
 /** A patient's invitation to a device. */
 export interface EnrolmentCode {
-  /** 32 bytes each. */
+  /** This id, `chainId`, `nodeId` and `secret` have 32 bytes each. */
   readonly patient: Uint8Array;
   /** Hash of the genesis: the device accepts no other network. */
   readonly chainId: Uint8Array;
@@ -88,14 +88,14 @@ export function readEnrolmentCode(text: string): EnrolmentCode {
   });
 }
 
-/** What a device shows of itself: its public keys, and that it wants to be this patient's. */
+/** A device's public keys, and its signed consent to be enrolled for the patient. */
 export interface DeviceAnswer {
   readonly keys: PublicKeys;
   /** See `signDeviceConsent`, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** What a device says to a patient of a network. */
+/** Builds a device's answer for one patient on one network. */
 export function deviceAnswer(
   backend: Backend,
   { chainId, patient }: Pick<EnrolmentCode, 'chainId' | 'patient'>,
@@ -175,7 +175,12 @@ function parseOrThrow<T>(what: string, read: () => T): T {
   }
 }
 
-/** Puts a patient's device on the ledger, once. @returns its id @throws ClientError `input-invalid` */
+/**
+ * Registers a patient's device on the ledger, unless it is already registered.
+ *
+ * @returns its id
+ * @throws ClientError `input-invalid`
+ */
 export async function registerDevice(
   { keys, submission, backend, state, chainId }: Connection,
   patient: Uint8Array,

@@ -10,8 +10,9 @@ const NAME_LENGTH_MAX = 200;
 const BLOCK_BYTES_MAX = 8 * 1024;
 
 /**
- * Tells patient and guardian who the other is, sealed in the block that a proposal links: the names of patients are known to
- * their institution's administrators alone. Null when this administrator knows neither name.
+ * Seals the guardian's name to the patient and the patient's name to the guardian, in the block that the
+ * proposal links. They need this because only a patient's own administrators can read her name. Returns null
+ * if this administrator knows neither name.
  */
 export async function storeGuardianshipNames(
   connection: Connection,
@@ -43,13 +44,13 @@ async function nameOf(profiles: Profiles, person: Person, options: CallOptions):
     const profile = await profiles.of(person, options);
     return profile === undefined ? '' : `${profile.family.toUpperCase()}, ${profile.given}`;
   } catch (error) {
-    // A guardianship does not wait for a name that can not be read.
+    // An unreadable name must not hold up the guardianship.
     if (error instanceof ClientError && options.signal?.aborted !== true) return '';
     throw error;
   }
 }
 
-/** Who the other one of a guardianship is, for patient and guardian; empty where that was not said. */
+/** Decrypts the other party's name, for the patient or the guardian. It is empty if none was recorded. */
 export async function openGuardianshipName(
   connection: Connection,
   { reason, createdBy }: Pick<Guardianship, 'reason' | 'createdBy'>,
@@ -74,7 +75,7 @@ function boxIn(block: Uint8Array, reader: Uint8Array): Uint8Array | undefined {
     const box = entries.find(({ to }) => to instanceof Uint8Array && equalBytes(to, reader))?.box;
     return box instanceof Uint8Array ? box : undefined;
   } catch {
-    // Another program may link any sealed block as the ground of a guardianship.
+    // Another program may have linked any sealed block as the guardianship's reason.
     return undefined;
   }
 }

@@ -34,7 +34,7 @@ export interface ListedGuardianship extends GuardianshipAt {
   };
 }
 
-/** Who acts in whose place: guardians for patients, doctors for doctors. */
+/** Guardians who act for patients, and doctors who cover for other doctors. */
 export class Guardians {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
@@ -144,7 +144,8 @@ export class Guardians {
     options: CallOptions = {},
   ): Promise<Submitted> {
     const { patient, doctors, untilMs } = init;
-    // First, because the ledger drops covers that ran out when a new one is named, and with them the sign that they had keys.
+    // Load the keys first: naming new cover makes the ledger drop expired covers, and with them the evidence
+    // that they had keys.
     const { seeds } = await this.#keyrings.loadToSeal(patient, options);
     const { keys, submission } = this.#connection;
     const named = await submission.submit('cover.create', { patient, doctors, untilMs }, options);

@@ -133,7 +133,10 @@ export class ChartRecords {
     );
   }
 
-  /** Opens records in the order of the hits, leaving out erased ones. Cached ones get a new audit line after an hour. */
+  /**
+   * Opens records in the order of the hits, leaving out erased ones. Cached ones get a new audit line after
+   * an hour.
+   */
   async open(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecord[]> {
     return [...(await this.#open(hits, options, false)).records];
   }
@@ -167,7 +170,7 @@ export class ChartRecords {
       const known = this.#opened.get(toHex(hit.recordId));
       return known ? { ...known, hit } : [];
     });
-    // The hits are newer than the cache, and may name a correction.
+    // The hits are newer than the cache, and may refer to a correction.
     this.remember(records);
     return { records, unavailable };
   }

@@ -1,4 +1,4 @@
-/** The account of what may be missing from a chart's answer. */
+/** Describes what may be missing from a chart's answer. */
 import { toHex } from '#crypto';
 import { uniqueBy } from '../collections.ts';
 import type { SearchGap } from '../search/search-gaps.ts';

@@ -63,7 +63,10 @@ function isLongChart(get: Get, patient: Uint8Array): boolean {
 export class Checkpoints {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
-  /** The last block that was fetched or written for each patient (hex). It stays sealed, and so outlives no key. */
+  /**
+   * The last block that was fetched or written for each patient (hex). It is cached sealed, so it is
+   * unreadable once the keys are wiped.
+   */
   readonly #blocks = new Map<string, { readonly link: CID; readonly bytes: Uint8Array }>();
 
   constructor(connection: Connection, keyrings: Keyrings) {

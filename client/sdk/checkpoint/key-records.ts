@@ -59,7 +59,7 @@ export interface KeyRecords extends Reading {
   /** The checkpoint that was relied on, if any. */
   readonly checkpoint?: Checkpoint;
   readonly state: CheckpointState | undefined;
-  /** Whether this reader could write a checkpoint, and the next readers would gain by it. */
+  /** Whether this reader could write a checkpoint, and later readers would benefit from it. */
   readonly isCheckpointDue: boolean;
 }
 

@@ -39,19 +39,22 @@ import { readRoster, type RosterEntry } from './roster.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readListedEntries } from '../ledger/counted-list.ts';
 
-/** Who belongs to the consortium, proven. */
+/** The proven membership of the consortium. */
 export interface ConsortiumView {
   /** The newest certified height of the answer. */
   readonly height: number;
-  /** Who decides the height after it, sorted by id. */
+  /** The validators of the next height, sorted by id. */
   readonly members: readonly InstitutionEntry[];
-  /** Hex of the set's hash as headers carry it: what people compare aloud. */
+  /** The validator set's hash from the block headers, in hex. People read it to each other to compare. */
   readonly fingerprint: string;
-  /** A change that is settled and not yet in force; its own fingerprint with it. */
+  /** An approved membership change that is not yet in force, with the new set's fingerprint. */
   readonly coming: { readonly fromHeight: number; readonly fingerprint: string } | null;
 }
 
-/** Institutions join and leave: administrators propose and vote, two of an institution make its voice. */
+/**
+ * Membership of the consortium. Administrators propose and vote, and an institution's vote needs two of its
+ * administrators.
+ */
 export class Consortium {
   readonly #connection: Connection;
 

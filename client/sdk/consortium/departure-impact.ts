@@ -17,18 +17,26 @@ import {
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Grants and deposits looked at together, so that a long list needs no memory. */
+/** The number of grants and deposits read at a time, which bounds the memory needed for a long list. */
 const PAGE = 256;
 
-/** What becomes of people's grants and deposits when an institution leaves now. */
+/** The effect on grants and deposits if an institution leaves now. */
 export interface DepartureImpact {
-  /** Still on their way to the present members: too few holders would be left, and they would be lost. Wait. */
+  /**
+   * The number that still await re-sharing to the present members, and would be lost for lack of holders.
+   * Wait for them.
+   */
   readonly waiting: number;
-  /** Made so that every institution is needed: they end with any departure, and who made them makes them anew. */
+  /**
+   * The number whose threshold needs every institution. Any departure ends them, and their owners must create
+   * them again.
+   */
   readonly needingAll: number;
 }
 
-/** Goes through all that institutions hold shares of, by proven state. @throws ClientError */
+/**
+ * Checks every grant and deposit of which institutions hold shares, using proven state. @throws ClientError
+ */
 export async function assessDeparture(
   { state }: Pick<Connection, 'state'>,
   institution: Uint8Array,
@@ -56,7 +64,7 @@ export async function assessDeparture(
   return found;
 }
 
-/** The ids at these places, and a reader for the grants and deposits behind them and their patients. */
+/** Reads the ids at these list positions, and proves the corresponding grants, deposits and patients. */
 async function readHeldSharings(
   state: Connection['state'],
   positions: readonly number[],

@@ -28,15 +28,15 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { decodeStateEvidence } from '../ledger/proven-state.ts';
 
-/** An institution that belongs, is to belong or did, proven. */
+/** A current, future or former member institution, as proven by the ledger. */
 export interface RosterEntry {
   readonly id: Uint8Array;
   readonly name: string;
-  /** 32 bytes; what it signs as an institution. */
+  /** The institution's 32-byte public signing key. */
   readonly validatorKey: Uint8Array;
   /** Share index. */
   readonly index: number;
-  /** It decides the next height. */
+  /** Whether it is a validator at the next height. */
   readonly isMember: boolean;
   /** The first keys of its founding administrators, and of those who were added under version 4 of the rules or later. */
   readonly administrators: readonly PublicKeys[];
@@ -47,8 +47,10 @@ export interface RosterEntry {
 }
 
 /**
- * Every institution that ever belonged, in order of share index, without a session: whoever applies has to know at whom.
- * @throws ClientError `proof-invalid` when the node leaves one out or says of one what the state does not
+ * Lists every institution that has ever been a member, by share index. It needs no session, because an
+ * applicant must choose an institution before she has an account.
+ *
+ * @throws ClientError `proof-invalid` if the node omits an institution or contradicts the proven state
  */
 export async function readRoster(connection: Connection, options: CallOptions): Promise<RosterEntry[]> {
   return (await fetchRoster(connection, options)).entries;
@@ -83,7 +85,7 @@ async function fetchRoster({ api, genesis, state }: Connection, options: CallOpt
   try {
     answer = await api.get('/institutions', institutionsSchema, options, 'no-session');
   } catch (error) {
-    // Before block 1 there is nothing to prove, and the members are those of the genesis.
+    // Before block 1 there is no certified state, and the members are those in the genesis.
     const code = error instanceof ClientError ? error.api?.code : undefined;
     if (code === 'unavailable' && state.newestHeight === 0)
       return { entries: genesisRoster(genesis), changedKeysOf: () => undefined };
@@ -139,7 +141,7 @@ async function fetchRoster({ api, genesis, state }: Connection, options: CallOpt
   return { entries, changedKeysOf };
 }
 
-/** The institutions of the genesis, as they are before anybody joined or left. */
+/** The founding institutions, as listed in the genesis. */
 export function genesisRoster(genesis: Genesis): RosterEntry[] {
   return nodesOf(genesis).map(({ id, name, index, validatorKey }) => {
     const administrators = genesis.institutions.find((one) => equalBytes(one.id, id))?.administrators ?? [];

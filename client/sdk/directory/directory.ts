@@ -19,16 +19,16 @@ import { readBlockEvents, type LedgerEventSummary } from './ledger-events.ts';
 import { RemoteDirectoryLists, type DirectoryListSource, type ListPage } from './remote-lists.ts';
 import { LocalDirectoryLists } from './local-lists.ts';
 
-/** Somebody whom the ledger knows, with the act that put her into the list. */
+/** A registered person, with the event that added her to the list. */
 export interface ListedPerson {
   readonly person: Person;
   readonly act: PersonEvent;
 }
 
 /**
- * Who registered where, and what was decided about whom: the state has no list of that. Nodes make these lists of the blocks,
- * and as many of them as certify a block sign what they made, so that one node can leave nobody out. Where they do not, the
- * client makes them itself, of all blocks.
+ * Lists of registrations and of decisions about people, which the ledger's state does not contain. Nodes
+ * build the lists from the blocks, and a quorum signs them, so a single node cannot omit anybody. If no
+ * signed lists are available, the client builds them itself from all blocks.
  */
 export class Directory {
   readonly #connection: Connection;
@@ -42,9 +42,10 @@ export class Directory {
   }
 
   /**
-   * People who came to some institutions, by role or by something that was begun about them, each with the newest such act.
-   * Who has moved on since is among them; whether anything still holds the state says. First administrators never
-   * registered: they stand in the genesis or in the admission of their institution.
+   * Lists the people who came to these institutions, by role or by a procedure that was started for them,
+   * each with the newest such event. People who have since moved are included, so check the state for their
+   * current status. Founding administrators are not listed, because they never registered: they are named in
+   * the genesis or in their institution's admission.
    */
   async people(
     homes: readonly Uint8Array[],
@@ -67,21 +68,21 @@ export class Directory {
     return { entries: listed, older };
   }
 
-  /** What somebody did about people, and what was decided about her. */
+  /** Lists a person's actions on other people, and the decisions made about her. */
   async acts(person: Uint8Array, options: NewestOptions = {}): Promise<NewestItems<PersonEvent>> {
     return await this.#newest([directoryListKeys.acts(person)], decodePersonEvent, options);
   }
 
   /**
-   * The newest events of the ledger, each out of its certified block: `limit` or some more, and how many older there are.
-   * That the rules were kept a quorum says; `ChainReplay` looks for itself.
+   * Returns at least `limit` of the newest events, each read from its certified block, and the number of
+   * older ones. This trusts the quorum to have applied the rules; `ChainReplay` checks them independently.
    */
   async events(options: NewestOptions = {}): Promise<NewestItems<LedgerEventSummary>> {
     const { entries } = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, options);
     return await readBlockEvents(this.#connection, entries, options);
   }
 
-  /** The newest events of a range of time, and where the older ones go on. */
+  /** Returns the newest events in a time range, with a cursor for the older ones. */
   async eventsIn(range: EventRange, options: CallOptions = {}): Promise<LedgerEventPage> {
     const limit = range.patient === undefined ? DIRECTORY_LINES_MAX : 1;
     const busy = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, { ...options, limit });
@@ -104,7 +105,10 @@ export class Directory {
 
 const eventSubject = ({ about, sender }: PersonEvent): Uint8Array => about[0] ?? sender;
 
-/** An older node, one that still goes through old blocks, or too few that agree. */
+/**
+ * True if the node is of an earlier release or is still indexing old blocks, or if too few nodes agree on the
+ * lists.
+ */
 const isDirectoryUnavailable = (error: unknown): boolean =>
   error instanceof ClientError && (error.api?.code === 'not-found' || error.api?.code === 'unavailable');
 
@@ -146,7 +150,7 @@ const decodeProven =
     }
   };
 
-/** The lines of a page and of those before it, newest first, until there are enough. */
+/** Reads a page and the pages before it, newest line first, until there are enough lines. */
 async function readBackwards(
   source: DirectoryListSource,
   list: Uint8Array,

@@ -14,34 +14,38 @@ const PAGE_BLOCKS = 256;
 const BLOCKS_AT_ONCE = 32;
 
 export interface EventRange {
-  /** Blocks below this height alone: `next` of the previous page. */
+  /** Only blocks below this height. Take it from `next` of the previous page. */
   readonly before?: number;
-  /** From this time on, and before that one. */
+  /** The time range: `fromMs` is inclusive and `toMs` is exclusive. */
   readonly fromMs?: number;
   readonly toMs?: number;
-  /** Blocks may be left out of which the audit of this patient has no line. */
+  /** Allows skipping blocks that added no line to this patient's audit log. */
   readonly patient?: Uint8Array;
 }
 
-/** All events of some blocks that follow each other. */
+/** All events of a run of consecutive blocks. */
 export interface LedgerEventPage {
   /** Newest first. */
   readonly entries: readonly LedgerEventSummary[];
-  /** Where the range goes on, and the time of the oldest block so far; null when it is through. */
+  /** The cursor for the next page, and the time of the oldest block so far; null at the end of the range. */
   readonly next: { readonly before: number; readonly timeMs: number } | null;
-  /** Events of the whole ledger. */
+  /** The number of events in the whole ledger. */
   readonly total: number;
 }
 
-/** The blocks to look at, downwards: some that a list names, then every one from `rest` on. */
+/**
+ * The blocks to scan, in descending order: first `heights`, taken from a list, and then every block from
+ * `rest` down.
+ */
 interface ScanPlan {
   readonly heights: readonly number[];
   readonly rest: number;
 }
 
 /**
- * The newest events of a range, as cheap ten years back as today: its end is found by halving, and lists say which blocks can be
- * passed over.
+ * Reads the newest events of a range. The cost does not depend on the range's age: its end is found by binary
+ * search, and lists show which blocks can be skipped.
+ *
  * @param busy the newest blocks that have transactions
  */
 export async function readEventPage(
@@ -91,7 +95,10 @@ async function* scanBlocks(
   }
 }
 
-/** The newest lines of a patient's audit in blocks up to `top`: enough for a page, if each has a block of its own. */
+/**
+ * The newest lines of a patient's audit log up to block `top`: enough to fill a page even if each is in its
+ * own block.
+ */
 async function auditedUpTo(
   { state }: Connection,
   patient: Uint8Array,
@@ -114,7 +121,10 @@ async function auditedUpTo(
   return { entries, older: end - entries.length };
 }
 
-/** Of how many of `count` things it holds, if those come first. Mostly it holds of all. */
+/**
+ * Counts the leading indexes for which `holds` is true, by binary search. It tries the last first, since
+ * usually all are.
+ */
 async function countWhile(count: number, holds: (index: number) => Promise<boolean>): Promise<number> {
   let [low, high] = [0, count];
   for (let index = count - 1; low < high; index = Math.floor((low + high) / 2)) {

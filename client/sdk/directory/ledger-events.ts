@@ -10,7 +10,10 @@ import type { NonEmptyBlock } from '#node/api';
 
 const ID_FIELDS = ['patient', 'person', 'grant', 'request', 'emergency'];
 
-/** An event as its transaction tells it. Its kind is `unknown` for an action that this version does not know. */
+/**
+ * An event as described by its transaction. Its kind is `unknown` for an action that this version does not
+ * know.
+ */
 export type LedgerEventSummary = Omit<ReplayedEvent, 'persons' | 'kind'> & {
   readonly kind: ReplayedEvent['kind'] | 'unknown';
 };
@@ -22,7 +25,7 @@ export async function readBlockEvents(
   { limit = Number.POSITIVE_INFINITY, ...options }: NewestOptions,
 ): Promise<NewestItems<LedgerEventSummary>> {
   const total = blocks[0]?.through ?? 0;
-  // A block before those that have enough is not asked for.
+  // Older blocks are not fetched once the newer ones have enough events.
   const wanted = blocks.filter(({ through }) => total - through < limit);
   const chain = new CertifiedBlocks(connection);
   const found = await mapConcurrently(wanted, async ({ height }) => await chain.block(height, options));
@@ -30,14 +33,14 @@ export async function readBlockEvents(
   return { entries, older: total - entries.length };
 }
 
-/** The first `count` events of blocks that come newest first. */
+/** Summarises the first `count` events of `blocks`, which are ordered newest first. */
 export async function summarizeEvents(
   { state }: Connection,
   blocks: readonly CertifiedBlock[],
   count: number,
   options: CallOptions,
 ): Promise<LedgerEventSummary[]> {
-  // One by one: decoded, the records of a thousand transactions take 80 MB.
+  // Decode one at a time: the decoded records of a thousand transactions take 80 MB.
   const told = blocks
     .flatMap(({ header, transactions }) => transactions.map((wire) => ({ header, wire })).toReversed())
     .slice(0, count)
@@ -49,7 +52,7 @@ export async function summarizeEvents(
   return told.map(({ line, ids }) => ({ ...line, patient: patientOf(ids, get) }));
 }
 
-/** What tells which patient a transaction is about. */
+/** The ids from which a transaction's patient can be determined. */
 interface Ids extends Readonly<
   Record<'patient' | 'grant' | 'request' | 'emergency', Uint8Array | undefined>
 > {

@@ -16,10 +16,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 
 type SignedListHeads = NonNullable<z.infer<typeof directorySchema>['ends']>;
 
-/** Ends of lists, as a quorum of the validators has them: as many as certify a block. */
+/**
+ * Verifies that list heads are signed by a quorum of the validators, the same number as certifies a block.
+ */
 export class ListHeadVerifier {
   readonly #connection: Connection;
-  /** Block and root that were found good last. */
+  /** Identifies the block and root that were verified last. */
   #good: Uint8Array | undefined;
 
   constructor(connection: Connection) {

@@ -15,13 +15,13 @@ import { SerialQueue } from '../transport/concurrency.ts';
 
 interface LocalList {
   readonly lines: Uint8Array[];
-  /** Before the first line, and after each. */
+  /** The list's head before the first line and after each line. */
   readonly ends: ListHead[];
 }
 
 /**
- * The same lists made here, of all blocks from the first one on: for a network whose nodes do not keep them, or do not agree
- * on them. Read once; later calls read the blocks that came since.
+ * Builds the directory lists locally from all blocks, for a network whose nodes do not keep them or disagree
+ * on them. The chain is read once; later calls read only the new blocks.
  */
 export class LocalDirectoryLists implements DirectoryListSource {
   readonly #chain: CertifiedBlocks;

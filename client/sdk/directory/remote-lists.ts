@@ -12,28 +12,31 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { ListHeadVerifier } from './list-head-verifier.ts';
 import { chunks } from '../collections.ts';
 
-/** Lines of one list that follow each other. */
+/** Consecutive lines of one list. */
 export interface ListPage {
-  /** Where they begin: what comes before it is asked for with this. */
+  /** The list's head before these lines. Pass it as `before` to get the previous page. */
   readonly from: ListHead;
   readonly to: ListHead;
-  /** In order. */
+  /** Oldest first. */
   readonly lines: readonly Uint8Array[];
 }
 
 export interface ListPageRequest {
   readonly list: Uint8Array;
-  /** Lines before this end; the newest ones when it is absent. */
+  /** Requests the lines before this head. Default: the newest lines. */
   readonly before?: ListHead;
 }
 
-/** Where lists come from. */
+/** A source of directory lists. */
 export interface DirectoryListSource {
-  /** At most `lines` of each list, and at least one where there is any. @throws ClientError */
+  /**
+   * Returns at most `lines` lines of each list, and at least one unless the list is empty. @throws
+   * ClientError
+   */
   read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]>;
 }
 
-/** Lists as a node keeps them; what it gives is proven, line by line and whole. */
+/** Reads directory lists from a node, and verifies each line and that none is missing. */
 export class RemoteDirectoryLists implements DirectoryListSource {
   readonly #connection: Connection;
   readonly #ends: ListHeadVerifier;
@@ -61,7 +64,7 @@ export class RemoteDirectoryLists implements DirectoryListSource {
         list: toHex(list),
         ...(before === undefined ? {} : { before: before.count }),
       })),
-      // Who wants to know only how many there are, gets one.
+      // A caller that wants only the count still gets one line.
       lines: Math.max(1, Math.min(lines, Math.floor(DIRECTORY_LINES_MAX / asked.length))),
     };
     const askedAtHeight = state.newestHeight;

@@ -8,7 +8,7 @@ import type { Uploader } from '../records/seal-and-upload.ts';
 import type { FalseRelease } from '../threshold/collect-releases.ts';
 import type { SummaryStatus } from './summary-status.ts';
 
-/** Every patient has one emergency compartment; its generation is a label that no release tells. */
+/** Every patient has one emergency compartment. A release does not reveal its generation. */
 export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as const;
 
 /** The result of `emergencies.open`. */
@@ -18,19 +18,22 @@ export interface EmergencyOpening {
   /** True when the summary is `current` and no keyword narrowed the search. Otherwise an allergy may be missing. */
   readonly complete: boolean;
   readonly summary: SummaryStatus;
-  /** Receipt files, see `verifyEmergencyReceipt`: of the index first, then of every 64 records. None after `emergencies.allow`. */
+  /**
+   * Receipt files for `verifyEmergencyReceipt`: one for the index, then one for every 64 records. Empty after
+   * `emergencies.allow`.
+   */
   readonly receipts: readonly Uint8Array[];
   readonly liars: readonly FalseRelease[];
-  /** Institutions that did not release, and the code that they gave. */
+  /** The institutions that refused to release their part, with their error codes. */
   readonly refusals: readonly { readonly node: string; readonly code: string }[];
 }
 
-/** The parts of a client that the emergency compartment is kept with. */
+/** The parts of a client that are needed to maintain the emergency compartment. */
 export interface EmergencyDependencies {
   readonly connection: Connection;
   readonly keyrings: Keyrings;
   readonly records: Pick<Records, 'search' | 'openAll'>;
   readonly chart: (patient: Uint8Array) => ChartRecords;
-  /** Writes under the keys that are loaded, and sets off no further steps. */
+  /** Writes under the loaded keys without triggering follow-up steps. */
   readonly uploader: Pick<Uploader, 'upload'>;
 }

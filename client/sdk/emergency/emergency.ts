@@ -31,13 +31,13 @@ import { readWorkPhone, storeWorkPhone } from './work-phone.ts';
 import { openSummaryScope } from './open-summary-scope.ts';
 import type { UnusualEmergencyReport } from './unusual.ts';
 
-/** Emergency access on the ledger: opting in and out, asking, vouching, ending, reviewing (SCHEME 7). */
+/** Emergency access (SCHEME 7): opting in and out, requesting, countersigning, ending and reviewing. */
 export class Emergencies {
   readonly #connection: Connection;
   readonly #records: Records;
   readonly #checkpoints: Checkpoints;
   readonly #upkeep: EmergencySummaryUpdater;
-  /** Reasons that were opened, by emergency: each is read once. */
+  /** Cache of decrypted reasons, by emergency. */
   readonly #reasons = new Map<string, EmergencyReasonText>();
 
   constructor(

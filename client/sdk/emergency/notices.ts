@@ -27,24 +27,25 @@ import { followState } from '../ledger/follow-state.ts';
 export interface EmergencyNotice {
   readonly emergency: Emergency & { readonly phase: EmergencyPhase };
   /**
-   * `know`: it concerns her. `countersign`: it waits for somebody of her institution. `review`: it is over, and she may
-   * say whether it was justified.
+   * - `know`: for her information.
+   * - `countersign`: it waits for an administrator of her institution.
+   * - `review`: it is over, and she may say whether it was justified.
    */
   readonly duty: 'know' | 'countersign' | 'review';
 }
 
 export interface EmergencyNoticeOptions extends NewestOptions {
-  /** Those of all institutions, for an auditor. */
+  /** Lists the emergencies of all institutions, for an auditor. */
   readonly isEverywhere?: boolean;
-  /** Only those that the reader asked for, as a doctor. */
+  /** Lists only the emergencies that the caller requested as a doctor. */
   readonly isOwn?: boolean;
 }
 
 /**
- * Emergencies that concern the reader, newest first: of the patient herself, of a doctor's own patients
- * and those that he asked for, and at an institution those of its doctors, of its patients, and those of a doctor and patient
- * of one institution, which others review. Everything is proven, and so is that nothing is left out; `limit` counts for each
- * of these lists.
+ * Lists the emergencies that concern the caller, newest first. A patient gets her own. A doctor gets those of
+ * his patients and those that he requested. An institution's administrators and auditors get those of its
+ * doctors and patients, and those within a single other institution, which outsiders must review. The entries
+ * and their completeness are proven. `limit` applies to each underlying list.
  */
 export async function emergencyNotices(
   connection: Connection,
@@ -132,8 +133,9 @@ function requiredAction(
 }
 
 /**
- * Whether the ledger takes a review of this reader: the patient's own, or one of another institution than the doctor's
- * that has not reviewed it. (Of a guardian it takes one too.)
+ * Whether the ledger accepts a review from this reader: the patient herself, or an administrator or auditor
+ * outside the doctor's institution whose own has not reviewed it yet. The ledger also accepts a guardian's
+ * review, which this does not cover.
  */
 export function mayReview(
   reader: Person,

@@ -25,22 +25,23 @@ import {
 import { uniqueIds } from '../collections.ts';
 import { followState } from '../ledger/follow-state.ts';
 
-/** Letters of a reason. */
+/** The maximum length of a reason, in characters. */
 const REASON_LENGTH_MAX = 2000;
 const REASON_BYTES_MAX = 16 * 1024;
 
-/** `sealed`: there is a reason, and it was not sealed to keys that the reader has. `none`: the request named no text. */
+/** `sealed`: there is a reason, but the reader's keys cannot open it. `none`: the request had no text. */
 export type EmergencyReasonText =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'sealed' }
   | { readonly kind: 'none' };
 
 /**
- * Seals a doctor's reason to everybody who may judge it, and stores the block that the request links: patient and
- * guardians, her own doctors and their cover, the doctor himself, the first administrators of both
- * institutions, and `readers`. Each box holds the salt of the commitment on the ledger, so all of them are shown to have
- * read the same text (SCHEME 7).
- * @throws ClientError `input-invalid` when the text is too long
+ * Seals a doctor's reason to everybody who may review it, and stores the block that the request links. The
+ * recipients are the patient, her guardians, her doctors and their cover, the requesting doctor, the
+ * administrators of both institutions, and `readers`. Each box includes the salt of the ledger's commitment,
+ * so every recipient can verify that she has the same text (SCHEME 7).
+ *
+ * @throws ClientError `input-invalid` if the text is too long
  */
 export async function storeSealedReason(
   connection: Connection,
@@ -59,7 +60,7 @@ export async function storeSealedReason(
   return await connection.blocks.putRaw(sealToEach(connection, readers, plaintext), options);
 }
 
-/** People who are active now, each once, in the order in which they must not be left out. */
+/** The distinct active recipients, in order of priority because their number is limited. */
 async function readersOf(
   connection: Connection,
   patient: Person,
@@ -75,7 +76,7 @@ async function readersOf(
     }),
     options,
   );
-  // Of the roster, not of the genesis: one of the two may have joined later.
+  // Use the roster instead of the genesis, because either institution may have joined later.
   const administrators = (await readRoster(connection, options))
     .filter(({ id }) => homes.some((home) => home !== undefined && equalBytes(home, id)))
     .flatMap((institution) => institution.administrators.map(personIdOf));
@@ -86,8 +87,10 @@ async function readersOf(
 }
 
 /**
- * What the doctor of an emergency wrote, if it was sealed to the reader.
- * @throws ClientError `record-invalid` when the block is no reason of that doctor, or not the one that the ledger commits to
+ * Decrypts the doctor's reason for an emergency, if it was sealed to the caller.
+ *
+ * @throws ClientError `record-invalid` if the block is not a reason from that doctor, or does not match the
+ * ledger's commitment
  */
 export async function openSealedReason(
   connection: Connection,

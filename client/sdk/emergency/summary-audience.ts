@@ -1,4 +1,7 @@
-/** Whom a patient's emergency summary is kept for. The code that keeps the summary never asks which kind it is. */
+/**
+ * The audience of a patient's emergency summary. The code that maintains the summary is the same for every
+ * kind of audience.
+ */
 import {
   isSameId,
   readCare,
@@ -22,7 +25,7 @@ import { depositAudience } from './deposit/emergency-deposit.ts';
 export interface SummaryAudience {
   /** The id that emergencies and confirmations name. Undefined if emergency access is off. */
   readonly emergencyAccess: Uint8Array | undefined;
-  /** Whether the ledger takes a reader's confirmation of the summary. */
+  /** Whether the ledger accepts a reader's confirmation of the summary. */
   readonly isConfirmable: boolean;
   /** Whether the audience could not open a summary under the newest keys, until `renew`. */
   readonly isOutdated: boolean;

@@ -133,7 +133,7 @@ function entryOf(record: OpenedRecord): SummaryEntry | undefined {
   return { fullUrl, resource: withOrigin(resource as Resource, record.origin) };
 }
 
-/** An id is 32 random bytes: half of them make a UUID of version 8 (RFC 9562), which is for such uses. */
+/** Makes a version 8 UUID (RFC 9562, for custom uses) from the first half of a random 32-byte id. */
 function urlOf(id: Uint8Array): string {
   const hex = toHex(id).slice(0, 32);
   const parts = [

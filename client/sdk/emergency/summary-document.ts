@@ -5,7 +5,7 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import type { QueuedRecord } from '../records/seal-and-upload.ts';
 import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 
-/** A search takes a word with a colon as one. */
+/** A search treats a word that contains a colon as a single keyword. */
 export const SUMMARY_KEYWORD = 'summary:emergency';
 /** Every record of these categories is read for the summary, whichever keywords its writer gave it. */
 export const SUMMARY_SOURCE_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];

@@ -20,12 +20,15 @@ import { mayChangeSummary } from './summary-document.ts';
 import { computeSummaryStatus, countRecords, type RecordCounts } from './summary-status.ts';
 import { SummaryWriter } from './summary-writer.ts';
 
-/** A renewal, a new summary and a last look take a round each; the others are for races with other writers. */
+/**
+ * A renewal, a new summary and a final check take one round each. The other rounds allow for races with other
+ * writers.
+ */
 const ROUNDS_MAX = 6;
-/** What the ledger says when another reader was faster. */
+/** The ledger's refusal codes when another reader won a race. */
 const CONFLICT_CODES = ['previous-amended', 'kit-serial-wrong', 'sharing-off'] as const;
 
-/** What one update knows and finds out. */
+/** The state of one update. */
 interface Update {
   /** The records that the caller has just written. */
   readonly uploaded: readonly UploadedRecord[];
@@ -145,7 +148,7 @@ export class EmergencySummaryUpdater {
     given: CallOptions,
     written?: Pick<Update, 'uploaded' | 'unrelated'>,
   ): Promise<void> {
-    // The caller's progress is about its own records, and what it has cached of the state is too old here.
+    // The caller's progress callback is for its own records, and its state cache is too old to use here.
     const { onProgress: _progress, known: _known, ...options } = given;
     return this.inTurn(patient, async () => {
       const { keyrings } = this.parts;

@@ -49,13 +49,19 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { uniqueIds } from '../collections.ts';
 
-/** Everything that shows, without a network, that an access request was committed, by whom, for what. */
+/** Offline proof that an access request was committed, who sent it, and which records it named. */
 export interface AccessProof extends CommittedTransaction {
-  /** Grant, access, delegate and records out of the state of this block or a later one. */
+  /** The grant, access, delegate and records, proven in the state of this block or a later one. */
   readonly state: StateEvidence;
-  /** The sealed header of every record asked for, once each, in the order of the items: they hold the capsules. */
+  /**
+   * The sealed header of each requested record, without duplicates, in item order. The headers contain the
+   * capsules.
+   */
   readonly recordHeaders: readonly Uint8Array[];
-  /** Changes of the validators from the genesis to the heads here; none while the set is that of the genesis. */
+  /**
+   * The validator set changes from the genesis up to the heads in this proof. Empty if the set has never
+   * changed.
+   */
   readonly changes: readonly SetChange[];
 }
 
@@ -67,12 +73,14 @@ export interface VerifiedAccess {
   readonly provenAtHeight: number;
 }
 
-/** Ids of the records of a request, each once, in the order of the items. */
+/** The distinct record ids of a request, in item order. */
 export function requestedRecordIds(body: Pick<AccessRequestBody, 'items'>): Uint8Array[] {
   return uniqueIds(body.items.map(({ record }) => record));
 }
 
-/** What has to be proven from the state, in the order in which it is asked; `joined` hold shares and came later. */
+/**
+ * The state keys to prove, in request order. `joined` lists the share holders that joined after the genesis.
+ */
 export function accessStateKeys(
   accessId: Uint8Array,
   sender: Uint8Array,
@@ -89,7 +97,7 @@ export function accessStateKeys(
   ];
 }
 
-/** For canonical DAG-CBOR. */
+/** Converts a proof for encoding as canonical DAG-CBOR. */
 export function accessProofToCbor(proof: AccessProof): object {
   const { state, recordHeaders, changes } = proof;
   return {
@@ -100,7 +108,7 @@ export function accessProofToCbor(proof: AccessProof): object {
   };
 }
 
-/** Shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
+/** Parses a proof without verifying it. @throws CryptoError `encoding`, ClientError `proof-invalid` */
 export function parseAccessProof(value: unknown): AccessProof {
   const fields = [...COMMITTED_FIELDS, 'state', 'recordHeaders'];
   const map: Readonly<Record<string, unknown>> = expectMap(
@@ -119,8 +127,11 @@ export function parseAccessProof(value: unknown): AccessProof {
 }
 
 /**
- * A quorum certified the block; the block holds the request; the delegate signed it; the grant was his and alive; the
- * records are the patient's and these are their headers. @throws ClientError `proof-invalid`, LedgerError, CryptoError
+ * Verifies that a quorum certified the block, that the block contains the request, and that the delegate
+ * signed it. Also verifies that the grant was his and still valid, and that the records are the patient's and
+ * match the headers.
+ *
+ * @throws ClientError `proof-invalid`, LedgerError, CryptoError
  */
 export function verifyAccessProof(backend: Backend, genesis: Genesis, proof: AccessProof): VerifiedAccess {
   const history = buildValidatorHistory(backend, genesis, proof.changes);
@@ -142,7 +153,7 @@ export function verifyAccessProof(backend: Backend, genesis: Genesis, proof: Acc
   assertProof(access.height === block.height && access.timeMs === block.time, 'the block of the access');
   assertProof(equalBytes(access.delegate, sender) && equalBytes(grant.delegate, sender), 'the delegate');
   assertProof(equalBytes(access.patient, grant.patient) && equalBytes(access.grant, grant.id), 'the grant');
-  // He may have other keys by the time of the state: what counts is the key of the block.
+  // The delegate's keys may have changed since, so use those that were valid in the request's block.
   const isSigned = readSignKeysAt(get, sender, block.height).some((key) => isSignedBy(backend, decoded, key));
   assertProof(isSigned, 'the delegate’s signature');
   assertProof(grant.revokedHeight === null || grant.revokedHeight > block.height, 'a grant that was revoked');
@@ -180,19 +191,21 @@ function capsulesOf(
 }
 
 /**
- * Fetches what proves a committed access request to others: its block (of which only head and path are kept) and the
- * state's entries. Two small requests to the node, while the proxies are at work. `sharesHeight` is the grant's in that
- * state: above the access, the holders changed meanwhile, and the proof is none.
- * @throws ClientError `proof-invalid` when the node shows a block without the transaction.
+ * Fetches the proof of a committed access request: its block, of which only the head and the Merkle path are
+ * kept, and the state entries. These two small requests run while the proxies convert. The returned
+ * `sharesHeight` is the grant's in that state. If it is above the access's height, the holders have changed
+ * and the proof is invalid.
+ *
+ * @throws ClientError `proof-invalid` if the node returns a block without the transaction
  */
 export async function fetchAccessProof(
   connection: Connection,
   init: {
     access: { hash: Uint8Array; height: number };
     body: AccessRequestBody;
-    /** Of the records of the body, in the order of its items, each once. */
+    /** The headers of the requested records, without duplicates, in item order. */
     headers: readonly RecordHeader[];
-    /** Holders of shares that the genesis does not name: the state shows their keys. */
+    /** Share holders that are not in the genesis, whose keys must be proven from the state. */
     joined: readonly Uint8Array[];
   },
   options: CallOptions,

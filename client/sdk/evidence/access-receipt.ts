@@ -26,20 +26,20 @@ import {
 
 /** What a receipt proves to anybody who has the genesis: a delegate's access, and the nodes that served it. */
 export interface VerifiedReceipt {
-  /** Id of the access request's transaction: the line in the patient's audit list. */
+  /** The id of the access request's transaction, which identifies its line in the patient's audit log. */
   readonly access: Uint8Array;
-  /** The block that holds it, and that block's time. */
+  /** The block that contains the request. `timeMs` is that block's time. */
   readonly height: number;
   readonly timeMs: number;
   readonly grant: Uint8Array;
   readonly patient: Uint8Array;
   readonly delegate: Uint8Array;
   readonly records: readonly Uint8Array[];
-  /** Nodes whose conversions are in the receipt, each with a proof that holds. */
+  /** The nodes whose conversions are in the receipt, each with a valid proof. */
   readonly proxies: readonly Uint8Array[];
-  /** Their names, of the genesis or proven by the file itself for those that joined later. */
+  /** Their names, from the genesis or, for later members, proven by the file itself. */
   readonly proxyNames: readonly string[];
-  /** The grant was not revoked up to the access; this is the height of the state that says so. */
+  /** The height of the state which proves that the grant had not been revoked at the time of the access. */
   readonly provenAtHeight: number;
 }
 

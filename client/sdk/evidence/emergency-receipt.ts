@@ -47,7 +47,7 @@ import { joinedHolders, shareHoldersOf, type HolderInstitution } from '../thresh
 import { uniqueIds } from '../collections.ts';
 /** What the receipt of an emergency proves to anybody who has the genesis. */
 export interface VerifiedEmergency {
-  /** Id of the request's transaction: the line in the patient's audit list. */
+  /** The id of the request's transaction, which identifies its line in the patient's audit log. */
   readonly emergency: Uint8Array;
   readonly patient: Uint8Array;
   readonly doctor: Uint8Array;
@@ -57,20 +57,20 @@ export interface VerifiedEmergency {
   readonly height: number;
   readonly timeMs: number;
   readonly expiresAtMs: number;
-  /** Records whose keys were released; none when it was the index alone. */
+  /** The records whose keys were released. Empty if only the index key was. */
   readonly records: readonly Uint8Array[];
-  /** Institutions that put their names to a release of exactly these. */
+  /** The institutions that signed a release of exactly these records. */
   readonly nodes: readonly Uint8Array[];
-  /** Their names, of the genesis or proven by the file itself for those that joined later. */
+  /** Their names, from the genesis or, for later members, proven by the file itself. */
   readonly nodeNames: readonly string[];
 }
 
-/** Request and countersignature as committed, and what the state says of them. */
+/** The committed request and countersignature, with the state entries that confirm them. */
 export interface EmergencyProof {
   readonly request: CommittedTransaction;
   readonly countersignature: CommittedTransaction;
   readonly state: StateEvidence;
-  /** Changes of the validators from the genesis to the heads here. */
+  /** The validator set changes from the genesis up to the heads in this proof. */
   readonly changes: readonly SetChange[];
 }
 
@@ -89,8 +89,10 @@ function stateKeysOf(
 }
 
 /**
- * Fetches what proves an open emergency to others; `joined` hold parts and came after the genesis. `sharesHeight` is the
- * deposit's in that state: another than `joined` are of, and it proves nothing about them.
+ * Fetches the proof of an open emergency. `joined` lists the deposit's holders that joined after the genesis.
+ * The returned `sharesHeight` is the deposit's in the proven state. If `joined` was read for another one, the
+ * proof does not cover the right holders.
+ *
  * @throws ClientError `proof-invalid`
  */
 export async function fetchEmergencyProof(
@@ -117,7 +119,7 @@ export async function fetchEmergencyProof(
   };
 }
 
-/** The receipt file. @throws ClientError `proof-invalid` when what is given does not make a good one. */
+/** Encodes the receipt file. @throws ClientError `proof-invalid` if the inputs do not make a valid receipt */
 export function encodeEmergencyReceipt(
   backend: Backend,
   genesis: Genesis,
@@ -181,8 +183,10 @@ function checkEmergencyReceipt(
 }
 
 /**
- * The keys that people had before they changed them. Files of release 0.1.0 do not prove them: there the keys of the state
- * must have signed. @throws LedgerError
+ * Reads people's former keys, if the file proves them. Files of release 0.1.0 do not, so their signatures
+ * must match the keys in the proven state.
+ *
+ * @throws LedgerError
  */
 function formerKeysIfProven(formerKeys: () => Get): Get | undefined {
   try {
@@ -193,7 +197,10 @@ function formerKeysIfProven(formerKeys: () => Get): Get | undefined {
   }
 }
 
-/** The doctor asked, somebody else of the institution vouched, both are committed, and the state agrees. */
+/**
+ * Verifies that the doctor's request and another person's countersignature are both committed, and that the
+ * state agrees.
+ */
 function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<Record<string, unknown>>) {
   const asked = verifyInclusionProof(history, parseCommittedTransaction(map['request']));
   const vouched = verifyInclusionProof(history, parseCommittedTransaction(map['countersignature']));
@@ -280,7 +287,7 @@ function checkAnswers(
   return answers;
 }
 
-/** What a receipt proves, for people to read. */
+/** A human-readable summary of what a receipt proves. */
 export function emergencyFacts(receipt: VerifiedEmergency): ProofFacts {
   return {
     emergency: toHex(receipt.emergency),

@@ -1,11 +1,11 @@
 import { toHex } from '#crypto';
 
-/** Files kept at most: who holds more has long known that something is wrong. */
+/** The maximum number of files kept. Further ones would add nothing to the evidence of a fault. */
 const FILES_MAX = 64;
 
 /**
- * Evidence files that came up in a client's calls, for whoever can act on them: lying proxies, two certificates for one
- * height. In memory, oldest first; also what a call found that failed in the end.
+ * Evidence files collected during a client's calls, including calls that failed: false conversions by
+ * proxies, and two certificates for one height. They are kept in memory, oldest first.
  */
 export class ClientEvidenceStore {
   readonly #files: Uint8Array[] = [];
@@ -15,7 +15,10 @@ export class ClientEvidenceStore {
     if (this.#files.length < FILES_MAX) this.#files.push(file);
   }
 
-  /** True the first time that a node is named: one report each, or a liar could make its victims write without end. */
+  /**
+   * True the first time that a node is named. Each is reported once, or a faulty node could make its victims
+   * write endlessly.
+   */
   isNew(node: Uint8Array): boolean {
     const name = toHex(node);
     if (this.#reported.has(name)) return false;

@@ -15,15 +15,18 @@ import { accessProofToCbor, parseAccessProof, verifyAccessProof, type AccessProo
 /** Evidence that a node signed, for a committed access request, a conversion that its own proof does not support. */
 export interface FalseConversion {
   readonly node: Uint8Array;
-  /** Its name, of the genesis or proven by the file itself for one that joined later. */
+  /** Its name, from the genesis or, for a later member, proven by the file itself. */
   readonly nodeName: string;
   readonly access: Uint8Array;
-  /** Index into the items of the access request: the first that is false. */
+  /** The index of the first item of the access request whose conversion is false. */
   readonly item: number;
   readonly height: number;
 }
 
-/** The evidence file against a lying proxy. @throws ClientError `proof-invalid` when the answer is no lie. */
+/**
+ * Encodes the evidence file for a false conversion. @throws ClientError `proof-invalid` if the answer is not
+ * provably false
+ */
 export function encodeFalseConversion(
   backend: Backend,
   genesis: Genesis,

@@ -12,7 +12,7 @@ export interface AttachedFile extends FileLocation {
   readonly url: string;
   readonly title: string;
   readonly contentType: string;
-  /** Bytes, by the word of the record. */
+  /** The size in bytes that the record claims. */
   readonly size: number;
 }
 
@@ -30,9 +30,9 @@ export function listAttachedFiles(records: readonly ReferencingRecord[]): Attach
 /** The result of `openAttached`. */
 export interface AttachedFiles {
   readonly found: readonly (AttachedFile & { readonly stored: StoredFile })[];
-  /** Bytes of all that were found. */
+  /** The total size of the files that were found. */
   readonly bytes: number;
-  /** Files that a record names and that are not there any more: erased, or never finished. */
+  /** The number of referenced files that were erased or never finished. */
   readonly missing: number;
 }
 
@@ -58,7 +58,7 @@ export async function openAttached(
   return { found, bytes, missing: named.length - found.length };
 }
 
-/** Of a DocumentReference, whoever wrote it: what is not there is empty. */
+/** Reads the attachment of a DocumentReference from any writer. Missing fields are empty. */
 function attachmentOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' | 'contentType' | 'size'> {
   let said: { content?: { attachment?: Record<string, unknown> }[] } | null;
   try {
@@ -69,7 +69,7 @@ function attachmentOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' 
   const { url, title, size, contentType } = said?.content?.[0]?.attachment ?? {};
   return {
     url: typeof url === 'string' ? url : '',
-    // Control characters could speak to the terminal.
+    // A terminal could interpret control characters.
     title: typeof title === 'string' ? title.replaceAll(/\p{C}/gu, ' ').slice(0, 120) : '',
     contentType: typeof contentType === 'string' ? contentType : '',
     size: typeof size === 'number' ? size : 0,

@@ -29,24 +29,27 @@ export interface FileLocation {
 /** A stored file, whose contents are fetched when they are read. */
 export interface StoredFile {
   readonly mediaType: string;
-  /** Bytes. */
+  /** The size in bytes. */
   readonly size: number;
   /**
-   * The bytes from `from` up to `to`, by default all, in pieces of one part each. A piece is given out when all of it
-   * is verified: anchored header, sealed chunks, and the digest by which the file itself names it. It is good until the
-   * next one is asked for.
+   * Yields the bytes from `from` up to `to` (default: all), one part at a time. A piece is yielded only after
+   * its anchored header, its sealed chunks and its digest in the manifest are verified. Its buffer is valid
+   * only until the next piece is requested.
+   *
    * @throws ClientError `record-invalid`, `not-found`, `proof-invalid`
    */
   pieces(range?: { readonly from?: number; readonly to?: number }): AsyncGenerator<Uint8Array>;
 }
 
-/** Somebody's way to search and open, with own seeds or through a grant. */
+/** How a reader searches and opens records: with her own seeds or through a grant. */
 interface FileAccess {
   search(keyword: string): Promise<readonly Hit[]>;
   openEach(hits: readonly Hit[]): AsyncGenerator<OpenedRecord>;
 }
 
-/** Files of any size below 2 GiB, in parts that are records of their own: memory stays at a few parts. */
+/**
+ * Files of any size below 2 GiB. Each part is a separate record, so only a few parts are in memory at a time.
+ */
 export class Files {
   readonly #client: FileDependencies;
 
@@ -60,7 +63,8 @@ export class Files {
    * @throws ClientError `file-changed`, `input-invalid`; `no-access` for a writer who cannot read the record
    */
   async upload(init: FileUpload, options: CallOptions = {}): Promise<UploadedFile> {
-    // If the same file was sent from somewhere else meanwhile, the next attempt finds its parts and leaves them out.
+    // If the same file was uploaded from elsewhere in the meantime, the next attempt finds its parts and
+    // skips them.
     const run = (): Promise<UploadedFile> => new FileUploadTask(this.#client, init, options).run();
     return await retryOnRefusal(['record-exists'], ATTEMPTS_MAX, run);
   }
@@ -133,7 +137,7 @@ export class Files {
   }
 }
 
-/** The newest manifest that is one of this file: others may be erased, or somebody's mistake. */
+/** Finds the newest valid manifest of this file. Others may be erased or malformed. */
 async function findManifest(file: Uint8Array, reader: FileAccess): Promise<FileManifest> {
   const hits = await reader.search(manifestKeyword(file));
   let reason: unknown = new ClientError('not-found', { what: 'file' });
@@ -180,7 +184,7 @@ async function* readParts(
       equalBytes(await sha256(resource), parts[part]?.digest ?? new Uint8Array());
     if (!isItself) throw new ClientError('record-invalid', { what: 'part of a file', part });
     yield resource.subarray(Math.max(0, from - start), Math.min(resource.length, to - start));
-    // Whoever asks for the next one is done with it.
+    // The consumer has finished with this piece once it requests the next.
     release(new Uint8Array(resource.buffer));
     part += 1;
   }

@@ -20,8 +20,8 @@ import { ClientError } from '#node/api';
 import { CONTENT_BYTES_MAX } from '../records/content.ts';
 
 /**
- * Bytes of a file in one part. With what is around it a part is 15 MiB, which Padme leaves as it is and which are 16
- * full blocks.
+ * File bytes per part. With its overhead a part is 15 MiB, which needs no Padmé padding and fills exactly 16
+ * blocks.
  */
 export const FILE_PART_BYTES = 15 * 1024 * 1024 - 8 * 1024;
 /** The size of the largest file: one byte less than 2 GiB, which is FHIR's limit. */
@@ -46,13 +46,13 @@ export const blobSource = (blob: Blob): FileSource => ({
     try {
       return new Uint8Array(await blob.slice(start, end).arrayBuffer());
     } catch (cause) {
-      // A browser does not read a file that was changed or removed since it was chosen.
+      // A browser refuses to read a file that was changed or removed after it was chosen.
       throw new ClientError('file-changed', {}, { cause });
     }
   },
 });
 
-/** What a file consists of: the records that hold its parts, in order, and the SHA-256 of each part. */
+/** A file's manifest: the records that hold its parts, in order, and the SHA-256 of each part. */
 export interface FileManifest {
   readonly mediaType: string;
   readonly size: number;
@@ -60,14 +60,14 @@ export interface FileManifest {
   readonly parts: readonly { readonly record: Uint8Array; readonly digest: Uint8Array }[];
 }
 
-/** Names the bytes of a file, all of them: H(file, u64 size, u32 part bytes, SHA-256 of every part). 32 bytes. */
+/** The 32-byte id of a file's contents: H(file, u64 size, u32 part bytes, SHA-256 of every part). */
 export function fileIdOf(size: number, partBytes: number, digests: readonly Uint8Array[]): Uint8Array {
   return hash(DOMAIN.file, uint64(size), uint32(partBytes), ...digests);
 }
 
 /**
- * SHA-256 of every part: what the file is, before anything is sealed.
- * @throws ClientError `file-changed`
+ * Computes the SHA-256 of every part, which identifies the file before it is sealed. @throws ClientError
+ * `file-changed`
  */
 export async function digestParts(
   source: FileSource,
@@ -85,14 +85,15 @@ export async function digestParts(
   return digests;
 }
 
-/** Places of records of a file that are no parts. */
+/** Reserved part numbers for the two records of a file that are not parts. */
 export const MANIFEST_INDEX = 0xffff_ffff;
 export const REFERENCE_INDEX = 0xffff_fffe;
 
 /**
- * The nonce of a part: PRF(ix, file id, u32 place, u32 attempt). Whoever holds the patient's seeds computes the same for
- * the same file, on any device: what this writer anchored is found again and not sent a second time, and nothing about
- * an unfinished upload has to be kept anywhere. Another attempt is made where the record before was erased.
+ * The nonce of a part: PRF(ix, file id, u32 part number, u32 attempt). Anybody with the patient's seeds
+ * derives the same nonce for the same file on any device. A writer can therefore find the parts that it has
+ * already anchored, and an unfinished upload needs no stored state. `attempt` is increased if the earlier
+ * record was erased.
  */
 export function partNonceOf(
   { ix }: Pick<Compartment, 'ix'>,
@@ -105,10 +106,10 @@ export function partNonceOf(
 
 const URL_PREFIX = 'urn:phr-mesh:file:';
 
-/** How a resource names a file of its patient. */
+/** The URL by which a resource refers to one of its patient's files. */
 export const fileUrlOf = (file: Uint8Array): string => URL_PREFIX + toHex(file);
 
-/** The file that a resource names, as hex; undefined when it names none. */
+/** The hex id of the file that a URL refers to, or undefined if it is not a file URL. */
 export function fileInUrl(url: string): string | undefined {
   const file = url.startsWith(URL_PREFIX) ? url.slice(URL_PREFIX.length) : '';
   return /^[0-9a-f]{64}$/.test(file) ? file : undefined;
@@ -119,7 +120,7 @@ export const manifestKeyword = (file: Uint8Array): string => `file-manifest:${to
 
 export const encodeManifest = (manifest: FileManifest): Uint8Array => encode({ version: 1, ...manifest });
 
-/** @throws ClientError `record-invalid`: malformed, or of another file than `file` */
+/** @throws ClientError `record-invalid` if the manifest is malformed or belongs to another file */
 export function decodeManifest(bytes: Uint8Array, file: Uint8Array): FileManifest {
   try {
     const map = expectMap(

@@ -28,25 +28,30 @@ import { TAG_PADDING } from '../records/tag-padding.ts';
 import { FILE_PART_KEYWORD } from '../search/tag-match.ts';
 import { chunks } from '../collections.ts';
 
-/** Parts in one go; between two goes other records of this client get their turn. */
+/** The number of parts per batch. The client's other uploads can run between batches. */
 const PARTS_AT_ONCE = 8;
-/** Nonces tried for a part; the record of each but the last was erased. */
+/** The maximum number of nonces tried for a part. The next one is tried when a nonce's record was erased. */
 const ATTEMPTS_MAX = 16;
 
 /** The progress of a file's upload. */
 export interface FileProgress {
-  /** `reading`: what the file is; `storing`; `waiting`: the node does not answer, and is asked again. */
+  /**
+   * `reading`: hashing the file; `storing`: sending it; `waiting`: retrying because the node does not
+   * respond.
+   */
   readonly phase: 'reading' | 'storing' | 'waiting';
-  /** Hex: by what it can be gone on with or discarded later; null while it is read. */
+  /**
+   * The file's id in hex, for resuming or discarding the upload later. Null while the file is being hashed.
+   */
   readonly file: string | null;
-  /** Bytes of the file that the node has on its disk, those of earlier tries included. */
+  /** Bytes of the file that the node has on disk, including those from earlier attempts. */
   readonly stored: number;
   /** Bytes of the file in records that are committed and held by enough institutions. */
   readonly committed: number;
   readonly size: number;
-  /** Institutions that hold the part that fewest hold; null before the first. */
+  /** The lowest number of institutions that hold any one part; null before the first part is committed. */
   readonly holders: number | null;
-  /** Members now, of whom the holders are some. */
+  /** The current number of member institutions. */
   readonly institutions: number;
 }
 
@@ -79,19 +84,21 @@ export interface FileUpload {
 
 /** The result of `files.upload`. */
 export interface UploadedFile {
-  /** Hex. */
+  /** The file's id in hex. */
   readonly file: string;
-  /** The record that shows it. */
+  /** The record that refers to the file. */
   readonly recordId: Uint8Array;
   readonly height: number;
-  /** Institutions that hold the part that fewest hold, of those sent now; null when nothing had to be sent. */
+  /**
+   * The lowest number of institutions that hold any part sent by this call; null if nothing had to be sent.
+   */
   readonly holders: number | null;
   readonly institutions: number;
   /** Bytes of the file that were found committed and not sent again. */
   readonly known: number;
 }
 
-/** The parts of a client that files are written and read with. */
+/** The parts of a client that are needed to write and read files. */
 export interface FileDependencies {
   readonly connection: Connection;
   readonly keyrings: Keyrings;
@@ -99,7 +106,7 @@ export interface FileDependencies {
   readonly sharing: Sharing;
 }
 
-/** Where a record of the file is, or will be. */
+/** The nonce and id of one of the file's records, whether or not it is stored yet. */
 interface PartLocation {
   readonly nonce: Uint8Array;
   readonly recordId: Uint8Array;
@@ -183,7 +190,7 @@ export class FileUploadTask {
       },
       { ...shown, nonce: record.nonce },
     ];
-    // Both in one anchor: a file is shown when it is whole, and never before.
+    // Both go into one anchor, so that a file is listed only once it is complete.
     const wanted = this.#init.isContentsOnly === true ? last.slice(0, 1) : last;
     const missing = wanted.filter((_, i) => [manifest, record][i]?.height === undefined);
     const sent = await this.#send(missing, ({ recordId }) => {
@@ -208,7 +215,10 @@ export class FileUploadTask {
     return bytes;
   }
 
-  /** Finds by proof of the ledger what this writer has committed, and a nonce for what is to come. */
+  /**
+   * Finds the parts that this writer has committed, by proof from the ledger, and chooses nonces for the
+   * rest.
+   */
   async #locateParts(
     file: Uint8Array,
     { category, month }: UploadRecord,
@@ -298,7 +308,7 @@ export class FileUploadTask {
     }
   }
 
-  /** What lies in the compartments of the shown record without being listed there. */
+  /** The fields of an unlisted record that is filed in the same compartments as the file's listed record. */
   #beside({ category, month, labels }: UploadRecord, mediaType: string, keyword: string) {
     const used = labels === undefined ? {} : { labels };
     // The marker must fit into the padding: readers take a record with more tags for a listed one.
@@ -326,7 +336,10 @@ export class FileUploadTask {
     );
   }
 
-  /** A part to be sealed: what was looked at first, or nothing. @throws ClientError `file-changed` */
+  /**
+   * Reads a part for sealing, and checks that it is unchanged since it was hashed. @throws ClientError
+   * `file-changed`
+   */
   async #readAgain(part: number, digest: Uint8Array): Promise<Uint8Array> {
     await this.#init.gate?.();
     const bytes = await this.#bytesOf(part);

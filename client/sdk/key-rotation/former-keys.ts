@@ -1,14 +1,16 @@
 import type { PersonKeys } from '#crypto';
 import { ClientError } from '#node/api';
 
-/** Keys of a new root under the id that the person has had from the first registration on. */
+/** Returns keys from a new root under the person's permanent id, which dates from her registration. */
 export function keysUnderId(keys: PersonKeys, id: Uint8Array): PersonKeys {
   return { ...keys, id };
 }
 
 /**
- * What `run` gives for the first key with which it does not throw: in a block that changed somebody's keys there are
- * two. @throws what the last one threw; ClientError `not-found` without a key
+ * Returns the result of `run` for the first key with which it does not throw. A person has two valid keys in
+ * the block that changed them.
+ *
+ * @throws the last error of `run`; ClientError `not-found` if there is no key
  */
 export function tryEachKey<T>(signKeys: readonly Uint8Array[], run: (signPublicKey: Uint8Array) => T): T {
   let fault: unknown = new ClientError('not-found', { what: 'key of the signer' });

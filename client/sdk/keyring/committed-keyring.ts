@@ -149,7 +149,7 @@ export class CommittedKeyring implements KeyStore {
       !last.isSuspended &&
       equalBytes(last.generations.sealedIn, generations.sealedIn) &&
       last.generations.supplementCount === generations.supplementCount &&
-      // Anything but a false box may pass: a block returns, or a team's key is repaired.
+      // Any fault but a false box may be temporary: a block can return, or a team's key can be repaired.
       last.faults.every(({ code }) => code === 'record-invalid') &&
       seal === keys.seal;
     const loaded = isCurrent ? last : await this.#reload(proven, generations, seal, options);
@@ -279,7 +279,10 @@ export class CommittedKeyring implements KeyStore {
     );
   }
 
-  /** The patient insists that her seeds are the ones in use. Others offer theirs once, so that two cannot argue for ever. */
+  /**
+   * The patient keeps publishing her seeds until they are in use. Others offer theirs only once, so that two
+   * readers cannot loop.
+   */
   get hasUnsharedSeeds(): boolean {
     const isPatient = equalBytes(this.#mine.patient, this.#connection.keys.id);
     const textOf = ({ category, generation, seed }: GenerationSeed): string =>

@@ -19,14 +19,20 @@ export interface GenerationSeed {
   seed: Uint8Array;
 }
 
-/** What a device was given kits for, so that whoever starts a new generation can reach it too. */
+/**
+ * The categories and months of a device's writer kits, so that whoever starts a new generation can issue new
+ * ones.
+ */
 export interface DevicePlan {
   device: Uint8Array;
   categories: string[];
   months: string[];
 }
 
-/** What a sealed keyring entry holds: seeds for the patient and her custodians, writer kits for a device. */
+/**
+ * The contents of a sealed keyring entry: seeds for the patient and her custodians, or writer kits for a
+ * device.
+ */
 export interface KeyringContents {
   patient: Uint8Array;
   seeds: GenerationSeed[];
@@ -36,13 +42,13 @@ export interface KeyringContents {
 }
 
 export const KEYRING_CONTENTS_BYTES_MAX = 900 * 1024;
-/** Some 650 generations of all categories. */
+/** Enough for about 650 generations of all categories. */
 const SEEDS_MAX = 12_000;
 const KITS_MAX = 4096;
 export const KEYRING_DEVICES_MAX = 256;
 const PLAN_MAX = 2048;
 
-/** Canonical bytes, in the order in which they are given. */
+/** Encodes the contents canonically, keeping the order of each list. */
 export function encodeKeyringContents({ patient, seeds, kits, devices }: KeyringContents): Uint8Array {
   return encode({
     version: 1,
@@ -60,10 +66,13 @@ export function encodeKeyringContents({ patient, seeds, kits, devices }: Keyring
   });
 }
 
-/** Device of a plan that only fills up: nobody's id. */
+/** The device id of a plan that is only padding. No real device has it. */
 export const PADDING_DEVICE_ID = new Uint8Array(32);
 
-/** Inverse of `encodeKeyringContents`, whether it was filled up or not. @throws CryptoError `encoding` or `input-invalid`. */
+/**
+ * Inverse of `encodeKeyringContents`, with or without padding. @throws CryptoError `encoding` or
+ * `input-invalid`.
+ */
 export function decodeKeyringContents(bytes: Uint8Array): KeyringContents {
   const map = expectMap(
     decode(bytes, KEYRING_CONTENTS_BYTES_MAX),

@@ -1,4 +1,4 @@
-/** The last holder of a key must not leave unwarned. */
+/** Warns before the last holder of a key loses access. */
 import { equalBytes } from '#crypto';
 import { findMember, readCovers, readPerson, standing, type Get, type Moment } from '#consensus/ledger';
 import { errorFor } from '#node/api';

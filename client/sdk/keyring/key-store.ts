@@ -46,7 +46,7 @@ export interface KeyStoreContext {
 }
 
 export interface PublishInit {
-  /** Counts the kit serial up: the kits given before are superseded. */
+  /** Increments the kit serial, which supersedes the earlier kits. */
   readonly renewed: boolean;
   /** People whom the user has chosen to make readers. Never filled by an automatic step. */
   readonly newReaders?: readonly Uint8Array[];
@@ -84,7 +84,7 @@ export interface KeyringStatus {
 
 export const UNLOADED: KeyringStatus = { serial: 0, ledgerSerial: 0, isSound: true, isUnconfirmed: false };
 
-/** What the ledger says when others changed the keyring, or who is in charge, while keys were sealed. */
+/** The ledger's refusal codes when the keyring, or who is in charge, changed while keys were being sealed. */
 export const CONFLICT_CODES = ['kit-serial-wrong', 'recipient-not-allowed', 'readers-changed'] as const;
 /** How often a client seals again after such a conflict. */
 export const SEALING_ATTEMPTS_MAX = 5;

@@ -61,7 +61,7 @@ import { SeedListLoader } from './seed-lists/loader.ts';
 import { SeedListKeyring } from './seed-lists/seed-list-keyring.ts';
 import { findSeed, isWiped, newestSeed } from './seeds.ts';
 
-/** Derived compartments that are kept. */
+/** The maximum number of derived compartments to cache. */
 const COMPARTMENTS_MAX = 20_000;
 
 /**
@@ -72,7 +72,10 @@ export class Keyrings {
   readonly unlocker: BoxUnlocker;
   readonly teamKeyKeeper: TeamKeyKeeper;
   readonly #connection: Connection;
-  /** Derived compartments: a multiplication each, and a search over years asks for hundreds. */
+  /**
+   * Cache of derived compartments. Each costs a scalar multiplication, and a search over years needs
+   * hundreds.
+   */
   readonly #compartments = new Map<string, Compartment>();
   readonly #seedListLoader: SeedListLoader;
   readonly #reconciler: Reconciler;
@@ -99,7 +102,7 @@ export class Keyrings {
     return this.#statuses.get(toHex(patient)) ?? UNLOADED;
   }
 
-  /** What an anchor names: the serial of the keyring from which `kit` takes its kits (SCHEME 3). */
+  /** The serial of the keyring from which `kit` derives its kits, which an anchor must state (SCHEME 3). */
   kitSerial(patient: Uint8Array): number {
     return this.status(patient).serial;
   }
@@ -113,7 +116,7 @@ export class Keyrings {
     this.#reconciler.addStep(step);
   }
 
-  /** What the vault holds for this patient, without asking anybody. */
+  /** The patient's keyring in the vault, without a network request. */
   remembered(patient: Uint8Array): VaultKeyring {
     // Reads and writes of a chart all pass here, and a bad id must not be saved in the vault.
     if (!ArrayBuffer.isView(patient) || patient.length !== 32)
@@ -144,9 +147,11 @@ export class Keyrings {
   }
 
   /**
-   * The keyring as the ledger has it now, merged into what is remembered. Empty when nothing was ever sealed to us.
-   * `seal`: the key that it was sealed to, if that is a former one.
-   * @throws ClientError `record-invalid` when nothing opens
+   * Loads the current keyring from the ledger and merges it into the vault. It is empty if nothing was ever
+   * sealed to this person.
+   *
+   * @param seal the key pair that it was sealed to, if that is a former one
+   * @throws ClientError `record-invalid` if no box opens
    */
   async load(
     patient: Uint8Array,
@@ -185,7 +190,7 @@ export class Keyrings {
   #chooseStore(mine: VaultKeyring, { get }: ProvenValues): KeyStore {
     const { patient } = mine;
     const generations = this.#isDevice ? undefined : readGenerations(get, patient);
-    // The vault was emptied, or a restart of the network took her first generation back.
+    // The vault was emptied, or a network restart undid the patient's first generation.
     if (mine.committed && (mine.seeds.length === 0 || (generations === undefined && mine.isPublished))) {
       Object.assign(mine, emptyKeyring(patient), { committed: undefined });
       this.#stores.delete(mine);
@@ -271,14 +276,14 @@ export class Keyrings {
     return seeds.flatMap((seed) => months.map((period) => this.#derive(seed, period)));
   }
 
-  /** The one of this name; undefined without a seed for it. */
+  /** The compartment with this name, or undefined if its seed is not held. */
   compartment(patient: Uint8Array, name: CompartmentName): Compartment | undefined {
     const seed = findSeed(this.remembered(patient).seeds, name);
     return seed && this.#derive(seed, name.period);
   }
 
   #derive({ category, generation, seed }: GenerationSeed, period: string): Compartment {
-    // Overwritten when a session ended: what were sealed under it, anybody could open.
+    // The seed was zeroed at sign-out, and anybody could open data sealed under it.
     if (isWiped(seed)) throw new ClientError('no-keys');
     const name = `${toHex(seed)}/${category}/${generation}/${period}`;
     const known = this.#compartments.get(name);
@@ -289,7 +294,10 @@ export class Keyrings {
     return derived;
   }
 
-  /** The kit with which this client writes into a category and month now: its own as a device, else derived. */
+  /**
+   * The current writer kit for a category and month. A device uses the kit that it was given; others derive
+   * it from the seed.
+   */
   kit(patient: Uint8Array, category: string, period: string): WriterKit {
     const { backend, keys } = this.#connection;
     const { seeds, kits } = this.remembered(patient);
@@ -326,7 +334,7 @@ export class Keyrings {
     if (this.status(patient).needsFirstGeneration) this.ensureSeeds(patient, CATEGORIES);
     for (let attempt = 1; mine.seeds.length > 0; attempt += 1) {
       if (await this.#reconciler.repair(this.#reconciled(mine), options)) break;
-      // Another client was faster. Its generation is as good, if it began late enough.
+      // Another client won the race. Its generation is just as good, provided that it began late enough.
       if (attempt === SEALING_ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
       await this.load(patient, options);
     }
@@ -432,8 +440,9 @@ export class Keyrings {
   }
 
   /**
-   * A new generation of every category, of `categories` too if they are new: what is written from now on is out of reach
-   * of every older key. Always of all, so that the height at which it began tells who has its keys. `load` comes first.
+   * Starts a new generation of every category, including any new `categories`, so that no older key opens
+   * what is written from now on. It always covers all categories, so that its starting height determines who
+   * has its keys. Call `load` first.
    */
   async startGeneration(
     patient: Uint8Array,
@@ -452,7 +461,10 @@ export class Keyrings {
     throw new ClientError('contended', { what: 'keyring' });
   }
 
-  /** Undefined when somebody else has changed the keyring meanwhile; nothing is known here then that is not there. */
+  /**
+   * Returns undefined if another client changed the keyring in the meantime. No unpublished seeds remain in
+   * that case.
+   */
   async #renew(
     mine: VaultKeyring,
     categories: readonly string[],
@@ -467,7 +479,7 @@ export class Keyrings {
     }
   }
 
-  /** Replaces what a device is given kits for. No categories: it gets none any more. */
+  /** Replaces a device's plan. A device whose plan has no categories gets no more kits. */
   planDevice(patient: Uint8Array, plan: DevicePlan): void {
     this.#store(patient).planDevice(plan);
   }
@@ -487,7 +499,7 @@ export class Keyrings {
     }
   }
 
-  /** Draws seeds for a patient of whose keys nothing opens any more, under the next serial. */
+  /** Creates fresh seeds under the next serial, for a patient whose keys can no longer be opened. */
   async restart(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     await this.load(patient, options).catch((error: unknown) => {
       if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;

@@ -7,12 +7,13 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { decodeKeyringContents, type KeyringContents } from './contents.ts';
 
 /**
- * Where a device keeps what was in the keyrings of others between sessions, sealed by itself: a doctor has hundreds, and
- * opening each takes milliseconds. It also holds verified record logs and the results of `Records.digest`. An entry has at most 256 KiB.
+ * Persistent, encrypted storage on the device for the contents of other people's keyrings. A doctor has
+ * hundreds of them, and opening each takes milliseconds. It also holds verified record logs and the results
+ * of `Records.digest`. An entry has at most 256 KiB.
  */
 export interface KeyringCache {
   get(name: string): Promise<Uint8Array | undefined>;
-  /** Never rejects: what is not kept is opened again. */
+  /** Never rejects: a keyring that could not be cached is simply opened again. */
   keep(name: string, contents: Uint8Array): Promise<void>;
 }
 
@@ -21,7 +22,7 @@ interface OpenEntry {
   readonly signKeys: readonly Uint8Array[];
 }
 
-/** What the box of one recipient must not be moved away from. */
+/** The context that binds a keyring box to its network, patient and recipient. */
 export const keyringEntryContext = (
   chainId: Uint8Array,
   patient: Uint8Array,
@@ -37,9 +38,10 @@ interface Opening {
 const openings = new WeakMap<Connection, Map<string, Opening>>();
 
 /**
- * What an entry holds for us, from what the device kept when it was opened before, or else from its box. Two searches of one
- * patient in one moment open it once.
- * @throws ClientError `record-invalid` unless one of the keys signed the box for us.
+ * Returns the contents of a keyring entry, from the device's cache or else by opening its box. Concurrent
+ * calls for the same entry open it only once.
+ *
+ * @throws ClientError `record-invalid` unless one of `signKeys` signed the box for this recipient
  */
 export async function openKeyring(
   connection: Connection,
@@ -49,7 +51,7 @@ export async function openKeyring(
   options: CallOptions,
 ): Promise<KeyringContents> {
   const { signal } = options;
-  // The same box of the same sender in the same block: what was found true of it stays so.
+  // The box, sender and height identify the entry, so an earlier verification of it still holds.
   const name = `${entry.box.toString()}/${toHex(entry.by)}/${entry.height}`;
   if (recipient !== connection.keys.seal)
     return await openKeyringBox(connection, name, { entry, recipient, ...sealed }, options);

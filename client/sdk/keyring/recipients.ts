@@ -21,7 +21,7 @@ import type { Connection } from '../connection.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Devices of one patient, revoked ones included, that are looked at. */
+/** The maximum number of a patient's devices to consider, including revoked ones. */
 const DEVICES_MAX = 256;
 /** A guardianship or cover that ends sooner than this gets no keys, or the ledger might refuse the whole sealing. */
 const COVER_MARGIN_MS = 60_000;
@@ -29,9 +29,9 @@ const COVER_MARGIN_MS = 60_000;
 /** Somebody to whom a patient's keys may be sealed. */
 export interface KeyringRecipient {
   readonly person: Person;
-  /** A reader or a device: gets new keys without anybody being asked. */
+  /** True for a reader or a device, which gets new keys automatically. */
   readonly hasKeys: boolean;
-  /** The ledger takes a box for this person only by `keyring.give`. */
+  /** The ledger accepts a box for this person only through `keyring.give`. */
   readonly needsGift: boolean;
 }
 

@@ -101,7 +101,10 @@ export async function sealKeyring(
   return { submitted, own: entries.find(({ recipient }) => equalBytes(recipient, keys.id))?.box };
 }
 
-/** The ledger takes any sealing by a recovered patient who is not yet a reader for the irreversible start of a new record. */
+/**
+ * The ledger treats any sealing by a recovered patient who is not yet a reader as the irreversible start of a
+ * new record.
+ */
 async function refuseRestart(
   { keys, state }: Connection,
   patient: Uint8Array,
@@ -127,7 +130,7 @@ function selectRecipients(
   if (named.length < newReaders.length)
     throw new ClientError('no-access', { what: 'recipient not in charge' });
   const self = isCarer ? undefined : find(sender);
-  // The ledger tells a sender who is not in charge why.
+  // If the sender is not in charge, the ledger's refusal gives the reason.
   if (self === undefined || self.hasKeys || equalBytes(sender, contents.patient))
     return all.filter((one) => one.hasKeys || one === self || named.includes(one));
   // A doctor with keys from an earlier assignment can only hand them back to the patient.
@@ -138,7 +141,7 @@ function selectRecipients(
   return handedBack;
 }
 
-/** An X-Wing box of one of a few sizes; none for a device that has nothing to write. */
+/** Seals an X-Wing box, padded to one of a few sizes. A device without writer kits gets none. */
 function boxFor(
   connection: Connection,
   sealing: Sealing,
@@ -146,7 +149,8 @@ function boxFor(
 ): Uint8Array | undefined {
   const { patient, seeds, devices } = sealing.contents;
   const isDevice = role === 'device';
-  // Overwritten when a session ended while this was on its way: nobody may find these in place of his keys.
+  // A sign-out may have zeroed the secrets during this call. Zeros must never be published as somebody's
+  // keys.
   const { generation } = sealing;
   if (seeds.some(({ seed }) => isWiped(seed)) || (generation && isWiped(generation.secret)))
     throw new ClientError('no-keys');
@@ -162,7 +166,7 @@ function boxFor(
   });
 }
 
-/** Kits of the newest generation for what the device was enrolled for. */
+/** The newest generation's writer kits for the categories and months in the device's plan. */
 function kitsFor(
   { backend }: Connection,
   { contents: { seeds, devices }, kitSerial, derive }: Sealing,
@@ -178,12 +182,13 @@ function kitsFor(
 
 const PADDED_SIZE_MIN = 8 * 1024;
 const SIZE_STEP = 32 * 1024;
-/** A text of 23 letters takes 24 bytes, and one more letter two more. */
+/** In CBOR a string of 23 characters takes 24 bytes, and one of 24 characters takes 26. */
 const FILLER_TEXT_BYTES = 24;
 
 /**
- * As `encodeKeyringContents`, filled up to one of a few sizes: what is exact would tell how often access was withdrawn. It is filled by
- * a plan for nobody's device, which every release of this format reads.
+ * Like `encodeKeyringContents`, but padded to one of a few sizes, because the exact size would reveal how
+ * often access was withdrawn. The padding is a plan for a nonexistent device, which every release that reads
+ * this format accepts.
  */
 function encodePaddedContents(contents: KeyringContents): Uint8Array {
   const filledWith = (categories: string[]): Uint8Array =>
@@ -204,9 +209,9 @@ function sizeFor(length: number): number {
   return Math.max(PADDED_SIZE_MIN, 2 ** Math.ceil(Math.log2(length)));
 }
 
-/** Texts that make an empty list in CBOR longer by exactly this many bytes. */
+/** Filler strings that lengthen an empty CBOR array by exactly this many bytes. */
 function fillerTexts(bytes: number): string[] {
-  // The head of a list grows with its length: by one byte from 24 on, by two from 256 on.
+  // An array's head grows by one byte from 24 items on, and by two from 256 on.
   const headOf = (count: number): number => (count < 24 ? 0 : count < 256 ? 1 : 2);
   let count = Math.ceil(bytes / FILLER_TEXT_BYTES);
   if (count * FILLER_TEXT_BYTES + headOf(count) < bytes) count += 1;

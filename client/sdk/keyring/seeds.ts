@@ -6,9 +6,12 @@ import {
   type KeyringContents,
 } from './contents.ts';
 
-/** What a keyring may hold with what somebody else sealed: half of what a box takes, or less. */
+/** The limit on a keyring's seeds after merging somebody else's box: at most half of what a box can hold. */
 const FOREIGN_SEEDS_MAX = 6000;
-/** Of one category: more than a life has ends of access, and few enough to be searched. */
+/**
+ * The limit for one category. It exceeds the access changes of a lifetime, and is still small enough to
+ * search.
+ */
 export const FOREIGN_GENERATIONS_MAX = 300;
 const FOREIGN_CATEGORIES_MAX = 64;
 const FOREIGN_BYTES_MAX = KEYRING_CONTENTS_BYTES_MAX / 2;
@@ -33,7 +36,7 @@ export function hasRoomToGrow(merged: KeyringContents): boolean {
     generations.size <= FOREIGN_CATEGORIES_MAX &&
     merged.seeds.length <= FOREIGN_SEEDS_MAX &&
     encodeKeyringContents({ ...merged, kits: [] }).length <= FOREIGN_BYTES_MAX &&
-    // Nobody could tell these from keys that were overwritten.
+    // All-zero seeds would be indistinguishable from wiped ones.
     !merged.seeds.some(({ seed }) => isWiped(seed))
   );
 }

@@ -73,9 +73,9 @@ export const distinctPlans = (plans: readonly DevicePlan[]): DevicePlan[] =>
   );
 
 /**
- * Merges supplements, given oldest first. For a seed the patient's word counts most, and then the latest, so that an honest
- * reader can correct a false one. Her plans replace all earlier ones. Another author's supplement is left out if it would
- * leave the patient no room for her own.
+ * Merges supplements, given oldest first. For a seed the patient's supplement has priority, and then the
+ * latest, so that an honest reader can correct a false one. Her plans replace all earlier ones. Another
+ * author's supplement is left out if it would leave the patient no room for her own.
  */
 export function mergeSupplements(
   patient: Uint8Array,

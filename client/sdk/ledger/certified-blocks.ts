@@ -19,25 +19,25 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 
-/** A block that a quorum certified, with all that its header commits to. */
+/** A block certified by a quorum, with everything that its header commits to. */
 export interface CertifiedBlock {
   readonly header: Header;
   /** 32 bytes. */
   readonly hash: Uint8Array;
-  /** The attempt in which it was agreed. */
+  /** The consensus round in which it was decided. */
   readonly round: number;
   /** Ids of the validators whose signatures the certificate holds. */
   readonly signers: readonly Uint8Array[];
   /** Wire form, in order. */
   readonly transactions: readonly Uint8Array[];
-  /** What nodes reported of each other in this block. */
+  /** Evidence of misbehaviour that nodes reported in this block. */
   readonly evidence: readonly Uint8Array[];
-  /** Canonical bytes of block and certificate, as others can verify them. */
+  /** The canonical bytes of the block and its certificate, for independent verification. */
   readonly bytes: Uint8Array;
   readonly certificate: Uint8Array;
 }
 
-/** The ledger's blocks, each checked before it is believed. */
+/** Fetches and verifies the ledger's blocks. */
 export class CertifiedBlocks {
   readonly #connection: Connection;
 
@@ -62,7 +62,7 @@ export class CertifiedBlocks {
     return (await this.block(height, options)).signers.length;
   }
 
-  /** Blocks from `first` on, as many as the node gives at once, none above `last`. @throws ClientError as `block` */
+  /** Fetches one page of blocks from `first`, dropping any above `last`. @throws ClientError as `block` */
   async #fetchPage(first: number, last: number, options: CallOptions): Promise<CertifiedBlock[]> {
     const { blocks } = await this.#connection.api.get(`/chain/${first}`, ledgerBlocksSchema, options);
     const wanted = blocks.slice(0, last - first + 1).map((answer, i) => ({ answer, height: first + i }));
@@ -121,14 +121,17 @@ export class CertifiedBlocks {
   }
 
   async #newestHeight(options: CallOptions): Promise<number> {
-    // Any proven read brings the newest head along.
+    // Every proven read also returns the newest head.
     const { keys, state } = this.#connection;
     const { height } = await state.read([keys.id], options);
     return height;
   }
 }
 
-/** A transaction of a certified block. @throws ClientError `proof-invalid`: no quorum certifies what has no shape */
+/**
+ * Decodes a transaction of a certified block. @throws ClientError `proof-invalid`, since no quorum certifies
+ * a malformed one
+ */
 export function decodeCertifiedTransaction(wire: Uint8Array): DecodedTransaction {
   try {
     return decodeTransaction(wire);

@@ -8,32 +8,35 @@ import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
 
-/** Events that a replay keeps in memory; a longer chain is audited with `phr audit` and a node of one's own. */
+/**
+ * The maximum number of events that a replay keeps in memory. Audit a longer chain with `phr audit` and your
+ * own node.
+ */
 export const REPLAY_EVENTS_MAX = 250_000;
 
 export interface ReplayReport {
   readonly blocks: number;
   readonly transactions: number;
   readonly height: number;
-  /** Of the newest block. */
+  /** The hash of the newest block. */
   readonly hash: Uint8Array;
   readonly timeMs: number;
   readonly stateRoot: Uint8Array;
-  /** Fewest and most validators that signed a block. */
+  /** The lowest and highest number of validators that signed a block. */
   readonly signersMin: number;
   readonly signersMax: number;
-  /** Blocks that needed more than one attempt. */
+  /** The number of blocks that needed more than one round. */
   readonly laterRounds: number;
-  /** What each validator (id as hex) signed: in how many blocks, and the newest of them. */
+  /** For each validator (hex id), the number of blocks that it signed and the height of the last one. */
   readonly signed: ReadonlyMap<string, { readonly count: number; readonly last: number }>;
   /** Blocks proposed, by validator index in the header. */
   readonly proposers: ReadonlyMap<number, number>;
 }
 
 /**
- * The ledger executed anew from the genesis: every certificate, every link, every signature, every rule, and after
- * each block the state root that the quorum signed. It believes nothing but the genesis; what it can not see is what a
- * quorum of more than 2/3 agreed to leave out.
+ * Re-executes the ledger from the genesis. It checks every certificate, parent link, signature and rule, and
+ * compares each block's state root with the one that the quorum signed. It trusts only the genesis. It cannot
+ * detect transactions that a quorum of more than 2/3 agreed to leave out.
  */
 export class ChainReplay {
   readonly #client: Pick<PhrClient, 'backend' | 'chain' | 'chainId' | 'genesis'>;
@@ -52,24 +55,26 @@ export class ChainReplay {
     this.#state = genesisState(client.genesis);
   }
 
-  /** In order of the ledger. */
+  /** The events in ledger order. */
   get events(): readonly ReplayedEvent[] {
     return this.#events;
   }
 
-  /** Of the newest block that was replayed; 0 before the first. */
+  /** The height of the newest replayed block; 0 before the first. */
   get height(): number {
     return this.#newest?.header.height ?? 0;
   }
 
-  /** The state after the newest block that was replayed: ours, computed here. */
+  /** The locally computed state after the newest replayed block. */
   get state(): LedgerState {
     return this.#state;
   }
 
   /**
-   * Goes on to the newest block.
-   * @throws ClientError `proof-invalid` with the height when the node's chain does not follow the rules; `rules-unknown`
+   * Replays the blocks up to the newest one.
+   *
+   * @throws ClientError `proof-invalid`, with the height, if the node's chain breaks the rules;
+   * `rules-unknown`
    */
   catchUp(options: CallOptions = {}): Promise<ReplayReport> {
     return this.#queue.run(() => this.#catchUpNow(options));
@@ -112,7 +117,7 @@ export class ChainReplay {
     if (roundInTerm(block.round) > 0) this.#laterRounds += 1;
   }
 
-  /** Of the blocks that were replayed so far. */
+  /** Statistics of the blocks replayed so far. */
   get report(): ReplayReport {
     const newest = this.#newest;
     const { chainId, genesis } = this.#client;

@@ -8,12 +8,12 @@ import { uniqueIds } from '../collections.ts';
 export interface NewestItems<T> {
   /** Newest first. */
   readonly entries: readonly T[];
-  /** Entries that were not looked at because `limit` was reached. */
+  /** The number of entries that were not read because `limit` was reached. */
   readonly older: number;
 }
 
 export interface NewestOptions extends CallOptions {
-  /** All, when it is absent. */
+  /** Default: all entries. */
   readonly limit?: number;
 }
 
@@ -23,8 +23,8 @@ export interface OwnedList {
 }
 
 /**
- * All items of a counted list of the state, however long it is, in its order. The count is proven, so nothing can be left
- * out; should an item vanish between the two reads (an application that was just decided), it is simply no longer there.
+ * Reads all items of a counted list in the state, in order. The count is proven, so the node cannot omit any.
+ * An item that is removed between the two reads, such as an application that was just decided, is left out.
  */
 export async function readCountedList(
   connection: Connection,
@@ -59,7 +59,9 @@ export async function readListedEntries<T>(
   );
 }
 
-/** The newest items of each of some lists, at most `limit` of one: as quick in a long list as in a short one. */
+/**
+ * Reads the newest items of several lists, at most `limit` of each. The cost does not depend on their length.
+ */
 export async function readNewest(
   { state }: Connection,
   lists: readonly OwnedList[],

@@ -6,21 +6,21 @@ import type {
   UnknownTransaction,
 } from '#consensus/ledger';
 
-/** What happened, and what the transaction itself says of it. */
+/** A ledger event, with details from its transaction. */
 export interface ReplayedEvent extends LedgerEvent {
-  /** Person, doctor, device or delegate whom it is about, when the transaction names one. */
+  /** The person, doctor, device or delegate concerned, if the transaction names one. */
   readonly subject: Uint8Array | null;
   readonly grant: Uint8Array | null;
   readonly emergency: Uint8Array | null;
-  /** Records that it names. */
+  /** The number of records that the transaction names. */
   readonly records: number;
-  /** A code in it: role, reason of an emergency, verdict, what was reported. */
+  /** A code from the transaction: a role, an emergency's reason, a verdict or a reported action. */
   readonly code: string | null;
 }
 
 type EventDetails = Pick<ReplayedEvent, 'subject' | 'grant' | 'emergency' | 'records' | 'code'>;
 
-/** What of a body an audit names; every member of every kind that is an id, a code or a number. */
+/** Extracts the ids, codes and counts that an audit shows from a transaction of any kind. */
 export function eventDetails({ kind, body }: Transaction | UnknownTransaction['transaction']): EventDetails {
   const said = body as Partial<Bodies[TransactionKind]> & Readonly<Record<string, unknown>>;
   const idOf = (...names: string[]): Uint8Array | null => {

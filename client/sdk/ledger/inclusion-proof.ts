@@ -21,8 +21,9 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { decodeAnyCertified } from './certified-blocks.ts';
 
 /**
- * Fetches the block of a height and keeps what proves one transaction of it.
- * @throws ClientError `proof-invalid` when the node shows another block, or one without it.
+ * Fetches the block at a height and extracts the inclusion proof of one transaction.
+ *
+ * @throws ClientError `proof-invalid` if the node returns another block, or one without the transaction
  */
 export async function fetchInclusionProof(
   { api, state }: Connection,
@@ -59,7 +60,9 @@ function blockOf(bytes: Uint8Array): Block {
 }
 
 /**
- * A quorum certified the block, and the block holds the transaction. Who signed it `isSignedBy` says.
+ * Verifies that a quorum certified the block and that the block contains the transaction. Use `isSignedBy` to
+ * check the transaction's signature.
+ *
  * @throws ClientError `proof-invalid`, LedgerError, CryptoError
  */
 export function verifyInclusionProof(
@@ -68,7 +71,7 @@ export function verifyInclusionProof(
 ): { readonly block: Header; readonly decoded: DecodedTransaction } {
   const block = history.verifyHead(header, certificate);
   verifyTransactionInclusion(block, transaction, place);
-  // Neighbouring counts give the same path: the least of them is the one that a file may name.
+  // Several leaf counts give the same Merkle path, so a file must state the smallest.
   assertProof(place.count === minimalLeafCount(place.index, place.count), 'place in the block');
   const decoded = decodeTransaction(transaction);
   assertProof(equalBytes(decoded.transaction.chainId, history.chainId), 'another chain');
@@ -88,7 +91,8 @@ export function isSignedBy(
 function minimalLeafCount(index: number, count: number): number {
   let base = 0;
   let width = count;
-  // Going right fixes the width of what lies left; going left leaves only "more than that" of what lies right.
+  // A step to the right fixes the size of the left subtree. A step to the left shows only that the right one
+  // is not empty.
   for (;;) {
     if (width === 1) return base + 1;
     let split = 1;

@@ -16,9 +16,9 @@ import type { NodeHttpClient } from '../transport/http-client.ts';
 import type { Vault } from '../account/vault.ts';
 
 /**
- * How long what a client knows of the members holds without a word from people: institutions that left may, later,
- * forge a history away from their time that no proof tells from the true one, so who was away for longer compares the
- * fingerprint of the present members before going on.
+ * How long a client trusts its knowledge of the members without human confirmation. Former members could
+ * later forge a history that branches off from their time, and no proof would distinguish it from the real
+ * one. A client that has been away for longer must therefore confirm the current members' fingerprint.
  */
 export const MEMBERS_TRUST_MS = 30 * 24 * 3_600_000;
 
@@ -28,10 +28,13 @@ export const MEMBERS_TRUST_MS = 30 * 24 * 3_600_000;
  */
 export const TRUST_NODE = 'trust-node';
 
-/** What a vault keeps of the members: the newest set that was verified, and the time of the newest head under it. */
+/**
+ * What a vault stores about the members: the newest verified set, and the time of the newest head that it
+ * certified.
+ */
 export interface MemberTrust {
   fromHeight: number;
-  /** `validatorsHash` of headers, 32 bytes: its hex is the fingerprint that people compare. */
+  /** The 32-byte `validatorsHash` of the headers. Its hex form is the fingerprint that people compare. */
   hash: Uint8Array;
   timeMs: number;
 }
@@ -47,8 +50,8 @@ export interface MemberHistoryInit {
 }
 
 /**
- * The validator sets that this client believes in, followed from the genesis by the chain of certified changes, never
- * back behind what the vault remembers.
+ * The validator sets that this client trusts. They follow from the genesis through the chain of certified
+ * changes, and never roll back past the set in the vault.
  */
 export class MemberHistory {
   readonly #init: MemberHistoryInit;
@@ -59,7 +62,7 @@ export class MemberHistory {
     this.#history = new ValidatorHistory(init.signatures.backend, init.genesis);
   }
 
-  /** The changes that others need to follow to the newest set, in order. */
+  /** The validator set at a height, according to the changes followed so far. */
   validatorsAt(height: number): ValidatorSet {
     return this.#history.setAt(height);
   }
@@ -69,7 +72,9 @@ export class MemberHistory {
   }
 
   /**
-   * Verifies a certified head, after following the changes that the node shows if it is of a set not known yet.
+   * Verifies a certified head. If its validator set is unknown, it first follows the changes that the node
+   * provides.
+   *
    * @throws ClientError `proof-invalid`, `members-unconfirmed`
    */
   async verifiedHead(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<Header> {
@@ -90,12 +95,12 @@ export class MemberHistory {
     }
   }
 
-  /** See `SignaturePreverifier`: for many heads that are to be verified next. */
+  /** Pre-verifies the signatures of heads that are about to be verified; see `SignaturePreverifier`. */
   async expect(heads: readonly { header: Uint8Array; certificate: Uint8Array }[]): Promise<void> {
     await this.#init.signatures.expect(heads.flatMap(({ certificate }) => this.#checksOf(certificate)));
   }
 
-  /** None of what is no certificate: that is said when it is verified. */
+  /** Returns no checks for a malformed certificate. The error is raised when the head is verified. */
   #checksOf(bytes: Uint8Array): SignatureCheck[] {
     try {
       const certificate = decodeCertificate(bytes);
@@ -161,7 +166,9 @@ export class MemberHistory {
     this.#history = history;
   }
 
-  /** All or nothing: a chain of changes that breaks, or does not pass what is known, leaves this history as it was. */
+  /**
+   * Atomic: the history is unchanged if the chain of changes is broken or does not include the trusted set.
+   */
   async #follow(options: CallOptions): Promise<void> {
     const { vault } = this.#init;
     const history = await this.#fetchHistory(() => this.changes, options);

@@ -46,17 +46,20 @@ const HEADS_REMEMBERED = 256;
 
 /** Values (or proven absences) of state keys under a head that a quorum certified. */
 export interface ProvenValues {
-  /** The lowest height among the heads of this answer; 0 is the genesis state, which needs no proof. */
+  /** The lowest height among the answer's heads. 0 means the genesis state, which needs no proof. */
   readonly height: number;
   /** The newest head of this answer; null at height 0. */
   readonly header: Header | null;
   /** By key as hex. */
   readonly values: ReadonlyMap<string, Uint8Array | undefined>;
-  /** For the ledger's readers; throws for a key that was not asked, so that absent is never confused with unasked. */
+  /**
+   * For the ledger's reader functions. It throws for a key that was not requested, so that it is never
+   * mistaken for absent.
+   */
   readonly get: Get;
 }
 
-/** Where entries of one kind lie in the state, and how they are decoded. */
+/** The state key and the decoder for one kind of entry. */
 export interface EntryKind<Id, T> {
   readonly key: (id: Id) => Uint8Array;
   readonly read: (get: Get, id: Id) => T | undefined;
@@ -82,13 +85,14 @@ const getter =
   };
 
 /**
- * Reads the ledger's state through one node without trusting it: certificate, inclusion and exclusion proofs are
- * checked against the validator set of their height, followed from the genesis, and no head may be older than one seen before.
+ * Reads the ledger's state through one node without trusting it. Certificates are checked against the
+ * validator set of their height, followed from the genesis, and values against inclusion and exclusion
+ * proofs. A head that is older than one seen before is refused.
  */
 export class ProvenState {
   readonly #parts: ProvenStateParts;
   readonly #heads = new Map<number, EncodedHead & { readonly hash: Uint8Array }>();
-  /** The one that was verified last, or is being verified. */
+  /** The head that was verified last, or is being verified. */
   #last: (EncodedHead & { readonly verified: Promise<Header> }) | undefined;
   readonly #reads = new ReadBatcher((names, options) => this.#readAll(names, options));
   /** For each cache of `CallOptions.known`, the keys that are being proven. */
@@ -110,7 +114,9 @@ export class ProvenState {
     return this.#term;
   }
 
-  /** Whether the network has restarted since this state was first used. It then verifies nothing more. */
+  /**
+   * Whether the network has restarted since this object was first used. If so, it refuses to verify anything.
+   */
   get isOutlived(): boolean {
     return (this.#parts.vault.term ?? 0) > this.#term;
   }
@@ -125,20 +131,22 @@ export class ProvenState {
     return this.#newestHeight;
   }
 
-  /** Who decides a height, as far as the changes were followed. */
+  /** The validator set at a height, according to the changes followed so far. */
   validatorsAt(height: number): ValidatorSet {
     return this.#parts.history.validatorsAt(height);
   }
 
-  /** The changes of the members so far: what others need, with the genesis, to verify heads of this network. */
+  /** The membership changes so far. With the genesis, they let others verify this network's heads. */
   get changes(): readonly SetChange[] {
     return this.#parts.history.changes;
   }
 
   /**
-   * Verifies the head of an answer about the present, and remembers it. Answers may overtake each other: the head must
-   * be as new as what was seen when the question was asked.
-   * @throws ClientError `proof-invalid`, `stale-head`, `ledger-forked`, `network-restarted`, `members-unconfirmed`.
+   * Verifies and remembers the head of a response about the current state. Responses can arrive out of order,
+   * so the head need only be as new as the newest one seen when the request was sent.
+   *
+   * @throws ClientError `proof-invalid`, `stale-head`, `ledger-forked`, `network-restarted`,
+   * `members-unconfirmed`
    */
   async acceptHead(
     headerBytes: Uint8Array,
@@ -148,7 +156,7 @@ export class ProvenState {
   ): Promise<Header> {
     const header = await this.#certifiedHead(headerBytes, certificate, options);
     const isOfEarlierTerm = termOf(decodeCertificate(certificate).round) < this.#term;
-    // A restart may have lowered the newest height since the question was asked.
+    // A restart may have lowered the newest height since the request was sent.
     if (isOfEarlierTerm || header.height < Math.min(askedAtHeight, this.#newestHeight)) {
       throw new ClientError('stale-head', { height: header.height, newestHeight: askedAtHeight });
     }
@@ -168,7 +176,11 @@ export class ProvenState {
     return header;
   }
 
-  /** Takes in a node's proof that two blocks of one height are certified. @throws ClientError `ledger-forked`, or `proof-invalid` when it is none */
+  /**
+   * Verifies and stores a node's proof that two blocks at one height are certified.
+   *
+   * @throws ClientError `ledger-forked`, or `proof-invalid` if the proof is invalid
+   */
   async acceptFork(file: Uint8Array, genesisBytes: Uint8Array): Promise<never> {
     const { height } = verifyTwoCertificates(this.#parts.backend, genesisBytes, file);
     if (this.#forkedAt === undefined) this.#parts.evidence.keep(file);
@@ -177,10 +189,11 @@ export class ProvenState {
   }
 
   /**
-   * Verifies a certified head of any height. Two certificates for one height mean that more than f validators signed
-   * twice: nothing this network says can be relied on until people have looked. The evidence is kept, and this client
-   * does not go on.
-   * @throws ClientError `proof-invalid`, `ledger-forked`, `members-unconfirmed`.
+   * Verifies a certified head of any height. Two certificates for one height mean that more than f validators
+   * signed twice, so the network cannot be trusted until people have investigated. In that case the evidence
+   * is kept and this client stops working.
+   *
+   * @throws ClientError `proof-invalid`, `ledger-forked`, `members-unconfirmed`
    */
   async verifiedHead(
     headerBytes: Uint8Array,
@@ -206,13 +219,13 @@ export class ProvenState {
   ): Promise<Header> {
     if (this.#forkedAt !== undefined) throw new ClientError('ledger-forked', { height: this.#forkedAt });
     if (this.isOutlived) throw new ClientError('network-restarted');
-    // Many answers rest on one head, also such as come together: the same bytes need no second look.
+    // Many responses, including concurrent ones, share a head. The same bytes are verified only once.
     const last = this.#last;
     if (last && equalBytes(last.header, headerBytes) && equalBytes(last.certificate, certificate)) {
       try {
         return await last.verified;
       } catch {
-        // Whoever asked first may have given up.
+        // The first caller may have aborted, so verify again.
       }
     }
     const verified = this.#verify(headerBytes, certificate, options);
@@ -242,8 +255,9 @@ export class ProvenState {
   }
 
   /**
-   * A certificate of a later term proves that the members restarted the network, which may have abandoned blocks that this
-   * device has seen. The vault forgets what came from the ledger. A connection in use has more caches, so it is outlived.
+   * A certificate of a later term proves that the members restarted the network, which may have abandoned
+   * blocks that this device has seen. The vault drops what came from the ledger. A connection in use has
+   * further caches, so it must be replaced.
    */
   #enterTerm(term: number, height: number): void {
     const { vault } = this.#parts;
@@ -257,7 +271,7 @@ export class ProvenState {
       Object.assign(keyring, { boxes: [], seeds: [], kits: [], devices: [], isPublished: true });
   }
 
-  /** The certificate of a head that was verified here lately. */
+  /** The certificate of a recently verified head. */
   certificateAt(height: number): Uint8Array | undefined {
     return this.#heads.get(height)?.certificate;
   }
@@ -267,7 +281,10 @@ export class ProvenState {
     await this.#parts.history.expect(heads);
   }
 
-  /** A block of a set's last height that is certified and promises another set than came is a fork as well. */
+  /**
+   * It is also a fork if an epoch's last block is certified but announces another validator set than the one
+   * that followed.
+   */
   async #knownHead(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<Header> {
     try {
       return await this.#parts.history.verifiedHead(header, certificate, options);
@@ -294,7 +311,10 @@ export class ProvenState {
     throw new ClientError('ledger-forked', { height });
   }
 
-  /** The evidence file with the names of who signed both and joined later, if there are any and the node proves them. */
+  /**
+   * The evidence file with the names of the double signers that joined after the genesis, if there are any
+   * and the node proves them.
+   */
   async #namedFile(heads: ForkHeads, options: CallOptions): Promise<Uint8Array | undefined> {
     const { backend, genesis } = this.#parts;
     const { changes } = this;
@@ -305,19 +325,19 @@ export class ProvenState {
       const names = await this.#stateOf(joined.map(stateKeys.institution), once);
       return encodeTwoCertificates(backend, genesis, heads, { changes, names });
     } catch {
-      // Without a good answer the file names them by their ids: it proves no less.
+      // Without a valid response the file identifies them only by id, which proves just as much.
       return undefined;
     }
   }
 
-  /** What the node gives for these keys, unverified. */
+  /** The node's unverified response for these keys. */
   async #stateOf(keys: readonly Uint8Array[], options: CallOptions): Promise<StateEvidence> {
     const asked = keys.map(toHex).toSorted();
     const answer = await this.#parts.api.post('/state', { keys: asked }, provenStateSchema, options);
     return decodeStateEvidence(answer);
   }
 
-  /** At most STATE_KEYS_MAX keys under one head, with the bytes that prove it to others. */
+  /** Reads at most STATE_KEYS_MAX keys under one head, and also returns the proof for others to verify. */
   async readWithEvidence(
     keys: readonly Uint8Array[],
     options: CallOptions,
@@ -357,8 +377,9 @@ export class ProvenState {
   }
 
   /**
-   * Any number of keys, in requests of STATE_KEYS_MAX. Keys are hashes, and go out in their own order: that in which a
-   * search makes them would tell the node the category and month of each.
+   * Reads any number of keys, in requests of up to STATE_KEYS_MAX. The keys are hashes and are sent sorted,
+   * because the order in which a search derives them would tell the node the category and month of each.
+   *
    * @throws ClientError
    */
   async read(keys: readonly Uint8Array[], options: CallOptions = {}): Promise<ProvenValues> {
@@ -409,7 +430,7 @@ export class ProvenState {
     });
     for (const name of fresh) asked.set(name, proving);
     await Promise.all([proving, Promise.allSettled(underWay)]);
-    // Whoever asked first may have given up.
+    // The call that was proving the other keys may have aborted.
     await prove(unknown());
     const found = names.flatMap((name) => known.get(name) ?? []);
     const { height, header } = found.reduce(

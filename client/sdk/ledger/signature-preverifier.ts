@@ -5,14 +5,15 @@ import { goodSignatures, type SignatureCheck } from '#crypto/words';
 const REMEMBERED_MAX = 65_536;
 
 /**
- * Has the platform look at signatures that are to be verified next: in JavaScript each costs a browser two milliseconds.
- * Says nothing of what is signed: who verifies does so with `backend`, which remembers what was found good.
+ * Verifies signatures ahead of time with the platform's implementation, because in JavaScript each costs a
+ * browser two milliseconds. It does not check what was signed. Callers still verify through `backend`, which
+ * remembers the valid signatures.
  */
 export class SignaturePreverifier {
   readonly backend: Backend;
   /** False for a backend whose own verification is fast. */
   readonly isEnabled: boolean;
-  /** Names of signatures, the newest last. */
+  /** Cache keys of valid signatures, the newest last. */
   readonly #good = new Set<string>();
 
   constructor(backend: Backend) {

@@ -27,7 +27,10 @@ import { submitBatch, type BatchSender } from './submit-batch.ts';
 import { fetchInclusionProof } from './inclusion-proof.ts';
 import { mapConcurrently, SerialQueue } from '../transport/concurrency.ts';
 
-/** A transaction that was not taken within this many blocks is void: it cannot surprise its sender later. */
+/**
+ * A transaction expires unless it is committed within this many blocks, so it cannot take effect unexpectedly
+ * later.
+ */
 const EXPIRY_HEIGHTS = 1_000;
 const ATTEMPTS_MAX = 5;
 
@@ -39,11 +42,11 @@ export interface Submitted {
   readonly height: number;
 }
 
-/** Signs and submits, one transaction at a time: nonces have no gaps and no order but this one. */
+/** Signs and submits transactions one at a time, so that nonces are used in order and without gaps. */
 export class TransactionSubmitter {
   readonly #connection: Connection;
   readonly #queue = new SerialQueue();
-  /** What was signed first under the nonces that are still to be used, as hex of its hash. */
+  /** The hex hash of the first transaction signed under each nonce that may still be unused. */
   readonly #signed = new Map<number, string>();
   #sentCount = 0;
 
@@ -51,17 +54,19 @@ export class TransactionSubmitter {
     this.#connection = connection;
   }
 
-  /** Number of transactions that were sent, whatever became of them. */
+  /** The number of transactions sent, whatever their outcome. */
   get sentCount(): number {
     return this.#sentCount;
   }
 
   /**
-   * Resolves when the transaction is committed and the proven state shows that its nonce was used. What takes rights
-   * away, and what is signed under a nonce that something else was signed under before, is shown in its block as well:
-   * else a node that kept the first back could put that in and say that the second is there.
+   * Resolves when the transaction is committed and the proven state shows that its nonce was used. Inclusion
+   * in the block is also proven for a transaction that withdraws rights, and for one whose nonce was used to
+   * sign another before. Otherwise a node that withheld the first could commit it and claim to have committed
+   * the second.
+   *
    * @param records what an anchor stores, for the write journal
-   * @throws ClientError `refused` with the ledger's reason, `contended`, `proof-invalid`.
+   * @throws ClientError `refused` with the ledger's reason, `contended`, `proof-invalid`
    */
   async submit<K extends TransactionKind>(
     kind: K,
@@ -69,7 +74,7 @@ export class TransactionSubmitter {
     given: CallOptions = {},
     records?: readonly JournalRecord[],
   ): Promise<Submitted> {
-    // A nonce must be read anew, never from `known`.
+    // The nonce must be read fresh, never from `known`.
     const { known: _, ...options } = given;
     const submitted = await this.#queue.run(() => this.#submitNow(kind, body, options));
     return await this.#acknowledge(kind, body, submitted, records);
@@ -91,7 +96,7 @@ export class TransactionSubmitter {
     await this.#acknowledge(kind, body, { ...cause, hash: ended });
   }
 
-  /** Enters a committed transaction in the write journal, before its sender hears of it. */
+  /** Enters a committed transaction in the write journal before the call returns to its sender. */
   async #acknowledge(
     kind: TransactionKind,
     sent: object,
@@ -107,8 +112,10 @@ export class TransactionSubmitter {
   }
 
   /**
-   * The same for up to `REPORTS_MAX` access reports: they wait for one block, not for one each.
-   * @returns what became of each, in their order
+   * Like `submit`, for up to `REPORTS_MAX` access reports, which share one block instead of waiting for one
+   * each.
+   *
+   * @returns the outcome of each, in order
    */
   submitAll(
     kind: 'access.report',
@@ -176,8 +183,10 @@ export class TransactionSubmitter {
   }
 
   /**
-   * Proves that the block holds it when another was ever signed here under this nonce, or when told to.
-   * @throws ClientError `proof-invalid` when it does not
+   * Sends a transaction, and proves its inclusion if `isProven` is set or this client signed another under
+   * the same nonce.
+   *
+   * @throws ClientError `proof-invalid` if the block does not contain it
    */
   async #sendUnder(
     nonce: number,
@@ -210,7 +219,10 @@ export class TransactionSubmitter {
     await fetchInclusionProof(this.#connection, height, (one) => equalBytes(one.hash, hash), options);
   }
 
-  /** What ends the sender's own account: with it ends the session that could prove it, so the node's word has to do. */
+  /**
+   * Submits a transaction that closes the sender's own account. That ends the session too, so the result
+   * cannot be proven.
+   */
   async submitLast<K extends TransactionKind>(
     kind: K,
     body: Bodies[K],
@@ -223,7 +235,10 @@ export class TransactionSubmitter {
     return await this.#acknowledge(kind, body, await this.send(wire, options));
   }
 
-  /** The first transaction of an id that the ledger does not know: nonce 0, and no session yet to read state with. */
+  /**
+   * Submits the first transaction of a new id. It has nonce 0, and there is no session yet for reading the
+   * state.
+   */
   async register(
     body: Bodies['person.register'],
     profile: Uint8Array | undefined,
@@ -246,7 +261,7 @@ export class TransactionSubmitter {
     return wire;
   }
 
-  /** Sends signed bytes. The answer must name the hash that we computed ourselves. */
+  /** Sends a signed transaction. The response must contain the hash that this client computed. */
   async send(
     wire: Uint8Array,
     options: CallOptions,
@@ -273,12 +288,15 @@ export class TransactionSubmitter {
 
 const isStaleHead = (error: unknown): boolean => error instanceof ClientError && error.code === 'stale-head';
 
-/** The height of the verified head, for who has no session yet: a client that has seen nothing would sign what is void already. */
+/**
+ * The verified head's height, without a session. A new client would otherwise sign a transaction that has
+ * already expired.
+ */
 async function headHeight(state: Connection['state'], options: CallOptions): Promise<number> {
   try {
     await state.fetchHead(options);
   } catch (error) {
-    // Before the first block there is none.
+    // There is no head before the first block.
     if (!(error instanceof ClientError) || error.api?.code !== 'not-found') throw error;
   }
   return state.newestHeight;

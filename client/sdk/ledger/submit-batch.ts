@@ -9,19 +9,21 @@ import type { Submitted } from './submission.ts';
 /** Single requests in flight. A browser has six connections, and the page and a gap's filler need some. */
 const SINGLES_CONCURRENT = 4;
 
-/** How `Submission` sends what it signs. */
+/** The ways in which `TransactionSubmitter` signs and sends a batch. */
 export interface BatchSender<Body> {
   /** The whole batch in one request, from this nonce on. */
   readonly sendAll: (firstNonce: number, height: number) => Promise<Submitted[]>;
-  /** Under this nonce, of those that count from `height` on. */
+  /** Sends one under this nonce, with an expiry counted from `height`. */
   readonly send: (body: Body, nonce: number, height: number) => Promise<Submitted>;
-  /** One alone, under the next nonce that there is. */
+  /** Sends one by itself, under the next free nonce. */
   readonly submit: (body: Body) => Promise<Submitted>;
 }
 
 /**
- * Sends what needs no order under nonces in a row, so that one block can take it all, and proves that each nonce was used.
- * @returns what became of each, in their order
+ * Sends independent transactions under consecutive nonces, so that one block can hold them all, and proves
+ * that each nonce was used.
+ *
+ * @returns the outcome of each, in order
  */
 export async function submitBatch<Body>(
   { keys, state }: Pick<Connection, 'keys' | 'state'>,
@@ -77,12 +79,15 @@ async function sendSingly<Body>(
   return await mapConcurrently(bodies, sendOne, SINGLES_CONCURRENT);
 }
 
-/** Another process of the same person was faster, or the node takes one after the other. */
+/** Another process of the same person used the nonce first, or the node accepts nonces only in order. */
 const isNonceOutOfOrder = (error: unknown): boolean => isLedgerRefusal(error, 'nonce-used', 'nonce-ahead');
 const isRefused = (error: unknown): boolean =>
   ledgerRefusalOf(error) !== undefined && !isNonceOutOfOrder(error);
 
-/** What comes after one that was refused waits for its nonce: one of those takes it as well, and is there twice. */
+/**
+ * Transactions after a refused one wait for its nonce. One of them is resent under that nonce, and so is
+ * committed twice.
+ */
 async function fillNonceGap<Body>(
   followers: readonly Body[],
   send: (body: Body) => Promise<unknown>,

@@ -25,7 +25,7 @@ export interface PendingEntry {
   readonly patient: Uint8Array;
   readonly records: readonly UploadRecord[];
   readonly createdAtMs: number;
-  /** It has a value beyond the patient's urgent limits. Tell the writer that nobody has been told. */
+  /** It has a value beyond the patient's urgent limits. Tell the writer that nobody has been alerted. */
   readonly isUrgent: boolean;
   /** Why it cannot be stored, as a code of docs/ERRORS.md. Null while it only waits for the network. */
   readonly refusal: string | null;
@@ -241,7 +241,7 @@ export class Outbox {
       failure = error;
     }
     const after = await client.records.anchored(ids, options);
-    // The ledger takes no anchor with fewer receipts.
+    // The ledger accepts no anchor with fewer receipts.
     const holders = uploaded[0]?.holders ?? faultBound(genesis.institutions.length) + 1;
     const stored = ids.map((recordId, i) => {
       const entry = after[i];

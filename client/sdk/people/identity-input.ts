@@ -13,7 +13,7 @@ export interface Identity {
 
 export type IdentityBasis = 'names' | 'number';
 
-/** Letters that do not come apart into a base letter and a mark. */
+/** Letters that do not decompose into a base letter and a combining mark. */
 const TRANSLITERATIONS: Readonly<Record<string, string>> = {
   ß: 'ss',
   æ: 'a',
@@ -28,9 +28,9 @@ const TRANSLITERATIONS: Readonly<Record<string, string>> = {
 const NAME_LENGTH_MAX = 200;
 
 /**
- * One form for the ways in which people and machines write a name: case, marks, apostrophes, hyphens and spaces fall
- * away, and the spellings of a passport's machine-readable lines (ICAO 9303: Müller is MUELLER) meet those without
- * (Muller). Gives the words. Some different names fall together; a human decides what a match means.
+ * Normalises a name and splits it into words. Case, diacritics and punctuation are ignored, and the spelling
+ * in a passport's machine-readable zone (ICAO 9303: Müller is MUELLER) matches the plain one (Muller). Some
+ * different names collide, so a person must judge each match.
  */
 export function nameWords(name: string): string[] {
   if (name.length > NAME_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'name too long' });
@@ -46,8 +46,10 @@ export function nameWords(name: string): string[] {
 }
 
 /**
- * The inputs of the oblivious PRF, 32 bytes each: all words of the family name with the first given name and the date
- * of birth, as further given names are often left out; and the number when there is one.
+ * The 32-byte inputs of the oblivious PRF. One combines the whole family name, the first given name and the
+ * date of birth, because further given names are often omitted. The other is the identity number, if there is
+ * one.
+ *
  * @throws ClientError `input-invalid`
  */
 export function identityInputs(identity: Identity): { basis: IdentityBasis; input: Uint8Array }[] {

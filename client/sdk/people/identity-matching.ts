@@ -24,10 +24,13 @@ import { identityInputs, type Identity, type IdentityBasis } from './identity-in
 import type { Submitted } from '../ledger/submission.ts';
 import { uniqueBy } from '../collections.ts';
 
-/** Other institutions whose keys go into a person's tags: one of them in reach later is enough to find her again. */
+/**
+ * The number of other institutions whose keys go into a person's tags. A later search needs to reach only one
+ * of them.
+ */
 const WITNESSES = 2;
 
-/** A registration that the same identity has already. */
+/** An existing registration of the same identity. */
 export interface IdentityMatch {
   readonly institution: Uint8Array;
   readonly person: Uint8Array;
@@ -37,8 +40,9 @@ export interface IdentityMatch {
 export interface IdentitySearch {
   readonly matches: IdentityMatch[];
   /**
-   * Institutions of whose patients some or all could not be looked for, and why: a refusal, `no-key`, `key-lost`,
-   * `evaluation-invalid`, the network, or `witnesses-away` when so many others are away that a patient may be missed.
+   * Institutions whose patients could not all be searched, with the reason: a refusal, a network error,
+   * `no-key`, `key-lost`, `evaluation-invalid`, or `witnesses-away` if so many others are unavailable that a
+   * patient may be missed.
    */
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
   /** The limit that made institutions refuse. If it is present, an empty `matches` does not mean that nobody is registered. */
@@ -60,7 +64,7 @@ export interface IdentityCheck extends IdentitySearch {
   readonly identifiers: Uint8Array[];
 }
 
-/** Whether somebody is registered, here or elsewhere (SCHEME 9). */
+/** Checks whether a person is registered at this or another institution (SCHEME 9). */
 export class Identities {
   readonly #connection: Connection;
 
@@ -124,15 +128,16 @@ export class Identities {
     return await this.#matches(id, asked, options);
   }
 
-  /** Lists the newest emergency searches that this node answered, as an auditor. The list is the node's word. */
+  /** Lists the newest emergency searches that this node answered, as an auditor. The list is not proven. */
   async emergencySearches(options: CallOptions = {}): Promise<EmergencySearchDay[]> {
     const asked = this.#connection.api.get('/identity/emergency-searches', emergencySearchesSchema, options);
     return (await asked).searches.map((day) => ({ ...day, doctor: fromHex(day.doctor) }));
   }
 
   /**
-   * Lists up to 1,000 patients who were enrolled without `identifiers`, as an administrator of the node's institution. A
-   * search by name finds them once `check` and `people.correct` have been called. The list is the node's word.
+   * Lists up to 1,000 patients who were enrolled without `identifiers`, as an administrator of the node's
+   * institution. A search by name finds them once `check` and `people.correct` have been called. The list is
+   * not proven.
    */
   async untagged(options: CallOptions = {}): Promise<Uint8Array[]> {
     const { patients } = await this.#connection.api.get(
@@ -191,7 +196,7 @@ export class Identities {
     return asked;
   }
 
-  /** Registrations under these tags, but that of `except`. */
+  /** Finds the registrations under these tags, other than that of `except`. */
   async #matches(
     except: Uint8Array,
     { bases, tagged, unchecked, limit }: TagLookup,
@@ -207,7 +212,7 @@ export class Identities {
         basis,
       })),
     );
-    // Nobody can say which two witnesses somebody's tags have: with so many away, both may be.
+    // A patient's two witnesses are unknown. With this many institutions unavailable, both may be among them.
     const isUnclear = unchecked.length >= WITNESSES;
     const away = isUnclear ? tagged.map(({ institution }) => ({ institution, code: 'witnesses-away' })) : [];
     return {
@@ -226,11 +231,11 @@ export class Identities {
     const proven = await this.#connection.state.read(keys, options);
     const found = all.flatMap(({ institution, tag, basis }) => {
       const person = readIdentified(proven.get, institution, tag);
-      // Who moves is registered at her former home.
+      // A patient who is moving here is already registered at her former institution.
       const isOther = person !== undefined && !equalBytes(person, applicant);
       return isOther ? [{ institution, person, basis }] : [];
     });
-    // Found by each of its witnesses.
+    // A registration is found once for each of its witnesses.
     return uniqueBy(found, (one) => `${toHex(one.person)}/${one.basis}`);
   }
 }
@@ -241,14 +246,14 @@ interface InstitutionTags {
 }
 
 interface TagLookup {
-  /** Of each tag. */
+  /** The basis of each tag. */
   readonly bases: readonly IdentityBasis[];
   readonly tagged: InstitutionTags[];
   readonly limit: IdentityLimit | undefined;
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
 }
 
-/** The own institution's tags, each with those that come next after it in the order of ids. */
+/** Combines each of the home institution's tags with those of the next institutions in order of id. */
 function witnessedTags(tagged: readonly InstitutionTags[], own: InstitutionTags): Uint8Array[] {
   const position = tagged.indexOf(own);
   const others = [...tagged.slice(position + 1), ...tagged.slice(0, position)].slice(0, WITNESSES);
@@ -257,7 +262,10 @@ function witnessedTags(tagged: readonly InstitutionTags[], own: InstitutionTags)
   );
 }
 
-/** The tags, or why an institution's answer can not be used: a wrong key must never look like "not registered". */
+/**
+ * Returns the tags, or the reason why an institution's response is unusable. A wrong key must never look like
+ * "not registered".
+ */
 function tagsOf(
   items: readonly BlindedIdentity[],
   answer: { evaluated: string[]; proof: string },

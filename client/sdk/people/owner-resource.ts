@@ -14,12 +14,15 @@ export const DESK_SYSTEM = 'urn:phr-mesh:office-number';
 export const deskSystemOf = (institution: Uint8Array | undefined): string =>
   `${DESK_SYSTEM}:${institution === undefined ? 'unknown' : toHex(institution)}`;
 
-/** Under which her doctors find it at once, out of whatever long life. */
+/** The name under which doctors find the Patient resource directly, however long the chart is. */
 export const OWNER_RECORD = { category: 'demographics', name: 'who the patient is by her account' } as const;
 
 type OwnerWriterClient = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
 
-/** Who somebody is by her approved application. The id is that of her account, so that what is written for her names it. */
+/**
+ * Builds a Patient resource from an approved application. Its id is the account's, so that the patient's
+ * records refer to it.
+ */
 export function ownerResource(patient: Uint8Array, profile: Profile): Authored<'Patient'> {
   const { family, given, number, birthDate, sex } = profile;
   const gender = GENDERS.find((each) => each === sex);
@@ -33,7 +36,7 @@ export function ownerResource(patient: Uint8Array, profile: Profile): Authored<'
   };
 }
 
-/** Whether a Patient in the record was made of the account's application. */
+/** Whether a Patient resource in the record was built from the account's application. */
 export const isOwner = (resource: Resource, patient: Uint8Array): boolean =>
   resource.resourceType === 'Patient' &&
   (resource['id'] === toHex(patient) ||
@@ -52,7 +55,7 @@ export async function writeOwnerOnce(
 ): Promise<void> {
   const { hit, nonce } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   if (hit !== undefined) return;
-  // One from before it had a name gets it with a new version.
+  // A resource that was stored before named records existed gets the name through a new version.
   const before = (await openPatientResources(client, { patient }, options)).find((record) => {
     const stored = record.hit.amendedBy === null ? tryParseResource(record) : undefined;
     return stored !== undefined && isOwner(stored, patient);

@@ -26,7 +26,7 @@ export interface ImportReport {
   duplicates: number;
   /** Records and values that were not imported. `skipped` says why. */
   rejected: number;
-  /** The same by reason, together with what is no loss, such as a column of notes. */
+  /** Counts by reason. They include notices that involve no loss, such as an ignored column of notes. */
   rejectedByCode: Partial<Record<RejectCode, number>>;
   /** The first rejected and repeated items, in the order in which they were read. */
   skipped: (SkippedImportItem | { readonly line: number; readonly code: 'duplicate' })[];

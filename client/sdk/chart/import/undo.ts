@@ -91,7 +91,7 @@ async function eraseSummaries(
 ): Promise<void> {
   const { client, patient, records } = context;
   const summaries = await findSummaries(records, quotedSince, options);
-  // This takes them along, unless an earlier process erased the records.
+  // This refresh also erases them, unless an earlier process erased the records.
   await client.emergencies.refresh(patient, options);
   const copies = await withRights(client, patient, summaries, options);
   const { waiting, kept } = await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);

@@ -80,8 +80,9 @@ async function renewDeposit(
 }
 
 /**
- * Shares the newest generation of the patient's emergency compartment among all institutions.
- * @throws ClientError `no-access` for who holds no seed of it
+ * Splits the key of the newest generation of the patient's emergency compartment among all institutions.
+ *
+ * @throws ClientError `no-access` if the caller has no seed for it
  */
 export async function createEmergencyDeposit(
   { connection, keyrings }: EmergencyDependencies,

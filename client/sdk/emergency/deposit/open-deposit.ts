@@ -60,7 +60,8 @@ export async function openDeposit(
     generation: 0,
   });
   const { patient } = emergency;
-  // By questions: nobody may wait here for the log of a life, and what is found is opened at once in any case.
+  // Match on the node: an emergency cannot wait for a lifetime's record log, and every hit is opened at once
+  // anyway.
   const init = { patient, compartments: [compartment], keywords, matching: 'questions' } as const;
   const found = await search(connection, init, options);
   const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
@@ -86,7 +87,10 @@ export async function openDeposit(
   };
 }
 
-/** Who holds the deposit, and what proves the emergency to others, out of states between which the holders did not change. */
+/**
+ * Loads the deposit's holders and the proof of the emergency. It retries if the holders changed between the
+ * two reads.
+ */
 async function loadReleaseBasis(
   connection: Connection,
   emergency: Emergency,
@@ -104,7 +108,7 @@ async function loadReleaseBasis(
 
 interface EmergencyContext {
   readonly emergency: Emergency;
-  /** Another one when the holders have shared the deposit again. */
+  /** Replaced when the holders have re-shared the deposit. */
   ground: ReleaseBasis;
 }
 
@@ -143,7 +147,10 @@ interface ReleaseSlot {
   readonly slot: number;
 }
 
-/** One round of releases and its receipt; from the holders of now, if the deposit was shared again since it was read. */
+/**
+ * Runs one round of releases and builds its receipt. If the deposit has been re-shared, it asks the current
+ * holders.
+ */
 async function release(
   connection: Connection,
   scene: EmergencyContext,
@@ -158,7 +165,7 @@ async function release(
   );
 }
 
-/** The receipt is made before anything is opened. */
+/** The receipt is built before any record is decrypted. */
 async function releaseOnce(
   connection: Connection,
   { emergency, ground: { sharing, holders, proof } }: EmergencyContext,

@@ -11,8 +11,9 @@ import { fetchInclusionProof } from '../../ledger/inclusion-proof.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 
 /**
- * The box that was sealed to this person when the generation of this serial began. The ledger takes a second update under one
- * serial, so of two clients that start a generation at the same time the order of the blocks says whose it is.
+ * Finds the box that was sealed to this person when the generation with this serial began. The ledger accepts
+ * a second update under the same serial, so if two clients start a generation concurrently, the block order
+ * decides which one counts.
  */
 export async function findFirstKeyringBox(
   connection: Connection,

@@ -198,7 +198,7 @@ export class SeedListLoader {
   ): Promise<AcceptedBox | ClientError> {
     const { state, keys } = this.#connection;
     const { patient } = mine;
-    // Whoever sealed it may have other keys by now: what counts is the one of the entry's block.
+    // The sender's keys may have changed since, so use those that were valid in the entry's block.
     const sender = await state.read(
       [stateKeys.person(entry.by), stateKeys.keyHistory(entry.by), stateKeys.kits(patient)],
       options,
