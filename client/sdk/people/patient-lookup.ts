@@ -5,12 +5,15 @@ import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { tryParseResource } from '../records/resource-record.ts';
 
-/** Hospitals that wrote down who she is; of more the newest. */
+/**
+ * The maximum number of Patient resources to read. Each hospital may have written one, and the newest are
+ * taken.
+ */
 const PATIENTS_MAX = 16;
 
 type PatientLookupClient = Pick<PhrClient, 'people' | 'profiles' | 'records'>;
 
-/** Who a patient is by the application of her account, as a Patient; undefined where this person may not read it. */
+/** The profile of a patient's account as a Patient resource, or undefined if the caller may not read it. */
 export async function accountPatient(
   client: PatientLookupClient,
   patient: Uint8Array,
@@ -32,8 +35,9 @@ export async function accountPatient(
 }
 
 /**
- * What is known of who a patient is, as Patient resources: by her account, else by her record. Empty where neither says
- * anything.
+ * The Patient resources that identify a patient: from her account's profile, or else from her record. Empty
+ * if neither has any.
+ *
  * @throws ClientError
  */
 export async function knownPatients(
@@ -49,7 +53,7 @@ export async function knownPatients(
     .filter(({ resourceType }) => resourceType === 'Patient');
 }
 
-/** The Patients in her record, opened; none for who may not read them. @throws ClientError */
+/** Opens the Patient resources in her record. Empty if the caller may not read them. @throws ClientError */
 export async function openPatientResources(
   client: PatientLookupClient,
   init: { patient: Uint8Array; limit?: number },

@@ -72,7 +72,10 @@ export class People {
     return { ...submitted, person };
   }
 
-  /** Those to whom a profile is sealed. @throws ClientError `input-invalid` for no member */
+  /**
+   * The administrators to whom a profile is sealed. @throws ClientError `input-invalid` if `home` is not a
+   * member
+   */
   async #administratorsOf(home: Uint8Array, options: CallOptions): Promise<Pick<Person, 'id' | 'keys'>[]> {
     const administrators = await readProfileReaders(this.#connection, home, options);
     if (administrators === undefined) throw new ClientError('input-invalid', { what: 'home' });

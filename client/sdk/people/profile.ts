@@ -19,7 +19,7 @@ const trimmedText = (max: number, min = 0): z.ZodMiniString<string> =>
     z.refine(({ length }) => length <= max),
   );
 
-/** Empty, or a day of the calendar. */
+/** Empty, or a valid calendar date. */
 const optionalDate = z.string().check(
   z.regex(/^(?:\d{4}-\d{2}-\d{2})?$/),
   z.refine((day) => day === '' || isDay(day)),
@@ -39,11 +39,11 @@ export const emptyProfile = {
 
 function isDay(day: string): boolean {
   const timeMs = Date.parse(`${day}T00:00:00Z`);
-  // Some engines take 31 February for a day of March.
+  // Some engines parse 31 February as a day in March.
   return !Number.isNaN(timeMs) && new Date(timeMs).toISOString().startsWith(day);
 }
 
-/** Who somebody says she is when she applies. Empty texts where nothing was said. */
+/** The details that a person gives when she applies. Omitted fields are empty strings. */
 export const profileSchema = z.strictObject({
   family: trimmedText(80, 1),
   given: trimmedText(80, 1),
@@ -51,12 +51,12 @@ export const profileSchema = z.strictObject({
   birthDate: optionalDate,
   /** FHIR administrative gender. */
   sex: z.enum(['', 'female', 'male', 'other', 'unknown']),
-  /** Number that the institution knows her by: a record number, or a licence to practise. */
+  /** The number by which the institution knows her: a record number, or a licence to practise. */
   number: trimmedText(60),
   speciality: trimmedText(120),
   /** Telephone or e-mail, for the institution's office. */
   contact: trimmedText(120),
-  /** For the administrators who decide. */
+  /** A message for the administrators who decide on the application. */
   message: trimmedText(1000),
 });
 /** The details that a person registers with. A field that was not given is an empty string. */
@@ -78,11 +78,11 @@ export function completeProfile(init: ProfileInit): Profile {
   throw new ClientError('input-invalid', { what });
 }
 
-/** Of a box in the block of a profile. */
+/** The context that binds a profile box to its network, sender and recipient. */
 const profileBoxContext = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>
   hash(DOMAIN.profile, chainId, from, to);
 
-/** Profiles of people, each read once. */
+/** Reads and caches people's profiles. */
 export class Profiles {
   readonly #connection: Connection;
   readonly #known = new Map<string, Profile | undefined>();
@@ -156,21 +156,23 @@ function decodeBlock(block: Uint8Array): {
 }
 
 /**
- * Professionals answer for their acts by name, to every member of the network: their name, speciality and number are in
- * the clear. Everything about a patient is sealed to the administrators who decide, and to herself.
+ * Professionals are accountable by name to every member of the network, so their name, speciality and number
+ * are not encrypted. A patient's whole profile is sealed to her and to the administrators who decide on her
+ * application.
  */
 const isPublic = (role: PersonRole): boolean => role !== 'patient';
 
 /**
- * The block that a registration links. Sealed to the present administrators of the home institution: others who join
- * later do not see it.
+ * Builds the profile block that a registration links. It is sealed to the home institution's present
+ * administrators, so later ones cannot read it.
+ *
  * @throws ClientError `input-invalid`
  */
 export function profileBlock(
   connection: Connection,
   init: {
     readonly role: PersonRole;
-    /** Of the home institution. */
+    /** The administrators of the home institution. */
     readonly administrators: readonly Pick<Person, 'id' | 'keys'>[];
     readonly profile: Profile;
     /** The patient whose profile an administrator corrects, or a desk enters. */

@@ -1,16 +1,17 @@
 import { concatBytes, DOMAIN, prf, sha256, type Compartment } from '#crypto';
 
 /**
- * The nonce of the record of these bytes in this compartment: PRF(ix, SHA-256(bytes)), 32 bytes.
+ * The 32-byte nonce of the record with these bytes in this compartment: PRF(ix, SHA-256(bytes)).
  *
- * Who imports a file a second time, from whichever device, finds what is anchored already, since everybody who holds
- * the patient's seeds computes the same nonce, and of it the id of each writer. To all others it is as good as drawn at
- * random; who holds `ix`, now or from an ended grant, can tell whether a record with exactly these bytes is there, as
- * with a search tag (SCHEME 6).
+ * Everybody with the patient's seeds derives the same nonce, and from it the record id for each writer. A
+ * repeated import from any device therefore finds what is already anchored. To anybody else the nonce looks
+ * random. A holder of `ix`, even from an ended grant, can test whether a record with exactly these bytes
+ * exists, as with a search tag (SCHEME 6).
  *
- * What was erased keeps its id for good. To store the same bytes anew there are further nonces: PRF(ix, SHA-256(bytes),
- * u8 attempt).
- * @param attempt how many records of these bytes were erased before, at most 255
+ * An erased record keeps its id permanently, so storing the same bytes again needs a further nonce: PRF(ix,
+ * SHA-256(bytes), u8 attempt).
+ *
+ * @param attempt the number of records with these bytes that were erased before, at most 255
  */
 export function contentNonceOf(
   { ix }: Pick<Compartment, 'ix'>,

@@ -13,22 +13,24 @@ import { ClientError } from '#node/api';
 import { encodeCborHead } from '../audit/cbor-stream.ts';
 import { appendOrigin, splitOrigin } from './stored-origin.ts';
 
-/** What a record's body holds once it is open. */
+/** The decrypted body of a record. */
 export interface RecordContent {
   /** Media type of `resource`. */
   readonly mediaType: string;
   /** Exactly the bytes that the writer was given, except that a prescription by staff is marked as such when it is opened. */
   readonly resource: Uint8Array;
-  /** Keywords and their place in the writer's lane: a gap in a lane can be noticed by who reads (SCHEME 6). */
+  /**
+   * The keywords, each with its position in the writer's lane, so that a reader can detect a gap (SCHEME 6).
+   */
   readonly keywords: readonly { readonly keyword: string; readonly n: number }[];
   /** Where an imported resource came from. Records of earlier releases have none. */
   readonly origin?: Origin;
 }
 
-/** A larger file is kept in parts, see `Files`; a record is held in memory whole by who opens it. */
+/** A reader holds a whole record in memory, so larger files are stored in parts; see `Files`. */
 export const CONTENT_BYTES_MAX = 64 * 1024 * 1024;
 const KEYWORDS_MAX = 64;
-/** Everything but the resource. */
+/** The size limit for everything except the resource. */
 const FRAME_BYTES_MAX = 64 * 1024;
 /** A shorter resource is copied out of the content, so that it has memory of its own. */
 const VIEW_BYTES_MIN = 1024 * 1024;
@@ -36,8 +38,9 @@ const EMPTY_BYTES = 0x40;
 const BYTE_STRING = 2;
 
 /**
- * Canonical bytes of a record's content in three pieces, with the resource in the middle as it is: nothing of it is
- * copied. @throws ClientError `input-invalid` above CONTENT_BYTES_MAX.
+ * Encodes a record's content canonically, in pieces, so that the resource itself is not copied.
+ *
+ * @throws ClientError `input-invalid` above CONTENT_BYTES_MAX.
  */
 export function encodeContentPieces({ mediaType, resource, keywords, origin }: RecordContent): Uint8Array[] {
   const entries = origin === undefined ? keywords : appendOrigin(keywords, origin, KEYWORDS_MAX);
@@ -47,7 +50,7 @@ export function encodeContentPieces({ mediaType, resource, keywords, origin }: R
     resource: new Uint8Array(0),
     keywords: entries.map(({ keyword, n }) => [keyword, n]),
   });
-  // Keys are ordered by length and then by bytes: what follows the resource is the media type alone.
+  // Keys are sorted by length and then by bytes, so only the media type follows the resource.
   const behind = hollow.length - encode('mediaType').length - encode(mediaType).length;
   const pieces = [
     hollow.subarray(0, behind - 1),
@@ -60,12 +63,12 @@ export function encodeContentPieces({ mediaType, resource, keywords, origin }: R
   return pieces;
 }
 
-/** @throws ClientError `record-invalid`: the record opened, but its writer put something else in it. */
+/** @throws ClientError `record-invalid` if the decrypted bytes are not a valid content */
 export function decodeContent(bytes: Uint8Array): RecordContent {
   try {
     if (bytes.length > CONTENT_BYTES_MAX) throw new CryptoError('encoding', 'content');
     const { head, start, end } = locateResource(bytes);
-    // What is around the resource is read strictly; the resource, of many megabytes perhaps, is not gone through.
+    // Decode the framing strictly, and skip the resource, which may have many megabytes.
     const hollow = concatBytes(bytes.subarray(0, head), Uint8Array.of(EMPTY_BYTES), bytes.subarray(end));
     const map = expectMap(
       decode(hollow, FRAME_BYTES_MAX),
@@ -91,7 +94,7 @@ export function decodeContent(bytes: Uint8Array): RecordContent {
   }
 }
 
-/** Where the resource begins, its head before it, and ends. @throws CryptoError `encoding` */
+/** Finds the offsets of the resource's CBOR head, start and end. @throws CryptoError `encoding` */
 function locateResource(bytes: Uint8Array): { head: number; start: number; end: number } {
   const reader = new CborHeadReader(bytes);
   reader.next(5);
@@ -113,7 +116,10 @@ function locateResource(bytes: Uint8Array): { head: number; start: number; end: 
   return { head, start, end: start + length };
 }
 
-/** Walks the heads of CBOR items; whether they are the right and the shortest ones is for the strict decoder to say. */
+/**
+ * Walks the heads of CBOR items. The strict decoder checks later that they are correct and in their shortest
+ * form.
+ */
 class CborHeadReader {
   readonly #view: DataView;
   at = 0;
@@ -126,7 +132,10 @@ class CborHeadReader {
     this.at += length;
   }
 
-  /** The argument of the next head, which must be of this major type. A place beyond the end is refused. */
+  /**
+   * Returns the argument of the next head, which must have this major type. Throws beyond the end of the
+   * input.
+   */
   next(major: number): number {
     const view = this.#view;
     if (this.at >= Math.min(view.byteLength, FRAME_BYTES_MAX)) throw new CryptoError('encoding', 'content');

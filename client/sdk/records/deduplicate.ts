@@ -16,25 +16,25 @@ import type { Hit } from '../search/search.ts';
 import { tryParseResource } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
 
-/** What is to be anchored yet, and what had to be opened to say so. */
+/** The records that still need anchoring, and the stored ones that were opened to find that out. */
 export interface UnanchoredRecords {
   readonly fresh: UploadRecord[];
   readonly opened: readonly Hit[];
 }
 
-/** Erased records of the same bytes after which nobody stores them once more. */
+/** The number of times that the same bytes can be erased before they are not stored again. */
 const ATTEMPTS_MAX = 16;
 
 export interface UnanchoredInit {
   readonly patient: Uint8Array;
   readonly records: readonly UploadRecord[];
-  /** What was erased is stored anew; otherwise it stays erased, whoever imports it again. */
+  /** Stores erased records again. By default they stay erased, whoever imports them. */
   readonly isRestoring?: boolean;
 }
 
 /**
- * The bytes whose nonce a record may have, the one for a new record first. An imported resource goes by its compact
- * form, which an NDJSON export keeps; earlier releases went by its exact bytes.
+ * The byte strings from which a record's nonce may be derived, beginning with the one for a new record. An
+ * imported resource uses its compact form, which NDJSON preserves. Earlier releases used its exact bytes.
  */
 function namesOf(record: UploadRecord, isByServer: boolean): Uint8Array[] {
   const { resource, origin, earlierForms = [] } = record;
@@ -45,7 +45,10 @@ function namesOf(record: UploadRecord, isByServer: boolean): Uint8Array[] {
 
 type Sourced = Pick<UploadRecord, 'resource' | 'origin'>;
 
-/** The server of a resource that another server could have with the very same bytes, as a different thing; or its `soleNameOf`. */
+/**
+ * The source server of a resource whose id is not globally unique, since another server could use the same
+ * bytes for something else. Otherwise its `soleNameOf`.
+ */
 function serverOf(record: Sourced): string | undefined {
   const { fullUrl, server } = record.origin ?? {};
   if (!isGloballyUnique(fullUrl?.split('/').at(-1) ?? '')) return server;
@@ -56,9 +59,10 @@ const isFromAnotherServer = (a: Sourced, b: Sourced): boolean =>
   serverOf(a) !== undefined && serverOf(b) !== undefined && serverOf(a) !== serverOf(b);
 
 /**
- * See `Records.withoutAnchored`. What this writer anchored counts. A nonce is no proof of another's content: what
- * another writer of the patient anchored with the same one is opened and compared. So is a resource with an id that two
- * servers may both have: the same bytes from a second server are a record of their own, whose nonce includes the server.
+ * See `Records.withoutAnchored`. A record that this writer anchored under the same nonce counts as present.
+ * Another writer's nonce proves nothing about the content, so that record is opened and compared. So is a
+ * resource whose id two servers may both use: the same bytes from a second server are a separate record,
+ * whose nonce includes the server.
  */
 export async function findUnanchored(
   connection: Connection,
@@ -148,7 +152,9 @@ interface NonceSlot {
 
 type KeyedHit = Hit & { readonly key: Compartment };
 
-/** What the patient's writers anchored with these nonces, or that the patient has erased it. */
+/**
+ * Finds the records that the patient's writers anchored with these nonces, or reports that one was erased.
+ */
 function findAnchors(
   slots: readonly NonceSlot[],
   idsOf: (slot: NonceSlot) => readonly Uint8Array[],

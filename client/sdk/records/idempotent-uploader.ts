@@ -11,15 +11,15 @@ const REMEMBERED_MAX = 10_000;
 
 interface FingerprintedRecord {
   record: QueuedRecord;
-  /** Names the content; undefined when the caller answers for sending it once. */
+  /** A hash of the content. Undefined if the caller is responsible for sending it only once. */
   readonly key: string | undefined;
-  /** Its id when it was sent before, and no answer came. */
+  /** The record's id, if it was sent before and got no response. */
   readonly doubtful: Uint8Array | undefined;
 }
 
 /**
- * Uploads, and remembers what got no answer: whoever sends the same again means the same record. It gets the nonce that it
- * had, and is not written a second time when the ledger has it.
+ * Remembers uploads that got no response. Sending the same content again reuses its nonce, so the record is
+ * not written twice if the ledger already has it.
  */
 export class IdempotentUploader {
   readonly #connection: Connection;
@@ -55,7 +55,7 @@ export class IdempotentUploader {
       if (nonce !== undefined || amends !== undefined || !(resource instanceof Uint8Array))
         return { record, key: undefined, doubtful: undefined };
       const content = `${toHex(patient)}/${category}/${month}/${toHex(sha256(resource))}`;
-      // The same twice in one call is two records.
+      // The same content twice in one call makes two records.
       const time = seen.get(content) ?? 0;
       seen.set(content, time + 1);
       const key = toHex(sha256(utf8(`${content}/${time}`)));
@@ -82,14 +82,14 @@ export class IdempotentUploader {
     const { state, genesis } = this.#connection;
     const ids = doubtful.flatMap((one) => one.doubtful ?? []);
     const { get } = await state.read(ids.map(stateKeys.record), options);
-    // The ledger takes no anchor with fewer.
+    // The ledger accepts no anchor with fewer receipts.
     const holders = faultBound(genesis.institutions.length) + 1;
     return new Map(
       doubtful.flatMap((one, i) => {
         const recordId = ids[i];
         const entry = recordId && readRecord(get, recordId);
         if (recordId === undefined || entry === undefined) return [];
-        // Erased since: who sends it now wants it anew.
+        // The record has been erased since, so sending it again means storing a new one.
         if (entry.erasedHeight !== null) {
           one.record = { ...one.record, nonce: this.#connection.backend.random(RECORD_NONCE_BYTES) };
           return [];

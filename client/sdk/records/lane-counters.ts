@@ -24,20 +24,20 @@ import {
 } from '../search/length-probe.ts';
 import type { PhrClient } from '../client.ts';
 
-/** Probes of one counter in one round: two rounds find a counter below 8 and four one below 2,000. */
+/** Probes for each counter in a round. Two rounds find a counter below 8, and four rounds one below 2,000. */
 const PROBES_MAX = 8;
-/** Counters that are remembered between uploads. */
+/** The maximum number of counters cached between uploads. */
 const COUNTERS_MAX = 100_000;
 
-/** A counter that is being found. */
+/** A counter whose value is being searched for. */
 type CounterProbe = LengthProbe & LaneKeyword;
 
 /** The next free positions of a lane, after the anchored records and all batches in flight. */
 export interface LanePositions {
   readonly isProvisional: boolean;
-  /** What the next anchor takes the place of. */
+  /** The provisional records that the next anchor replaces. */
   replaces: readonly ReplacedRecord[];
-  /** Every tag is whole and gets an entry in the index: so it is before version 3 of the rules. */
+  /** Whether every tag is full-length and gets an index entry, as before version 3 of the rules. */
   readonly isIndexed: boolean;
   sequence: number;
   sealed: number;
@@ -52,7 +52,7 @@ interface LanePositionsInit {
   readonly isReplacing: boolean;
 }
 
-/** What of this device's lane its next anchor has to name, see `AnchorBody`. */
+/** The provisional records in this device's lane that its next anchor must name; see `AnchorBody`. */
 export async function readAnchorProvisional(
   connection: Connection,
   patient: Uint8Array,
@@ -65,11 +65,12 @@ export async function readAnchorProvisional(
 }
 
 /**
- * The next free place of every (compartment, keyword) in this writer's own lanes: counted in what she anchored, so that no
- * node hears of a keyword, and here from then on.
+ * The next free position of every (compartment, keyword) in this writer's own lanes. Positions are first
+ * counted in her own anchors, so that no node learns a keyword, and are then tracked here.
  *
- * As long as the index has every word, a client without a log asks: by galloping and then narrowing over proven index reads.
- * Lanes have no gaps and are ours alone, so the search is over a row of taken places followed by free ones.
+ * While the index still has every word, a client without a log finds them by exponential and then interval
+ * search over proven index reads. That works because a lane has one writer and no gaps: its used positions
+ * precede all free ones.
  */
 export class LaneCounters {
   readonly #connection: Connection;
@@ -85,8 +86,10 @@ export class LaneCounters {
   }
 
   /**
-   * Finds every counter that is not known yet; afterwards `peek` answers for all of them. `isIndexed`: the index has every
-   * word of this writer. `length`: the lane's proven length. `end`: what is there from this sequence on is about to be replaced.
+   * Finds every counter that is not known yet, so that `peek` can return all of them.
+   * - `isIndexed`: the index has every word of this writer.
+   * - `length`: the lane's proven length.
+   * - `end`: the records from this sequence on are about to be replaced.
    */
   async discover(
     patient: Uint8Array,
@@ -140,8 +143,8 @@ export class LaneCounters {
   }
 
   /**
-   * The sequence of the first record in these compartments that has what is wanted: the index has it, by what lists it or,
-   * of what nothing lists, by its words.
+   * The sequence of the first record in these compartments that has a wanted keyword. The index has a listed
+   * record under its listing tag, and an unlisted one under its words.
    */
   async #firstOf(patient: Uint8Array, wanted: LaneKeywords, options: CallOptions): Promise<number> {
     const { keys, state } = this.#connection;
@@ -156,19 +159,19 @@ export class LaneCounters {
     return Math.min(Number.POSITIVE_INFINITY, ...sequences);
   }
 
-  /** The next place; `discover` must have run for it. */
+  /** The next free position. `discover` must have run for this counter. */
   peek(name: string): number {
     return this.#next.get(name) ?? 0;
   }
 
-  /** Notes a committed record, and the place `n` that it took for each keyword. */
+  /** Notes a committed record, and the position `n` that it took for each keyword. */
   take(patient: Uint8Array, sequence: number, places: readonly { name: string; n: number }[]): void {
     for (const { name, n } of places) this.#next.set(name, n + 1);
     const kept = this.#logs.get(toHex(patient));
     if (kept?.length === sequence) kept.length += 1;
   }
 
-  /** Forgets everything: another process of the same writer has moved the lanes. */
+  /** Clears all counters, for example because another process of the same writer has extended the lanes. */
   forget(): void {
     this.#next.clear();
     this.#logs.clear();
@@ -189,7 +192,7 @@ export class LaneCounters {
   }
 }
 
-/** What of a writer's lane is free for records with these keywords. */
+/** Finds the next free positions in a writer's lane for records with these keywords. */
 export async function nextLanePositions(
   connection: Connection,
   counters: LaneCounters,
@@ -206,7 +209,7 @@ export async function nextLanePositions(
   const rules = rulesAt(get, height + 1);
   const { from } = readProvisional(get, patient, keys.id);
   const isReplacing = how.isReplacing && from !== null;
-  // What follows takes the places of their tags as well.
+  // The replacing records also reuse the tag positions of the replaced ones.
   if (isReplacing) counters.forget();
   const isIndexed = rules < RULES.wordsInAnchors;
   const end = isReplacing ? from : undefined;

@@ -9,7 +9,7 @@ import { searchCompartmentsFor } from '../search/search-compartments.ts';
 import { toSearchHit } from '../search/remote-search.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 
-/** Each erased one has used up a nonce. */
+/** The number of nonces to try. Each erased record with this name has used one up. */
 const NONCES_TRIED = 4;
 const VERSIONS_MAX = 16;
 
@@ -25,15 +25,16 @@ export interface RecordName {
 export interface NamedRecord {
   /** The newest version. */
   readonly hit?: Hit;
-  /** For the patient's client, which writes it, in `PERIOD_ALL`. */
+  /** The nonce with which the patient's client writes the record, in `PERIOD_ALL`. */
   readonly nonce: Uint8Array;
 }
 
 /**
- * The record of the patient's own that has this name: its nonce is a PRF of the name under the first key of the category, as
- * that of an import is one of its bytes. So whoever has her keys knows its id, and the state says what became of it: of a
- * long life no log is read. A node sees the id, as it does when the record is opened.
- * @param seeds of the category, the newest first
+ * Finds the record with this name. Its nonce is a PRF of the name under the category's first key, just as an
+ * import's nonce is a PRF of its bytes. Anybody with the patient's keys can therefore derive its id and look
+ * it up in the state, without reading her log. A node sees the id, as it does when the record is opened.
+ *
+ * @param seeds the category's seeds, newest first
  */
 export async function findNamedRecord(
   connection: Connection,
@@ -48,10 +49,10 @@ export async function findNamedRecord(
   const nonces = Array.from({ length: NONCES_TRIED }, (_, i) => contentNonceOf(first, utf8(name), i));
   const ids = nonces.map((nonce) => recordIdOf(patient, writer, nonce));
   const { get } = await state.read([...ids.map(stateKeys.record), stateKeys.person(patient)], options);
-  // Of a patient who was erased the ledger keeps the index.
+  // The ledger keeps the index of an erased patient.
   const isErased = readPerson(get, patient)?.status === 'revoked';
   const written = isErased ? [] : ids.map((id) => readRecord(get, id));
-  // The one that was written last counts: those before it were erased.
+  // Only the last one written counts, because the earlier ones were erased.
   const last = written.findLastIndex((one) => one !== undefined);
   const nonce = nonces[last + 1] ?? backend.random(32);
   const record = await newestOf(connection, written[last], options);
@@ -59,7 +60,7 @@ export async function findNamedRecord(
   return hit === undefined ? { nonce } : { nonce, hit };
 }
 
-/** The hit of a record whose id is known; undefined when it lies in none of these compartments. */
+/** Builds the hit of a record whose id is known. Undefined if it is in none of these compartments. */
 export async function locateRecord(
   { blocks }: Connection,
   record: RecordEntry,
@@ -71,7 +72,10 @@ export async function locateRecord(
   return compartment && toSearchHit(record, compartment.name);
 }
 
-/** Undefined when it was erased, or has more versions than anybody makes of one. */
+/**
+ * Follows corrections to the newest version. Undefined if that is erased, or if there are more than
+ * VERSIONS_MAX.
+ */
 async function newestOf(
   { state }: Connection,
   first: RecordEntry | undefined,

@@ -30,21 +30,30 @@ import { CONTENT_BYTES_MAX, decodeContent, type RecordContent } from './content.
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Hit } from '../search/search.ts';
 
-/** Shorter blocks may be lists of links, which are looked at to the end. */
+/**
+ * Shorter blocks may be lists of links, which stay in use until the body is read, so they are not released
+ * early.
+ */
 const SHORT_BYTES = 64 * 1024;
 
-/** A sealed body of the largest content, with its padding and tags: an eighth more is plenty. */
+/**
+ * The size limit for a sealed body. An eighth above the largest content is ample for padding and
+ * authentication tags.
+ */
 const BODY_OPENED_MAX = CONTENT_BYTES_MAX + CONTENT_BYTES_MAX / 8;
 
 export interface OpenOptions extends CallOptions {
-  /** Told of each record whose blocks the node cannot get, which is then left out. Without it, such a record fails the call. */
+  /**
+   * Called for each record whose blocks the node cannot get, which is then left out. Without it, such a
+   * record fails the call.
+   */
   readonly onUnavailable?: (hit: Hit) => void;
 }
 
 export interface AnchoredHeader {
   readonly hit: Hit;
   readonly header: RecordHeader;
-  /** When a key was given that opens it. */
+  /** The opened slot, if a key for it was given. */
   readonly opened: OpenedSlot | undefined;
   /** The writer's role on the ledger is `staff`. */
   readonly isByStaff: boolean;
@@ -67,11 +76,13 @@ export interface OpenedRecord extends RecordContent {
 }
 
 /**
- * Fetches the headers of hits and proves that each is the one that was anchored: the anchors are read again from the
- * proven state, the link is the header's hash, the writer is the anchor's signer with the key that the ledger
- * knew then, signature and proof of knowledge hold (SCHEME 4).
- * What was erased since it was found is left out: one record must not close a list. Small bodies then come together.
- * @param keyOf what opens each, of who has it: knowing the scalar of a capsule spares her most of the proof
+ * Fetches the headers of hits and verifies each against its anchor (SCHEME 4). The anchor is read again from
+ * proven state, its link must be the header's hash, the writer must be its signer with the key that was valid
+ * then, and the signature and proof of knowledge must hold. Records erased since the search are left out, so
+ * that one cannot fail a whole list. Small bodies are then fetched in batches.
+ *
+ * @param keyOf the opening key of a hit, if the caller has it; knowing a capsule's scalar saves most of the
+ * proof's cost
  * @throws ClientError `proof-invalid`, `record-invalid`, `not-found`.
  */
 export async function fetchVerifiedHeaders(
@@ -152,7 +163,9 @@ export async function openUnlessErased(
 }
 
 /**
- * Undefined when the blocks are gone that `open` needs because the record was erased since the ledger was read.
+ * Runs `open`. Returns undefined if its blocks are missing because the record was erased after the ledger was
+ * read.
+ *
  * @throws what `open` throws
  */
 async function unlessErased<T>(
@@ -217,11 +230,12 @@ export async function openContent(
   key: OpeningKey | OpenedSlot,
   options: CallOptions,
 ): Promise<RecordContent> {
-  // Bounded before a byte of it is fetched: a writer decides how long a record is.
+  // The writer chooses a record's length, so check it before fetching anything.
   if (header.bodyLength > BODY_OPENED_MAX) throw new ClientError('record-invalid', { what: 'too large' });
   let before: Uint8Array | undefined;
   const fetch = async (cid: CID): Promise<Uint8Array> => {
-    // A block is used before the next is asked for: its memory is given back at once, not when the collector comes.
+    // Each block is consumed before the next is requested, so release its memory now instead of waiting for
+    // the collector.
     if (before !== undefined && before.length > SHORT_BYTES) release(before);
     before = undefined;
     const block = await blocks.get(cid, options);

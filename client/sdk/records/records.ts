@@ -43,7 +43,7 @@ import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
 import { Filing, placed } from './filing.ts';
 
-/** How often a batch is tried that another import of the same writer takes up at the same time. */
+/** The number of attempts at a batch that another import by the same writer is storing concurrently. */
 const IMPORT_ATTEMPTS_MAX = 4;
 
 /** Some categories and months of one patient's record. */
@@ -57,7 +57,9 @@ export interface RecordSelection {
 /** Runs once the audit lines of an opening are secured. */
 type OpeningStep = (records: readonly OpenedRecord[], options: CallOptions) => Promise<void>;
 
-/** Records of the patients whose seeds this person holds: her own, or as their doctor in charge. */
+/**
+ * The records of the patients whose seeds this person holds: her own, or those of a patient in her charge.
+ */
 export class Records {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
@@ -450,7 +452,7 @@ export class Records {
     await this.#reports.disclosed(disclosure, options);
   }
 
-  /** The proven headers of hits, and what opens one of them. */
+  /** Returns the verified headers of hits, and a function that opens one of them. */
   async #anchored(hits: readonly Hit[], options: CallOptions) {
     const keys = new Map(hits.map((hit) => [hit, this.#keyOf(hit)]));
     const anchored = await fetchVerifiedHeaders(this.#connection, hits, options, (hit) => keys.get(hit));

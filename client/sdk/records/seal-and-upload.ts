@@ -40,11 +40,11 @@ const ANCHOR_BYTES_MAX = 192 * 1024;
 const ANCHOR_RECORD_BYTES = 160;
 /** Plaintext that is sealed and stored between two anchors, so that memory stays bounded. */
 const BATCH_BYTES_MAX = 8 * 1024 * 1024;
-/** Batches that are sealed and not committed yet. */
+/** The maximum number of batches that are sealed but not yet committed. */
 const BATCHES_IN_FLIGHT_MAX = 3;
 const ATTEMPTS_MAX = 4;
 
-/** Bytes that are brought into memory when it is their turn, and perhaps a second time. */
+/** Contents that are loaded only when they are sealed, and possibly a second time for a retry. */
 export interface LazyResource {
   readonly length: number;
   read(): Promise<Uint8Array>;
@@ -92,7 +92,9 @@ export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
   readonly resource: Uint8Array | LazyResource;
   /** Further categories and months whose readers can open it; see `Filing`. */
   readonly alsoIn?: { readonly categories: readonly string[]; readonly months: readonly string[] };
-  /** Told of every block of a large body when the node has it; the next one waits for the answer. */
+  /**
+   * Called when the node has stored a block of a large body. The next block waits for the returned promise.
+   */
   readonly onStored?: (bytes: number) => Promise<void>;
   /** Its anchor tells the nodes that it is urgent. Set only with the patient's consent. */
   readonly raisesNotice?: boolean;
@@ -102,11 +104,17 @@ export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
 export interface UploadInit {
   readonly patient: Uint8Array;
   readonly records: readonly QueuedRecord[];
-  /** Of a device: its next other upload may replace them. Under older rules of the ledger they stay, see `UploadedRecord`. */
+  /**
+   * For a device: a later upload may replace these records. Under older ledger rules they are permanent; see
+   * `UploadedRecord`.
+   */
   readonly isProvisional?: boolean;
-  /** These have what all provisional records say, and take their place: else those stay. */
+  /**
+   * These records contain all the data of the provisional ones, and replace them. Otherwise the provisional
+   * ones stay.
+   */
   readonly isReplacing?: boolean;
-  /** Told of every record as soon as it is committed. */
+  /** Called for each record as soon as it is committed. */
   readonly onUploaded?: (record: UploadedRecord) => void;
 }
 
@@ -141,7 +149,7 @@ interface UploadPlan {
 
 interface PreparedRecord {
   readonly record: QueuedRecord;
-  /** Of the category first, then of the labels. */
+  /** The category's kits first, then those of the labels. */
   readonly kits: readonly WriterKit[];
   /** The same keywords for each of the kits in turn. */
   readonly keywords: readonly LaneKeyword[];
@@ -171,9 +179,11 @@ export class Uploader {
   }
 
   /**
-   * Resolves when every record is committed and held by enough institutions. Uploads of one client run one after
-   * the other, since they share lanes.
-   * @throws ClientError `no-access`, `input-invalid`, `contended`, `refused`. What was anchored before stays anchored.
+   * Resolves when every record is committed and held by enough institutions. One client's uploads run in
+   * sequence, because they share lanes.
+   *
+   * @throws ClientError `no-access`, `input-invalid`, `contended`, `refused`. Batches anchored before the
+   * error stay anchored.
    */
   upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
     return this.#queue.run(() => this.#uploadNow(init, options));
@@ -184,7 +194,7 @@ export class Uploader {
     options: CallOptions,
   ): Promise<UploadedRecord[]> {
     await this.#keyrings.load(patient, options);
-    // No seed is looked at after the end of a session has been heard of.
+    // A sign-out aborts the call and wipes the seeds, so check before using them.
     throwIfAborted(options);
     const kitSerial = this.#keyrings.kitSerial(patient);
     const wanted = new LaneKeywords((category, month) => this.#keyrings.kit(patient, category, month));
@@ -202,7 +212,8 @@ export class Uploader {
           options.onProgress?.({ what: 'anchored', done: uploaded.length, total: prepared.length });
         }
       } catch (error) {
-        // A lane that moved under us (another process of this writer) is read again, and what is left sealed anew.
+        // Another process of this writer has extended the lane. Read it again and reseal the remaining
+        // batches.
         if (!isLedgerRefusal(error, 'tag-taken', 'sequence-wrong', 'provisional-wrong')) throw error;
         attempts += 1;
         if (attempts === ATTEMPTS_MAX) throw new ClientError('contended', { what: 'lane' });
@@ -224,15 +235,16 @@ export class Uploader {
     const keywords = [...new Set([...listed, ...record.keywords].map(normaliseKeyword))];
     if (keywords.length === 0 || keywords.length > RECORD_TAGS_MAX)
       throw new ClientError('input-invalid', { what: 'number of keywords' });
-    // Every lane has the same keywords, so that a search in any of them is complete; the last ones give way.
+    // Every lane gets the same keywords, so that a search in any of them is complete. Excess keywords are cut
+    // from the end.
     const kept = keywords.slice(0, Math.floor(RECORD_TAGS_MAX / slots.length));
     const lanes = slots.map(({ name, period }) => wanted.add(name, period, kept));
     return { record, kits: lanes.map(({ kit }) => kit), keywords: lanes.flatMap((lane) => lane.keywords) };
   }
 
   /**
-   * Anchors batch after batch, in order: while one is stored, replicated and committed, the next ones are sealed.
-   * What was begun behind a batch that fails is dropped: its places were counted from that batch on.
+   * Anchors the batches in order, sealing the next ones while one is stored, replicated and committed. If a
+   * batch fails, the later ones are dropped, because their positions depend on it.
    */
   async *#anchorAll(
     patient: Uint8Array,
@@ -249,7 +261,8 @@ export class Uploader {
       for (const batch of batches) {
         const sealed = await this.#seal(patient, batch, { positions, onSealed }, options);
         const stored = this.#store(patient, sealed, options);
-        // Who fails first is heard when its turn comes; nobody is listening before that.
+        // The failure is thrown when this batch's turn comes. Until then it must not count as an unhandled
+        // rejection.
         stored.catch(() => undefined);
         const anchored = last.then(async () => {
           const receipts = await stored;
@@ -308,7 +321,7 @@ export class Uploader {
     const nonce = record.nonce ?? backend.random(RECORD_NONCE_BYTES);
     const recordId = recordIdOf(patient, keys.id, nonce);
     const blocks: StoredBlock[] = [];
-    // A large body goes to the node block by block while it is sealed; what is small waits for others of its batch.
+    // A large body is sent block by block while it is sealed. A small one is sent with the rest of its batch.
     const isLarge = resource.length > BODY_BLOCK_BYTES_MAX;
     const put = isLarge
       ? (block: BodyBlock) => this.#storeNow(block, record, options)
@@ -345,7 +358,7 @@ export class Uploader {
 
   async #storeNow(block: BodyBlock, { onStored }: QueuedRecord, options: CallOptions): Promise<void> {
     throwIfAborted(options);
-    // Its own progress: that of the whole is counted in records.
+    // Suppress progress for this block, because the upload's progress counts records.
     const { onProgress: _, ...quiet } = options;
     await this.#connection.blocks.put([storedBlock(block)], quiet);
     await onStored?.(block.bytes.length);

@@ -14,7 +14,10 @@ const PREFIX = 'ORIGIN ';
 /** ASCII characters in one entry; with the prefix they fit a keyword's 256 bytes. */
 const PIECE_LENGTH = 240;
 
-/** The keyword list of a content with an origin. The list only repeats the tags, so its end gives way if need be. */
+/**
+ * Appends the origin to a keyword list. The keywords only repeat the tags, so the last ones are dropped if
+ * necessary.
+ */
 export function appendOrigin(keywords: readonly KeywordEntry[], origin: Origin, max: number): KeywordEntry[] {
   const text = JSON.stringify(parseOrigin(origin)).replaceAll(
     /[^ -~]/g,

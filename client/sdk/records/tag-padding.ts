@@ -2,13 +2,17 @@ import { compareBytes, SEARCH_TAG_BYTES, SHORT_TAG_BYTES } from '#crypto';
 import { RECORD_TAGS_MAX } from '#consensus/ledger';
 import { FILE_PART_KEYWORD, LISTING_KEYWORD } from '../search/tag-match.ts';
 
-/** Tags of a record come in multiples of this: how many keywords it has is only roughly visible (SCHEME 6). */
+/**
+ * A record's tags are padded to a multiple of this, so that its number of keywords is only roughly visible
+ * (SCHEME 6).
+ */
 export const TAG_PADDING = 8;
 
 /**
- * The tags that an anchor shows, filled up with random ones, which nobody can tell from real ones, and ordered: their order
- * would tell too. Whole tags get an entry in the ledger's index. A record that is listed needs one in each lane: whoever has
- * found it there finds its words in the anchor. `isIndexed`: all are whole.
+ * Returns an anchor's tags, padded with indistinguishable random ones and sorted, since their order would
+ * leak too. Only full-length tags get an entry in the ledger's index. A listed record needs one for each
+ * lane: a reader who finds it there can match its words against the anchor. With `isIndexed`, all tags are
+ * full-length.
  */
 export function padAndSortTags(
   tags: readonly { readonly keyword: string; readonly tag: Uint8Array }[],

@@ -14,9 +14,11 @@ import type { UploadedRecord, UploadRecord } from './seal-and-upload.ts';
 import { resourceRecord, tryParseResource } from './resource-record.ts';
 
 /**
- * Takes back what earlier imports stored of these items: what their source deleted or marked as entered in error. Each
- * record gets a new version in its own place, so that everybody who may read the one reads the other.
- * @returns the ids of the new versions, for `restore`
+ * Withdraws the records that earlier imports stored for these items, which their source has deleted or marked
+ * as entered in error. Each gets a new version in the same compartments, so that all its readers see the
+ * withdrawal.
+ *
+ * @returns the ids of the new versions, for `restoreWithdrawn`
  * @throws ClientError
  */
 export async function withdrawImported(
@@ -67,10 +69,11 @@ export async function prepareWithdrawals(
 }
 
 /**
- * Brings back what `withdraw` took back: each record as it stood before, as the newest version. Where somebody wrote
- * another version since then, that one stays. What `withdraw` wrote can be erased afterwards.
- * @param versions what `withdraw` returned
- * @returns those that were brought back
+ * Reverses `withdrawImported` by storing each record's earlier content as its newest version. A record that
+ * somebody has changed since is left alone. The withdrawals can be erased afterwards.
+ *
+ * @param versions the ids that `withdrawImported` returned
+ * @returns the restored records
  * @throws ClientError
  */
 export async function restoreWithdrawn(

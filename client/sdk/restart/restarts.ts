@@ -192,7 +192,7 @@ export class Restarts {
   async #undoneChanges(isUndone: (position: Position) => boolean, options: CallOptions) {
     const { journal, state } = this.#connection;
     const revocations = opened((await journal.rows('revocations')).filter(isUndone));
-    // Nobody is asked to give again what she took away afterwards.
+    // Do not ask the person to grant again something that she later revoked.
     const stands = (change: JournalEntry): boolean =>
       !revocations.some((one) => isLater(one, change) && isOpposite(one, change));
     const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(stands);

@@ -72,8 +72,8 @@ export class RevocationRepeater {
       if (verdict !== 'in-force') {
         patients.push(...(await patientsOf(core, entry, options)));
         if (isJobChange(entry)) teams.push(entry.body['team'] as Uint8Array);
-        // A refusal is only the node's word. Another tab may have been faster, which the state shows.
-        // A change of jobs may have been sent for only some of its people.
+        // A refusal is not proven, and another tab may have been faster, so check the state. A change of jobs
+        // may have been sent for only some of its people.
         const isDone = (await send(core, entry, verdict, options)) && !isJobChange(entry);
         if (!isDone && (await inspect()) !== 'in-force') continue;
       }

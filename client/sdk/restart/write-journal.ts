@@ -49,7 +49,8 @@ export class WriteJournal {
       await this.put(entry);
       if (this.#added++ % PRUNE_EVERY === 0) await this.#prune(entry);
     } catch {
-      // The keys were locked or the store cannot be read. The write is committed all the same, and its sender must hear that.
+      // The keys are locked or the store is unreadable. The write is still committed, and must be reported as
+      // such.
     }
   }
 

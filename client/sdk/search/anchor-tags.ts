@@ -21,8 +21,8 @@ interface Lane {
 }
 
 /**
- * The tags of some records, out of their anchors: for who takes those of a few compartments, not the log of a life. A node
- * sees which records these are, and no word.
+ * Tags taken from the anchors of selected records, for a client that reads a few compartments instead of the
+ * whole log. The node sees which records these are, but no keyword.
  */
 export class AnchorTagCache {
   readonly #lanes = new Map<string, Lane>();
@@ -33,7 +33,9 @@ export class AnchorTagCache {
     return lane?.ids.get(lane.tags.find(wordsOf(tag), 0));
   }
 
-  /** Takes the anchors of all these records: none can be left out. @throws ClientError `proof-invalid` */
+  /**
+   * Fetches the anchors of all these records; the node cannot omit any. @throws ClientError `proof-invalid`
+   */
   async take(
     connection: Connection,
     patient: Uint8Array,
@@ -69,7 +71,10 @@ export class AnchorTagCache {
   }
 }
 
-/** Anchors of some of these records; of a node that has no log yet that of one, out of its block. */
+/**
+ * Fetches the anchors of some of these records. If the node has no log yet, it takes one anchor from its
+ * block.
+ */
 async function fetchSomeAnchors(
   connection: Connection,
   patient: Uint8Array,
@@ -92,7 +97,7 @@ async function fetchSomeAnchors(
   }
 }
 
-/** Places of records, those that follow each other together. */
+/** Groups records into ranges of consecutive sequences in each lane. */
 function toRanges(records: readonly RecordEntry[]): LaneRange[] {
   const lanes = Map.groupBy(records, ({ writer }) => toHex(writer));
   return [...lanes.values()].flatMap((lane) => {

@@ -13,8 +13,8 @@ interface Reader {
 }
 
 /**
- * Adds the documents that have the words of a query in their text but not among their search tags. Which documents are
- * opened for this does not depend on the words, so the node learns nothing of them.
+ * Adds the documents that have the words of a query in their text but not among their search tags. The choice
+ * of documents to open does not depend on the words, so the node learns nothing about them.
  */
 export async function withTextMatches<Result extends Found>(
   found: Result,

@@ -15,7 +15,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { LogBatcher } from './log-batcher.ts';
 
-/** Anchors of the log of a patient's records, as the node gives them: `certified` tells whether they are true. */
+/** Fetches anchors from a patient's record log without verifying them; see `verifyLogTransaction`. */
 export async function fetchAnchors(
   { api, state }: Connection,
   patient: Uint8Array,
@@ -29,7 +29,7 @@ export async function fetchAnchors(
     const bytes = await api.bytes({ method: 'POST', path: '/log', json }, LOG_ANSWER_BYTES_MAX, options);
     return withProofErrors(() => decode(bytes, LOG_ANSWER_BYTES_MAX));
   };
-  // Only a work over many patients waits for other queries.
+  // Only a job that covers many patients waits to batch its queries.
   const answer = (options.known && (await batcher?.ask(json, options))) ?? (await askAlone());
   const anchors = withProofErrors(() =>
     expectList(answer, 0, LOG_ANCHORS_MAX, 'anchors').map((anchor) =>
@@ -40,10 +40,12 @@ export async function fetchAnchors(
   return anchors;
 }
 
-/** Heads that were verified for one answer: many anchors rest on one. */
+/** The heads verified for one response. Many anchors share a head. */
 export type VerifiedHeadCache = Map<string, Promise<Header>>;
 
-/** A transaction of a block that a quorum certified. @throws ClientError `proof-invalid` */
+/**
+ * Verifies that a transaction is in a certified block, and decodes it. @throws ClientError `proof-invalid`
+ */
 export async function verifyLogTransaction(
   { chainId, state }: Connection,
   { transaction: wire, header, certificate, place }: CommittedTransaction,
@@ -62,7 +64,7 @@ export async function verifyLogTransaction(
   return { transaction, height, timeMs };
 }
 
-/** @throws ClientError `proof-invalid` for whatever is wrong with what a node gave */
+/** @throws ClientError `proof-invalid` for any fault in the node's data */
 function withProofErrors<T>(check: () => T): T {
   try {
     return check();

@@ -3,7 +3,7 @@ import { searchTagsOf, wordsOf } from '#crypto/words';
 import type { Provisional } from '#consensus/ledger';
 import { assertProof, TagTable, type LaneRange } from '#node/api';
 
-/** Of each writer at first, when only what is new is wanted, and when all is. */
+/** The size of the first request for each writer: when only recent records are wanted, and when all are. */
 const RECENT_RECORDS = 4;
 const FIRST_RECORDS = 256;
 
@@ -13,19 +13,21 @@ interface SequenceRange {
 }
 const lengthOf = ({ from, to }: SequenceRange): number => to - from;
 
-/** How much of each lane is wanted, from its end: what was anchored since then, and no more than so many records. */
+/**
+ * The wanted part at the end of each lane: records anchored since `sinceMs`, and at most `records` of them.
+ */
 export interface LogWindow {
   readonly sinceMs: number;
   readonly records: number;
   /** Takes the whole of each lane that has a record in the window. */
   readonly isLaneWhole?: boolean;
-  /** Nothing before this sequence. */
+  /** Excludes the records before this sequence. */
   readonly from?: number;
 }
 
 export const WHOLE_LOG: LogWindow = { sinceMs: 0, records: Number.POSITIVE_INFINITY };
 
-/** A record as its anchor names it, and the block that holds the anchor. */
+/** A record as described by its anchor, with the anchor's block. */
 export interface LogRecord {
   readonly id: Uint8Array;
   readonly header: CID;
@@ -33,11 +35,11 @@ export interface LogRecord {
   readonly previous: Uint8Array | null;
   readonly height: number;
   readonly timeMs: number;
-  /** Of the patient's keyring, as the writer had it. */
+  /** The serial of the patient's keyring that the writer used. */
   readonly kitSerial: number;
   /** Whether the anchor shows that the record is listed. Parts of files are not, and look like records with few words. */
   readonly isSurelyListed: boolean;
-  /** By which the index has it, of what is provisional. */
+  /** For a provisional record, the tag under which the index has it. */
   readonly tag?: Uint8Array;
 }
 
@@ -55,16 +57,16 @@ export interface SavedLane {
 
 const NOTHING_PROVISIONAL: Provisional = { from: null, replaced: 0 };
 
-/** What one writer anchored for one patient. The ledger counts a lane, so that nothing of it can be left out. */
+/** One writer's anchors for one patient. The ledger proves the lane's length, so the node cannot omit any. */
 export class LaneLog {
   readonly writer: Uint8Array;
   readonly isDevice: boolean;
   /** By sequence. */
   readonly records: LogRecord[] = [];
   #tags = new TagTable();
-  /** Stretches that are not here yet: anchors come to each from its end. */
+  /** The ranges that have not been fetched yet. Each is filled from its end. */
   #missing: SequenceRange[] = [];
-  /** Places of what was replaced: nothing is there, as the anchor behind each says. */
+  /** The ranges of replaced records. They are empty, as the anchor after each proves. */
   readonly #passedOver: SequenceRange[] = [];
   #length = 0;
   #provisional = NOTHING_PROVISIONAL;
@@ -103,12 +105,12 @@ export class LaneLog {
     return this.#length;
   }
 
-  /** Of the records that are here. */
+  /** The tags of the fetched records. */
   get tags(): TagTable {
     return this.#tags;
   }
 
-  /** As the ledger counts it now. */
+  /** Updates the lane to its proven length and provisional state. */
   growTo(length: number, provisional = NOTHING_PROVISIONAL): void {
     const { from, replaced } = this.#provisional;
     if (from !== null && replaced !== provisional.replaced) this.#drop(from);
@@ -118,7 +120,7 @@ export class LaneLog {
     this.#length = length;
   }
 
-  /** What was provisional has been replaced: the places are asked for again. */
+  /** Drops provisional records that have been replaced, so that their positions are fetched again. */
   #drop(from: number): void {
     this.records.length = Math.min(this.records.length, from);
     this.#tags = this.#tags.before(from);
@@ -132,17 +134,17 @@ export class LaneLog {
     return this.#provisional.from;
   }
 
-  /** How many of its places are known. */
+  /** The number of positions that are fetched or known to be empty. */
   get known(): number {
     return this.#missing.reduce((left, one) => left - lengthOf(one), this.#length);
   }
 
-  /** How many of its records are here. */
+  /** The number of fetched records. */
   get size(): number {
     return this.#passedOver.reduce((left, one) => left - lengthOf(one), this.known);
   }
 
-  /** What to ask for next until everything within reach is here: the newest that is missing. */
+  /** The next range to request: the newest missing one. Empty once the whole window has been fetched. */
   missing({ records, from: first = 0, ...window }: LogWindow): LaneRange[] {
     const isWhole = window.isLaneWhole === true && this.#timeAt(this.#length - 1, 0) >= window.sinceMs;
     const sinceMs = isWhole ? 0 : window.sinceMs;
@@ -154,7 +156,8 @@ export class LaneLog {
       this.#length - newest.to,
     );
     if (this.#timeAt(behind) < sinceMs || here >= records) return [];
-    // The ranges grow, because nobody knows how far back the window reaches, and the newest must not wait for a long answer.
+    // The ranges grow gradually: the window's extent is unknown, and the newest records must not wait for a
+    // large response.
     const fetched = this.#length - newest.to;
     const count =
       sinceMs === 0
@@ -163,7 +166,7 @@ export class LaneLog {
     return [{ writer: this.writer, from: Math.max(newest.from, newest.to - count), to: newest.to }];
   }
 
-  /** The first sequence of the records at the end that were anchored since then. */
+  /** The first sequence of the trailing records that were anchored since `sinceMs`. */
   since(sinceMs: number): number {
     let first = this.#length;
     for (;;) {
@@ -177,7 +180,10 @@ export class LaneLog {
     return this.records[sequence]?.timeMs ?? otherwise;
   }
 
-  /** How many records before `end` have the keyword with this key: the next one takes that place. */
+  /**
+   * Counts the records before `end` that have the keyword with this key. The count is the keyword's next
+   * position.
+   */
   placesOf(keywordKey: Uint8Array, end = this.#length): number {
     const key = wordsOf(keywordKey);
     for (let n = 0; ; n += 1) {
@@ -187,8 +193,10 @@ export class LaneLog {
   }
 
   /**
-   * Records of one anchor, in order, with their tags; `replaced`: how many before them it took the place of.
-   * @throws ClientError `proof-invalid` when they are not the next
+   * Adds the records of one anchor, in order, with their tags.
+   *
+   * @param replaced the number of preceding records that the anchor replaced
+   * @throws ClientError `proof-invalid` unless they end a missing range
    */
   take(records: readonly LogRecord[], tags: readonly (readonly Uint8Array[])[], replaced = 0): void {
     const [start, last] = [records[0]?.sequence ?? 0, records.at(-1)?.sequence ?? 0];

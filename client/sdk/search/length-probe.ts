@@ -1,14 +1,20 @@
-/** A row of which everything below `low` is taken, and everything from `high` on is free: it has no gaps. */
+/**
+ * The state of a search for the length of a gapless row. Positions below `low` are used, and those from
+ * `high` on are free.
+ */
 export interface LengthProbe {
   low: number;
   high: number;
-  /** Distance of the next probe while no free place is known. */
+  /** The distance to the next probe while no free position is known. */
   stride: number;
 }
 
 export const newLengthProbe = (): LengthProbe => ({ low: 0, high: Number.POSITIVE_INFINITY, stride: 1 });
 
-/** Where to look next: ever further apart while no free place is known, then evenly between what is known. */
+/**
+ * The next positions to probe: exponentially spaced until a free one is found, then evenly spaced between the
+ * bounds.
+ */
 export function nextProbePositions(row: LengthProbe, count: number): number[] {
   if (Number.isFinite(row.high)) {
     const width = row.high - row.low;

@@ -17,12 +17,15 @@ import type { TagTable } from '#node/api';
 import { compartmentText, generationText } from './search-compartments.ts';
 
 const FIRST_YEAR = 1900;
-/** Appointments and plans lie ahead. */
+/** Appointments and plans are filed under future months. */
 const YEARS_AHEAD = 10;
-/** The most records of one writer, category and month that are counted past when the beginning of the lane is not here. */
+/**
+ * The maximum number of tag positions probed for one writer, category and month when the start of the lane is
+ * not fetched.
+ */
 const RECENT_PROBES_MAX = 512;
 
-/** Index keys of some seeds in some periods; made once for all writers. */
+/** Caches the index keys of seeds and periods, which are the same for all writers. */
 class PeriodKeys {
   readonly #made = new Map<string, SearchLanes>();
 
@@ -42,21 +45,21 @@ class PeriodKeys {
   }
 }
 
-/** `NaN` is for what has no month. */
+/** `NaN` stands for undated records. */
 export function periodsOf(year: number): string[] {
   if (Number.isNaN(year)) return ['all'];
   const months = Array.from({ length: 12 }, (_, i) => `${year}-${String(i + 1).padStart(2, '0')}`);
   return [String(year), ...months];
 }
 
-/** What an anchor says of when a record was written. */
+/** When a record was written, according to its anchor. */
 export interface WrittenRecord {
   readonly timeMs: number;
-  /** Of the patient's keyring, whose newest keys it was sealed with. */
+  /** The serial of the patient's keyring whose newest keys sealed it. */
   readonly kitSerial: number;
 }
 
-/** As much of a lane's log as it takes to know where it was written. */
+/** The part of a lane's log that is needed to find its compartments. */
 export interface LaneHistory {
   readonly writer: Uint8Array;
   readonly isDevice: boolean;
@@ -65,7 +68,7 @@ export interface LaneHistory {
 }
 
 interface LaneCompartments {
-  /** Records before this one are in a compartment that is known, or in none that is listed. */
+  /** Each record before this sequence is either in a known compartment or not listed in any. */
   through: number;
   readonly names: CompartmentName[];
   keys: Int32Array;
@@ -78,7 +81,9 @@ interface RecentWindow {
   readonly isFiledNow: boolean;
 }
 
-/** Where the records from `first` on were written, found in so many places of each lane. */
+/**
+ * The compartments of the records from `first` on, found by probing `positions` tag positions in each lane.
+ */
 interface RecentCompartments extends SearchLanes, RecentWindow {
   readonly through: number;
   readonly positions: number;
@@ -86,9 +91,9 @@ interface RecentCompartments extends SearchLanes, RecentWindow {
 }
 
 /**
- * In which compartments each writer has written, out of all months that a life can have and all generations of keys: found by
- * the tag that every listed record has, beginning with the generation that its anchor names and the months around its anchor.
- * Words are then looked for in these alone.
+ * Finds the compartments in which each writer has written, among all possible months and key generations. It
+ * looks for the listing tag that every listed record has, starting with the generation that the anchor names
+ * and the months around the anchor. Keywords are then matched only in these compartments.
  */
 export class WrittenCompartments {
   readonly #seeds: readonly SearchSeed[];
@@ -99,8 +104,9 @@ export class WrittenCompartments {
   readonly #unlisted = new WeakMap<TagTable, { through: number; sequences: readonly number[] }>();
   readonly #recent = new WeakMap<TagTable, RecentCompartments>();
   /**
-   * By category the first generation whose serial was right: each renewal since was one of the category too, so that no record
-   * since is in another generation than its anchor names, and none from before in a later one.
+   * For each category, the first generation whose inferred serial was confirmed by a record. Every renewal
+   * since then included the category, so each later record is in the generation that its anchor names, and no
+   * earlier record is in a later one.
    */
   readonly #steady = new Map<string, { readonly generation: number; readonly serial: number }>();
 
@@ -139,7 +145,8 @@ export class WrittenCompartments {
       const seeds = this.#seedsOf(new Set([serial]));
       const group = sequences.flatMap((sequence) => records[sequence] ?? []);
       const found = known.filter(({ sequence }) => serialOf(sequence) === serial);
-      // A record may carry a label that has no lane yet: in the same month, so that is looked through in any case.
+      // A record may also carry a label that has no known lane yet. That lane has the same month, so always
+      // search that month.
       const months = [...monthsAround(group), ...found.map(({ compartment }) => compartment.period)];
       this.#look(lane, written, seeds, [...new Set(months)], open);
       for (const { sequence } of found) open.delete(sequence);
@@ -171,8 +178,9 @@ export class WrittenCompartments {
   }
 
   /**
-   * Matches among the records from `first` on, when what was written before them is not here. They were anchored in about
-   * the month that they are of; not whole when one was not, or has too many before it in its month.
+   * Finds matches among the records from `first` on, when the earlier ones have not been fetched. It assumes
+   * that each is filed near the month of its anchor. `isWhole` is false if one is not, or if too many records
+   * precede it in its month.
    */
   recent(
     lane: LaneHistory,
@@ -187,7 +195,7 @@ export class WrittenCompartments {
     this.#recent.set(lane.tags, recent);
     const { positions, isWhole } = recent;
     if (positions === 0) return { matches: [], isWhole };
-    // No word of a record has more before it in its lane than the record itself.
+    // A keyword's position is never higher than that of its record's listing tag.
     const look = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
       lookUpTagRowsUpTo(keywordKeys, tags, positions);
     const matches = findLaneMatches(recent, lane.tags, terms, look).filter(
@@ -225,7 +233,10 @@ export class WrittenCompartments {
     };
   }
 
-  /** Of the generations that were the newest with these serials, and of labels all: they begin and end with a study. */
+  /**
+   * The seeds that were the newest under these serials, and all seeds of labels, which begin and end with a
+   * study.
+   */
   #seedsOf(serials: ReadonlySet<number>): SearchSeed[] {
     return this.#seeds.filter(
       ({ category, serial }) =>
@@ -280,7 +291,7 @@ export class WrittenCompartments {
     const fresh = [...rows.keys()].filter((lane) => {
       const seed = seeds[Math.floor(lane / periods.length)];
       for (const sequence of rows.get(lane) ?? []) {
-        // What is found by a label is in a category as well, which names it.
+        // A record that is found under a label is also in a category, and its hit should name that category.
         if (seed && (RECORD_CATEGORIES.has(seed.category) || this.#hasLabelsAlone)) open.delete(sequence);
         if (seed && seed.serial === records[sequence]?.kitSerial) this.#noteSteady(seed);
       }
@@ -295,7 +306,10 @@ export class WrittenCompartments {
     written.keys = all;
   }
 
-  /** A renewal counts a category up by one at most: where the count is right, none since has left it out. */
+  /**
+   * A renewal increments a category's generation by at most one, so a matching count means that none has
+   * skipped it since.
+   */
   #noteSteady({ category, generation, serial = 0 }: SearchSeed): void {
     const known = this.#steady.get(category);
     if (known === undefined || serial < known.serial) this.#steady.set(category, { generation, serial });
@@ -305,7 +319,7 @@ export class WrittenCompartments {
 /** The categories of records; others are labels. */
 export const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
 
-/** The months in which records were anchored, those beside them, and what has none. */
+/** The months in which the records were anchored, the adjacent months, and `all` for undated records. */
 function monthsAround(records: readonly { readonly timeMs: number }[]): string[] {
   const months = records.flatMap(({ timeMs }) => {
     const [year, month] = [new Date(timeMs).getUTCFullYear(), new Date(timeMs).getUTCMonth()];
@@ -314,7 +328,10 @@ function monthsAround(records: readonly { readonly timeMs: number }[]): string[]
   return ['all', ...new Set(months.toSorted())];
 }
 
-/** First what has no month and the years in which the records were anchored, then back from there, and ahead last. */
+/**
+ * The search order: undated records, the years of the anchors, earlier years going back, and finally future
+ * years.
+ */
 export function yearsToTry(records: readonly { readonly timeMs: number }[]): Set<number> {
   const anchored = records.map(({ timeMs }) => new Date(timeMs).getUTCFullYear());
   const newest = anchored.reduce((a, b) => Math.max(a, b), FIRST_YEAR);

@@ -21,15 +21,18 @@ import { WrittenCompartments } from './local-compartments.ts';
 import { searchRemotely, toSearchHit } from './remote-search.ts';
 import { compartmentText, generationText } from './search-compartments.ts';
 
-/** What a first look waits for, of each writer: after an import all of a long life is new. */
+/**
+ * The limits on what a first look fetches from each writer. After an import, a whole lifetime of records is
+ * recent.
+ */
 const NEWEST_MS = 62 * 24 * 3_600_000;
 const NEWEST_RECORDS = 256;
 
-/** By patient and the generations that are held: where her records lie. */
+/** The compartments that hold a patient's records, by patient and the generations that are held. */
 type CompartmentCache = Map<string, WrittenCompartments>;
 const compartmentCaches = new WeakMap<Connection, CompartmentCache>();
 
-/** Undefined when the node has no log to give. @throws ClientError `proof-invalid` */
+/** Returns undefined if the node has no record log. @throws ClientError `proof-invalid` */
 export async function searchLocally(
   connection: Connection,
   task: SearchTask,
@@ -69,21 +72,21 @@ export function forgetSearches(connection: Connection, patient: Uint8Array): voi
   for (const name of cache?.keys() ?? []) if (name.startsWith(prefix)) cache?.delete(name);
 }
 
-/** What a log says when it is looked at: it may grow afterwards. */
+/** The result of searching a log at one moment. The log may grow afterwards. */
 interface LocalResult extends Pick<PatientLog, 'height' | 'streams'> {
   readonly hits: readonly Hit[];
   readonly lanes: number;
   readonly proofs: number;
-  /** Nothing of what was asked for can be missing. */
+  /** True if no match can be missing. */
   readonly isWhole: boolean;
   readonly gap: SearchGap | undefined;
 }
 
-/** A search as the steps below share it. */
+/** The state that the steps of a search share. */
 interface SearchContext {
   readonly connection: Connection;
   readonly task: SearchTask;
-  /** Where records lie under all the seeds that the searcher holds. */
+  /** The compartments that hold records, under all the searcher's seeds. */
   readonly written: WrittenCompartments;
 }
 
@@ -97,7 +100,7 @@ function toLocalResult(
   return { hits, height, streams, lanes: lanes.size, proofs: size, isWhole, gap: detectGap(search, log) };
 }
 
-/** What the log shows of records that the searcher's keys do not reach. */
+/** Detects from the log that there are records which the searcher's keys do not reach. */
 function detectGap({ connection, task, written }: SearchContext, log: PatientLog): SearchGap | undefined {
   const { held, isOutOfReach, completeFromHeight = 0 } = task;
   const lanes = [...log.lanes.values()];
@@ -144,7 +147,7 @@ async function searchRecentLog(
     for (const lane of log.lanes.values()) {
       const first = lane.since(sinceMs);
       if (first === lane.length) continue;
-      // Where all of a lane is here, nothing has to be guessed.
+      // A fully fetched lane needs no guesses about its months.
       const recent =
         lane.known === lane.length && !isFiledNow
           ? { matches: findLaneMatches(lanesOf(lane), lane.tags, terms), isWhole: true }
@@ -165,7 +168,7 @@ async function searchRecentLog(
   );
 }
 
-/** In compartments that were named, out of as much of the log as is here. */
+/** Searches the named compartments in the part of the log that has been fetched. */
 async function searchPartialLog(search: SearchContext, options: CallOptions): Promise<LocalResult> {
   const { connection, task } = search;
   const lanesOf = lanesFor(search);
@@ -199,7 +202,7 @@ function sortHits(hits: readonly Hit[], compartments: SearchTask['compartments']
   return hits.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** Of a whole life: in the order of the seeds, as questions would find them. */
+/** Sorts the hits of a search of all months by seed, which is the order of a remote search. */
 function inOrderOf(seeds: readonly SearchSeed[] | undefined, hits: readonly Hit[]): readonly Hit[] {
   if (seeds === undefined) return hits;
   const ranks = new Map(seeds.map((seed, i) => [generationText(seed), i]));
@@ -218,7 +221,7 @@ function distinct(hits: readonly Hit[]): Hit[] {
   return [...unique.values()];
 }
 
-/** The lanes of a writer in which to look: in the compartments that were named, or wherever she has written. */
+/** The lanes to search for a writer: those of the named compartments, or all in which she has written. */
 function lanesFor({
   task: { compartments, seeds = [] },
   written,

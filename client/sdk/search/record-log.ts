@@ -21,15 +21,15 @@ import { SerialQueue } from '../transport/concurrency.ts';
 
 interface LogCacheEntry {
   readonly log: PatientLog;
-  /** Counts of the lanes run one at a time: an older one would undo a newer. */
+  /** Lanes are counted one call at a time, because an older count would overwrite a newer one. */
   readonly counts: SerialQueue;
   /** The count that has not begun yet, and the earliest time that one of its callers wants. */
   next: { sinceMs: number; readonly done: Promise<void> } | undefined;
-  /** The anchors that are on their way. */
+  /** The request for anchors that is in flight. */
   answer: Promise<void> | undefined;
 }
 
-/** One for a connection, so that all that a person does shares what was taken. */
+/** One cache for each connection, so that all of a person's calls share the fetched anchors. */
 const logs = new WeakMap<Connection, PatientLogCache>();
 
 export function patientLogCacheFor(connection: Connection): PatientLogCache {
@@ -38,11 +38,14 @@ export function patientLogCacheFor(connection: Connection): PatientLogCache {
   return known;
 }
 
-/** A node from before there were logs, one that still writes its own, or a patient whose log is erased. */
+/** True if the node predates record logs or is still building its log, or if the patient's log is erased. */
 export const isLogUnavailable = (error: unknown): boolean =>
   error instanceof ClientError && ['not-found', 'unavailable'].includes(error.api?.code ?? '');
 
-/** The logs of patients, brought up to date by what is new. What is asked for does not hang on what is searched. */
+/**
+ * Caches patients' record logs and fetches only what is new. Its requests do not depend on the keywords being
+ * searched.
+ */
 export class PatientLogCache {
   readonly #connection: Connection;
   readonly #readings = new Map<string, LogCacheEntry>();
@@ -58,9 +61,10 @@ export class PatientLogCache {
   }
 
   /**
-   * Looks at the log as the ledger has it now, or as far as it is wanted, at the moment when that is here.
-   * Several may read at once: no anchor is asked for twice, and each answer serves all.
-   * @throws ClientError `refused` when the node has no log to give, see `isLogUnavailable`; `proof-invalid`
+   * Brings the log up to date within `reach`, and calls `look` as soon as it is. Concurrent readers share
+   * responses, so no anchor is requested twice.
+   *
+   * @throws ClientError `refused` if the node has no log, see `isLogUnavailable`; `proof-invalid`
    */
   async read<T>(
     patient: Uint8Array,
@@ -105,8 +109,10 @@ export class PatientLogCache {
   }
 
   /**
-   * What this person or device anchored herself, without the lanes of others: all, or of a stream what follows the record
-   * with the sequence `firstOf`. @throws as `read`
+   * Returns this person's or device's own lane, without fetching the others. Of a device's stream it fetches
+   * only the provisional records and those from the sequence that `firstOf` returns.
+   *
+   * @throws as `read`
    */
   async own(patient: Uint8Array, options: CallOptions, firstOf: () => Promise<number>): Promise<LaneLog> {
     const { id } = this.#connection.keys;
@@ -138,7 +144,7 @@ export class PatientLogCache {
     return reading;
   }
 
-  /** The next answer: the one that somebody waits for already, or else one to what these lanes miss. */
+  /** Waits for the request in flight, or else requests what these lanes lack. */
   async #fetch(
     reading: LogCacheEntry,
     lanes: readonly LaneLog[],
@@ -147,7 +153,7 @@ export class PatientLogCache {
   ): Promise<void> {
     throwIfAborted(options);
     const [done, total] = [sumOf(lanes, ({ known }) => known), sumOf(lanes, ({ length }) => length)];
-    // Nobody knows how much of the lanes a window will take.
+    // The number of records in a time window is unknown, so there is no total to report.
     if (reach.sinceMs === 0 || reach.isLaneWhole) options.onProgress?.({ what: 'read', done, total });
     reading.answer ??= this.#ask(reading.log, lanes, reach, options).finally(() => {
       reading.answer = undefined;
@@ -161,7 +167,8 @@ export class PatientLogCache {
     reach: LogWindow,
     options: CallOptions,
   ): Promise<void> {
-    // The shortest first: an answer may be full before the last, and the newest of each lane shall not wait for another.
+    // Shortest first: a response may fill up before the last range, and no lane's newest records should wait
+    // for another lane.
     const missing = lanes
       .flatMap((lane) => lane.missing(reach))
       .toSorted((a, b) => lengthOf(a) - lengthOf(b));
@@ -169,7 +176,7 @@ export class PatientLogCache {
     const ranges = [...erasures, ...missing].slice(0, LOG_STRETCHES_MAX);
     const anchors = await fetchAnchors(this.#connection, log.patient, ranges, options, this.#batcher).catch(
       (error: unknown) => {
-        // Nothing was erased, or the node does not say.
+        // Nothing was erased, or the node does not report erasures.
         if (missing.length === 0 && isLogUnavailable(error)) return [];
         throw error;
       },
@@ -182,7 +189,10 @@ export class PatientLogCache {
     if (erasures.length > 0) log.erasures.take(erased);
   }
 
-  /** An anchor counts when a quorum certified the block that holds it, and so does an erasure: gives the place of one. */
+  /**
+   * Verifies that an anchor or erasure is in a certified block, and adds it to the log. Returns an erasure's
+   * position.
+   */
   async #take(
     log: PatientLog,
     lanes: ReadonlyMap<string, { readonly lane: LaneLog; readonly tags: LaneLog['tags'] }>,
@@ -207,7 +217,7 @@ export class PatientLogCache {
     const asked = lanes.get(toHex(transaction.sender));
     assertProof(asked !== undefined && equalBytes(patient, log.patient), 'a foreign anchor');
     const { lane, tags } = asked;
-    // The lane was counted again since it was asked for, and this has been replaced.
+    // The lane was recounted while this request was in flight, and these records have been replaced.
     if (lane.tags !== tags) return [];
     const found = records.map((record): LogRecord => ({
       id: recordIdOf(patient, transaction.sender, record.nonce),
@@ -243,7 +253,10 @@ const sumOf = (lanes: readonly LaneLog[], count: (lane: LaneLog) => number): num
 
 const lengthOf = ({ from, to }: LaneRange): number => to - from;
 
-/** False when who had asked for it has left, and the caller has not. @throws what it throws otherwise */
+/**
+ * Waits for a shared request. Returns false if its first caller aborted and this one did not. @throws any
+ * other error
+ */
 async function isDone(shared: Promise<void>, options: CallOptions): Promise<boolean> {
   try {
     await shared;

@@ -27,7 +27,10 @@ import { generationText, searchCompartmentsFor } from './search-compartments.ts'
 import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
 import { periodsOf, RECORD_CATEGORIES, yearsToTry } from './local-compartments.ts';
 
-/** Of a node, for one patient: who has very many generations of keys learns of the newest years alone. */
+/**
+ * The maximum number of tags queried for one patient. With very many key generations, only the newest years
+ * are covered.
+ */
 const TAGS_ASKED_MAX = 64 * TAG_QUERY_SIZES[3];
 const PROBES = 8;
 
@@ -39,7 +42,7 @@ export interface WrittenLane {
 
 export interface WrittenLanesResult {
   readonly lanes: readonly WrittenLane[];
-  /** They hold as many records as the ledger counts: there is no other. */
+  /** True if these lanes hold as many records as the ledger counts, so that there can be no others. */
   readonly isWhole: boolean;
 }
 
@@ -50,19 +53,20 @@ interface ProbedLane extends WrittenLane, LengthProbe {
 interface LaneQuery {
   readonly patient: Uint8Array;
   readonly writers: readonly Uint8Array[];
-  /** Every seed that the asker has: only so the counts can be reached. */
+  /** All the caller's seeds. With fewer, the totals could not reach the ledger's counts. */
   readonly seeds: readonly SearchSeed[];
 }
 
-/** What was found for some patient and seeds, and how long her lanes were then. */
+/** The result for each patient and set of seeds, with the lengths of her lanes at that time. */
 type CachedLanes = Map<string, { readonly lengths: string; readonly result: WrittenLanesResult }>;
 const laneCaches = new WeakMap<Connection, CachedLanes>();
 
 /**
- * Where each writer has written in a whole life, for who can not hold its log: a node says which tags of what every listed
- * record has are there, the newest years first. It is not believed: the last place of each compartment is proven by the state,
- * and the places of all together are held against the ledger's own count.
- * @throws ClientError `refused` when the node has no log to answer from, see `isWithoutLog`; `proof-invalid`
+ * Finds all compartments in which each writer has written, for a client that cannot hold the log. The node
+ * reports which listing tags exist, newest years first. It is not trusted: the last position of each
+ * compartment is proven from the state, and the total is compared with the ledger's own count.
+ *
+ * @throws ClientError `refused` if the node has no log, see `isLogUnavailable`; `proof-invalid`
  */
 export async function queryWrittenLanes(
   connection: Connection,
@@ -111,7 +115,7 @@ async function discoverLanes(
     asked += periods.length * seeds.length * open.length;
     await count(connection, patient, listed, options);
     found.push(...listed);
-    // What has a label is in a category as well, and counted there.
+    // A labelled record is also in a category, and is counted there.
     for (const { compartment, writer, low } of listed)
       if (RECORD_CATEGORIES.has(compartment.name.category)) left.set(writer, (left.get(writer) ?? 0) - low);
   }
@@ -119,7 +123,7 @@ async function discoverLanes(
   return { lanes: found, isWhole: [...left.values()].every((count) => count <= 0) };
 }
 
-/** Lanes of these writers in which there is anything. */
+/** The non-empty lanes of these writers. */
 async function nonEmptyLanes(
   connection: Connection,
   patient: Uint8Array,
@@ -151,7 +155,7 @@ async function nonEmptyLanes(
     });
 }
 
-/** How many records there are in each. */
+/** Finds the number of records in each lane. */
 async function count(
   connection: Connection,
   patient: Uint8Array,
@@ -169,7 +173,7 @@ async function count(
   }
 }
 
-/** A lane has no gaps: with its last place all before it are there. */
+/** A lane has no gaps, so proving its last position proves all the earlier ones. */
 async function proveLaneLengths(
   { state }: Connection,
   patient: Uint8Array,
@@ -185,7 +189,10 @@ async function proveLaneLengths(
     throw new ClientError('proof-invalid', { what: 'a tag that is not there' });
 }
 
-/** Asks the node for tags among random ones, in their own order: it can not tell what they are of. */
+/**
+ * Asks the node which tags exist. They are padded with random ones and sorted, so that it cannot tell what
+ * they stand for.
+ */
 async function queryTagPresence(
   { api, backend }: Connection,
   patient: Uint8Array,

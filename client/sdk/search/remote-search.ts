@@ -27,7 +27,10 @@ const QUERY_SIZES = [64, 128, 256, STATE_KEYS_MAX] as const;
 /** Keywords of a file's parts and manifest hold a random id, and only the index has them. */
 const FILE_KEYWORD = /^file(?:-manifest)?:[\da-f]+$/;
 const KEY_BYTES = 32;
-/** How far back questions reach when nobody says from when: each month of a life would be thousands of them. */
+/**
+ * How far back a remote search reaches by default. Covering every month of a lifetime would take thousands of
+ * queries.
+ */
 const DEFAULT_YEARS_BACK = 10;
 const MONTH_MS = 31 * 24 * 3_600_000;
 
@@ -45,11 +48,12 @@ interface Lane {
 }
 
 /**
- * Searches by asking a node for index entries: tags of all writers' lanes in pages that double, until the first proven miss
- * of every lane. The list of writers is itself proven, so no lane can be left out. So every node is a search proxy for who can
- * not hold a log: it learns which records match, and neither word nor category nor month. What the index does not have is
- * compared here, see `anchoredWords`.
- * `streams`: only these writers, who have written nothing from before this network began.
+ * Searches by reading index entries from a node, for a client that cannot hold the log. It reads the tags of
+ * all writers' lanes in pages of doubling size, up to each lane's first proven absence. The list of writers
+ * is proven too, so no lane can be omitted. The node learns which records match, but no keyword, category or
+ * month. Keywords that the index lacks are matched locally; see `anchoredWords`.
+ *
+ * @param streams searches only these writers, whose records are not older than the network
  */
 export async function searchRemotely(
   connection: Connection,
@@ -89,7 +93,9 @@ export async function searchRemotely(
   };
 }
 
-/** The months from `sinceMs` to the next one, and what has none, in every generation. */
+/**
+ * The compartments of every generation for the months from `sinceMs` to next month, and for undated records.
+ */
 function compartmentsSince(
   seeds: readonly SearchSeed[],
   sinceMs: number,
@@ -105,7 +111,7 @@ function compartmentsSince(
 const longest = (lanes: readonly Lane[]): number =>
   lanes.reduce((most, { found }) => Math.max(most, found.length), 0);
 
-/** Undefined when the node has no log to answer from. */
+/** Returns undefined if the node has no record log. */
 async function tryQueryWrittenLanes(
   connection: Connection,
   wanted: Parameters<typeof queryWrittenLanes>[1],
@@ -148,8 +154,9 @@ function lanesOf(
 }
 
 /**
- * The index has records by what lists them, and those of most writers not by their words. So the anchors are taken of all that is
- * listed where words are looked for: as many as the state proves. Undefined when the index has every word.
+ * The index has records under their listing tags, but for most writers not under their words. This therefore
+ * fetches the anchors of all records that the state proves to be listed in the searched compartments. Returns
+ * undefined if the index has every word.
  */
 async function anchoredWords(
   connection: Connection,
@@ -232,7 +239,7 @@ async function readPage(
   const keys = wanted.flatMap(({ lane, tag, known }) =>
     known === undefined && !lane.isHidden ? [stateKeys.index(patient, lane.writer, tag)] : [],
   );
-  // Not even an empty question: how many there are would show how many records have a hidden word.
+  // Send no request at all, because the number of requests would reveal how many records have a hidden word.
   const proven =
     keys.length === 0 && lanes.every(({ isHidden }) => isHidden)
       ? undefined
@@ -248,7 +255,7 @@ async function readPage(
   return { height: proven?.height ?? Number.POSITIVE_INFINITY, proofs: wanted.length };
 }
 
-/** With keys of nothing, up to one of four lengths: how many lanes and words are asked for does not show. */
+/** Pads a query with random keys to one of four sizes, which hides the number of lanes and words. */
 function padQueryKeys(keys: readonly Uint8Array[], { random }: Backend): Uint8Array[] {
   const length =
     QUERY_SIZES.find((one) => keys.length <= one) ?? Math.ceil(keys.length / STATE_KEYS_MAX) * STATE_KEYS_MAX;
@@ -287,7 +294,7 @@ async function hitsOf(
   );
   return found.flatMap(({ recordId, lane }) => {
     const record = readRecord(proven.get, recordId);
-    // Replaced by its device since the index was read: what took its place is found by the next search.
+    // Its device replaced it after the index was read. The next search finds the replacement.
     if (!record) return [];
     if (!equalBytes(record.patient, patient) || !equalBytes(record.writer, lane.writer)) {
       throw new ClientError('proof-invalid', { what: 'an index entry without its record' });
@@ -296,7 +303,7 @@ async function hitsOf(
   });
 }
 
-/** What the ledger says of a record, with the compartment in which whoever asks has found it. */
+/** Builds a hit from a record's ledger entry and the compartment in which it was found. */
 export function toSearchHit(
   record: Pick<RecordEntry, 'id'> & Omit<Hit, 'recordId' | 'compartment'>,
   compartment: CompartmentName,

@@ -7,8 +7,10 @@ import type { SearchCompartment } from './search.ts';
 import type { SearchSeed } from './tag-match.ts';
 
 /**
- * The seeds of these categories, newest generation first: with them every month of a life can be searched.
- * `serial`: that of the keyring which they are from. @throws ClientError `no-keys`
+ * The seeds of these categories, newest generation first. They allow searching any month.
+ *
+ * @param serial the serial of the keyring that they come from
+ * @throws ClientError `no-keys`
  */
 export function searchSeedsFor(
   { seeds, committed }: VaultKeyring,
@@ -35,7 +37,10 @@ export function searchSeedsFor(
     .toSorted((a, b) => b.generation - a.generation);
 }
 
-/** What it takes to search these periods in every generation: no key that opens, which would cost a multiplication each. */
+/**
+ * The search keys for these periods in every generation. Opening keys are omitted, since each costs a scalar
+ * multiplication.
+ */
 export function searchCompartmentsFor(
   seeds: readonly SearchSeed[],
   periods: readonly string[],

@@ -10,7 +10,7 @@ import { searchRemotely } from './remote-search.ts';
 import { errorFor } from '#node/api';
 import { uniqueBy } from '../collections.ts';
 
-/** One line in the patient's audit list stands for the searches of one person for so long. */
+/** One line in the patient's audit log covers a person's searches for this long. */
 export const SEARCH_WINDOW_MS = 3_600_000;
 
 /** A record that a search found, not yet opened. Every field except `compartment` is proven by the ledger. */
@@ -31,65 +31,75 @@ export interface Hit {
 
 /** The result of a search. An empty result means "none" only if it is `complete`. */
 export interface SearchResult {
-  /** In the order of the compartments that were named, then of the lanes; of a whole life the newest first. */
+  /** Ordered by the named compartments and then by lane. A search of all months returns the newest first. */
   readonly hits: readonly Hit[];
   /** Every record committed up to this height is in `hits`. */
   readonly height: number;
-  /** True when nothing can have been left out of what was asked for. False at `limit`, too. */
+  /** True if no match can be missing. It is also false when `limit` was reached. */
   readonly complete: boolean;
   /** Why it is not `complete`, when searching again would not help. */
   readonly gap?: SearchGap;
-  /** (compartment, writer) rows that were looked through to their end. */
+  /** The number of (compartment, writer) lanes that were searched to their end. */
   readonly lanes: number;
-  /** What the answer rests on: records whose anchors are proven here, or proven presences and absences of tags. */
+  /**
+   * The amount of evidence: the records whose anchors were proven locally, or the tags proven present or
+   * absent.
+   */
   readonly proofs: number;
   /**
-   * Where keywords were compared: on this device, so that no node heard of them; or by questions to the node, keyed hashes
-   * whose answers show it which records match. That is so for devices that stream. A node that has no log
-   * to give is asked only what lists the records; it hears no word unless the caller chose `matching: 'questions'`.
+   * Where keywords were matched. With `device`, no node saw them. With `questions`, keyed hashes were sent to
+   * the node, which learns which records match; the records of streaming devices are searched this way. A
+   * node without a record log is asked only for listing tags, and gets no keyword's tag unless the caller
+   * chose `matching: 'questions'`.
    */
   readonly matched: 'device' | 'questions';
 }
 
-/** A compartment as far as a search needs it. */
+/** The part of a compartment that a search needs. */
 export type SearchCompartment = Pick<DelegateCompartment, 'name' | 'ix'>;
 
 export interface SearchInit {
   readonly patient: Uint8Array;
   /**
-   * The compartments to search, of whatever origin: owners and delegates run the same code. Or the seeds of whole
-   * generations: then every month of a life is searched.
+   * The compartments to search, whether they come from an owner's seeds or from a grant. Alternatively,
+   * `seeds` gives whole generations, of which every month is searched.
    */
   readonly compartments?: readonly SearchCompartment[];
   readonly seeds?: readonly SearchSeed[];
-  /** All that the asker has, beside those to be searched: a record that none of them lists makes the search incomplete. */
+  /**
+   * All the caller's seeds, including those not searched. A record that none of them lists makes the search
+   * incomplete.
+   */
   readonly held?: readonly SearchSeed[];
   /** Records from before this block may be out of reach without making the search incomplete. */
   readonly completeFromHeight?: number;
   /** For a delegate: whether a record of the log may lie in a compartment that the grant should have and lacks. */
   readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
-  /** Keywords that must all match; a text is cut as `searchTermsOf` does. `*` lists, `8867-4>=100` is a range. */
+  /**
+   * Keywords that must all match. Text is split by `searchTermsOf`. `*` lists everything, and `8867-4>=100`
+   * is a range.
+   */
   readonly keywords: string | readonly string[];
-  /** Beside them, keywords of which one is enough. */
+  /** Further keywords, of which at least one must match. */
   readonly anyOf?: readonly string[];
-  /** Leaves out devices that stream, who write measurements alone. */
+  /** Leaves out streaming devices, which write only measurements. */
   readonly isByPeople?: boolean;
-  /** Most hits; all that there are unless it is given. */
+  /** The maximum number of hits. Default: all. */
   readonly limit?: number;
-  /** Only what was anchored from then on: of a long life little has to be fetched for that. */
+  /** Only records anchored at or after this time, so that little of a long log has to be fetched. */
   readonly sinceMs?: number;
   /** With `sinceMs`: only what is filed under `all`, or under the month of its anchor or one beside it. */
   readonly isFiledNow?: boolean;
   /**
-   * Never waits for the whole log, of which the newest part comes first: finds what is in the part that is here, and is
-   * `complete` when nothing can be missing. Of a whole life it takes `sinceMs`.
+   * Does not wait for the whole log, whose newest part is fetched first. It searches the fetched part, and is
+   * `complete` if nothing can be missing. A search of all months needs `sinceMs` for this.
    */
   readonly isFirstLook?: boolean;
-  /** See `SearchResult.matched`; that of the connection when absent. */
+  /** See `SearchResult.matched`. Default: the connection's setting. */
   readonly matching?: 'device' | 'questions';
 }
 
-/** What to look for, checked. */
+/** A validated search. */
 export interface SearchTask extends Pick<
   SearchInit,
   | 'patient'
@@ -104,19 +114,20 @@ export interface SearchTask extends Pick<
   | 'matching'
 > {
   readonly sinceMs?: number;
-  /** Each is met by any of its keywords. */
+  /** A term matches if any of its keywords does. */
   readonly terms: readonly (readonly string[])[];
   readonly limit: number;
-  /** No question may depend on a word: a node must gain nothing by withholding the log. */
+  /** No request may depend on a keyword, so that a node gains nothing by withholding the log. */
   readonly hidesWords?: boolean;
 }
 
 /**
- * Searches where the keys are (SCHEME 6): the anchors of the patient's records are taken whole, proven by their blocks and
- * by the counts of all lanes, and tags are compared here.
- * A range is found by buckets: `isInRangesOf` of what was opened makes it exact.
- * @throws ClientError `input-invalid` when nothing in the keywords can be searched, or for a range that is none
- * (`reason`: `range-form`, `range-code`, `range-number`, `range-reversed`); `proof-invalid`
+ * Searches on the device that holds the keys (SCHEME 6). It fetches the anchors of the patient's records,
+ * verifies them against their blocks and the lanes' counts, and matches tags locally. A range is matched by
+ * buckets, so filter the opened records with `isInRangesOf` for an exact result.
+ *
+ * @throws ClientError `input-invalid` if no keyword is searchable or a range is malformed (`reason`:
+ * `range-form`, `range-code`, `range-number`, `range-reversed`); `proof-invalid`
  */
 export async function search(
   connection: Connection,
@@ -143,7 +154,10 @@ async function searchFor(
   return { ...asked, hits: asked.hits.filter(({ timeMs }) => timeMs >= (task.sinceMs ?? 0)) };
 }
 
-/** A list of everything, or of one type: by far the most searches, which need no cutting into words and ranges. */
+/**
+ * A listing of everything or of one type. Most searches are listings, and need no parsing into words and
+ * ranges.
+ */
 const LISTING = /^(?:\*|type:[a-z]+)$/i;
 const KEYWORD = /^(?:[a-z]+:[\w.-]+|\p{L}[\p{L}\p{M}]+)$/u;
 
@@ -157,11 +171,14 @@ function parseTerms({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
 }
 
 /**
- * What somebody typed, as terms that must all be met, each by any of its keywords; of `anyOf` one is enough.
+ * Parses typed text into terms that must all match, each by any of its keywords. `anyOf` forms one further
+ * term.
+ *
  * @throws ClientError `input-invalid`
  */
 function parseTypedTerms(texts: readonly string[], anyOf: readonly string[]): string[][] {
-  // A range that is none would be searched for as words, find nothing and look like a proof that nothing is there.
+  // A malformed range would be searched as words and find nothing, which looks like proof that no record
+  // matches.
   const fault = texts.map(rangeFaultOf).find((one) => one !== undefined);
   if (fault !== undefined) throw errorFor(fault);
   const listed = texts.flatMap(searchTermsOf);

@@ -13,26 +13,30 @@ export interface SearchLanes {
   readonly keys: Int32Array;
 }
 
-/** A record that was found, by its place in the lane of a writer. */
+/** A matching record, identified by its position in a writer's lane. */
 export interface LaneMatch {
   readonly compartment: CompartmentName;
   readonly sequence: number;
 }
 
-/** The seed of a category's generation: with it every month of that generation can be looked into. */
+/** The seed of one generation of a category. It allows searching every month of that generation. */
 export interface SearchSeed {
   readonly category: string;
   readonly generation: number;
   readonly seed: Uint8Array;
-  /** The serial of the patient's keyring (SCHEME 3) with which it began, if every renewal since was one of all categories. */
+  /**
+   * The keyring serial (SCHEME 3) at which it began, assuming that every renewal since covered all
+   * categories.
+   */
   readonly serial?: number;
   /** Derived from a committed generation, whose number is its serial. */
   readonly isCommitted?: boolean;
 }
 
 /**
- * Records of one writer that have every term, in one and the same compartment; a term is met by any of its keywords. In the
- * order of the compartments, then of the lane. The first miss ends a row of tags: a writer fills it without gaps (SCHEME 6).
+ * Finds one writer's records that match every term within the same compartment. A term matches if any of its
+ * keywords does. Results are ordered by compartment and then by lane. A row of tags ends at the first miss,
+ * because a writer leaves no gaps (SCHEME 6).
  */
 export function findLaneMatches(
   { names, keys }: SearchLanes,
@@ -45,7 +49,7 @@ export function findLaneMatches(
   for (const alternatives of terms) {
     const rows = alternatives.map((keyword) => look(keywordKeysOf(left, keyword), tags));
     const lanes: number[] = [];
-    // What lacks one term needs no look for the next: few lanes have anything at all.
+    // Lanes that lack one term are skipped for the next. Few lanes have any match.
     found = found.flatMap(({ compartment, sequences }, lane) => {
       const met = new Set(rows.flatMap((row) => row.get(lane) ?? []));
       const both = sequences?.filter((one) => met.has(one)) ?? [...met];
@@ -60,7 +64,10 @@ export function findLaneMatches(
   );
 }
 
-/** What the tags 0, 1, 2, ... of each keyword key lead to, by the place of the key; keys without any are left out. */
+/**
+ * Maps the index of each keyword key to the sequences of its tags 0, 1, 2, ... Keys without a match are left
+ * out.
+ */
 export function lookUpTagRows(keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> {
   const rows = new Map<number, number[]>();
   let keys = keywordKeys;
@@ -81,7 +88,10 @@ export function lookUpTagRows(keywordKeys: Int32Array, tags: TagTable): Map<numb
   return rows;
 }
 
-/** As `lookUpTagRows`, when the first tags of a row may be of records that are not here. */
+/**
+ * Like `lookUpTagRows`, for a partial log in which a row's first tags may belong to records that are not
+ * fetched.
+ */
 export function lookUpTagRowsUpTo(
   keywordKeys: Int32Array,
   tags: TagTable,
@@ -98,7 +108,7 @@ export function lookUpTagRowsUpTo(
   return rows;
 }
 
-/** Of one month, category and writer, when the beginning of a lane is not here. */
+/** The tag positions probed for one month, category and writer when the start of a lane is not fetched. */
 const PARTIAL_LOG_PROBES = 64;
 
 export const lookUpPartialTagRows = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>

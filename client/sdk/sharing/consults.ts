@@ -33,19 +33,23 @@ import { noteSenderKeys, openNote, readNoteSender, sealTo, type NoteSender } fro
 export interface ConsultNote {
   readonly id: Uint8Array;
   readonly isOwn: boolean;
-  /** Null when it does not open: it was sealed to former keys of the reader, or is not of whom it is said to be. */
+  /**
+   * Null if it cannot be opened: it was sealed to the reader's former keys, or is not from the claimed
+   * sender.
+   */
   readonly said: { readonly text: string; readonly timeMs: number } | null;
 }
 
-/** Texts are padded to a multiple of so many bytes. */
+/** Texts are padded to a multiple of this many bytes. */
 const STEP_BYTES = 1024;
 
-/** One of the two, with every key that has signed for them since the grant was given. */
+/** The issuer or the delegate, with every signing key that the person has had since the grant was given. */
 type Party = Person & NoteSender;
 
 /**
- * What the issuer of a grant and the doctor who was given it write to each other. Each note is sealed to the reader and signed
- * by who wrote it; the homes of the two keep it, and neither the ledger nor the patient's list has a word of it.
+ * Messages between the issuer of a grant and the doctor who received it. Each is sealed to its reader and
+ * signed by its author. Their two institutions store it, and it appears neither on the ledger nor in the
+ * patient's audit log.
  */
 export class Consults {
   readonly #connection: Connection;
@@ -69,7 +73,7 @@ export class Consults {
     const { me, other } = await this.#parties(grant, options);
     const json = { grant: toHex(grant) };
     const { notes } = await this.#connection.api.post('/advice/read', json, adviceNotesSchema, options);
-    // A node that gives one twice has it count once.
+    // Ignore a message that the node returns twice.
     return uniqueBy(notes, (one) => one.note).map(({ note, isOwn, box }) => {
       const id = fromHex(note);
       return { id, isOwn, said: this.#open({ grant, id, from: isOwn ? me : other }, box) };
@@ -102,7 +106,9 @@ export class Consults {
     await api.bytes({ method: 'POST', path: '/advice', json }, 1024, options);
   }
 
-  /** Proven: a node does not choose to whose key a note is sealed. */
+  /**
+   * Reads both parties from proven state, so that a node cannot choose the key to which a message is sealed.
+   */
   async #parties(grant: Uint8Array, options: CallOptions): Promise<{ me: Party; other: Party }> {
     const { keys, state } = this.#connection;
     const found = await state.entry(STATE.grant, grant, options);
@@ -153,7 +159,7 @@ function parseMessage(plaintext: Uint8Array): ConsultNote['said'] {
   };
 }
 
-/** The last moment that a `Date` has. */
+/** The latest time that a `Date` can represent. */
 const TIME_MS_MAX = 8.64e15;
 
 interface NoteAddress {

@@ -5,9 +5,9 @@ import { ClientError } from '#node/api';
  * with the grant's terms, so nobody else can read it or tell that it exists.
  */
 export interface CoveringLetter {
-  /** As a list names the patient: `KELLER, Pia`. */
+  /** The patient's name as lists show it: `KELLER, Pia`. */
   readonly patient: string;
-  /** `YYYY-MM-DD`, or less of it. */
+  /** `YYYY-MM-DD`, `YYYY-MM` or `YYYY`. */
   readonly born: string;
   readonly message: string;
   /** Hex id of the first grant, when a share was too large for one. */
@@ -16,13 +16,14 @@ export interface CoveringLetter {
 
 export const LETTER_MESSAGE_LENGTH_MAX = 700;
 const NAME_LENGTH_MAX = 120;
-/** Of the 256 bytes of a keyword: room for the name of the field, and for a letter that does not fit any more. */
+/** A keyword has 256 bytes. This leaves room for the field's name and a multi-byte character. */
 const PIECE_BYTES_MAX = 240;
 const FIELDS = ['patient', 'born', 'partOf', 'message'] as const;
 
 /**
- * A letter as keywords of the terms; 16 of them hold the longest one.
- * @throws ClientError `input-invalid` when the message is too long
+ * Encodes a letter as keywords of the grant's terms. The longest letter needs 16.
+ *
+ * @throws ClientError `input-invalid` if the message is too long
  */
 export function encodeCoveringLetter(letter: Partial<CoveringLetter>): string[] {
   if ((letter.message ?? '').length > LETTER_MESSAGE_LENGTH_MAX)
@@ -46,7 +47,7 @@ export function parseCoveringLetter(keywords: readonly string[]): CoveringLetter
   };
 }
 
-/** Cut between letters, never within one. */
+/** Splits a text between code points, never within one. */
 function splitText(text: string): string[] {
   const pieces: string[] = [];
   let bytes = PIECE_BYTES_MAX;

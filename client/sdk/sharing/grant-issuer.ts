@@ -74,7 +74,7 @@ interface Plan {
 interface Draft extends Pick<CreateGrantInit, 'patient' | 'terms' | 'nonce' | 'padTo'> {
   readonly delegate: Person;
   readonly names: readonly CompartmentName[];
-  /** Given the least that the ledger takes and the number of members. */
+  /** Chooses the threshold from the ledger's minimum and the number of members. */
   readonly threshold: (least: number, members: number) => number;
 }
 

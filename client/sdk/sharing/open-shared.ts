@@ -38,23 +38,23 @@ const ACCESSES_CONCURRENT = 3;
 export interface FaultyProxy {
   readonly node: Uint8Array;
   readonly access: Uint8Array;
-  /** Index into the items of the access request: the first that is false. */
+  /** The index of the first item of the access request whose conversion is false. */
   readonly item: number;
-  /** The evidence file: shows the lie to anybody who has the genesis, see `verifyFalseConversion`. */
+  /** The evidence file, which anybody with the genesis can check with `verifyFalseConversion`. */
   readonly evidence: Uint8Array;
 }
 
 /** The result of `sharing.openShared`. */
 export interface SharedOpening {
   readonly records: readonly OpenedRecord[];
-  /** Transactions of the access requests: the audit entries that the patient sees. */
+  /** The ids of the access requests' transactions, which appear in the patient's audit log. */
   readonly accesses: readonly Uint8Array[];
   /** The receipt file of each access, see `verifyReceipt`. */
   readonly receipts: readonly Uint8Array[];
   readonly liars: readonly FaultyProxy[];
-  /** Nodes that did not convert, and the code that they gave. */
+  /** The nodes that refused to convert, with their error codes. */
   readonly refusals: readonly { readonly node: string; readonly code: string }[];
-  /** Opens the purpose commitment of the access requests that this call made to whoever is shown it. */
+  /** The salt that opens the purpose commitment of this call's access requests. */
   readonly purposeSalt: Uint8Array;
 }
 
@@ -68,7 +68,7 @@ export interface SharedHits {
 interface SharedInit {
   readonly batches: readonly SharedHits[];
   readonly purpose: string;
-  /** Committed before; else a request is made. */
+  /** An access request that is already committed. By default a new one is made. */
   readonly access?: Submitted;
 }
 
@@ -170,18 +170,23 @@ interface ConversionResult extends Pick<ProxyAnswers, 'honest' | 'refusals'> {
   readonly access: Uint8Array;
   readonly receipt: Uint8Array;
   readonly liars: readonly FaultyProxy[];
-  /** As its shares were held for these conversions. */
+  /** The grant, with the share holders who made these conversions. */
   readonly grant: Grant;
 }
 
-/** A grant whose shares moved to other holders after the access: convertible under a new access alone. */
+/**
+ * The limit on access requests for one batch. A new one is needed if the grant's shares move to other holders
+ * meanwhile.
+ */
 const ACCESSES_MAX = 3;
 
 /**
- * One access request: committed, converted, and its receipt made before anything is opened. The grant is read again
- * with it: a re-sharing changes threshold, commitments and holders, and an access from before it is void, also when what
- * proves it to others was read after that.
- * @throws ClientError `not-enough-conversions`; evidence against liars is kept by the connection then as well.
+ * Commits one access request, collects its conversions, and builds its receipt before anything is opened. The
+ * grant is read again each time, because a re-sharing changes its threshold, commitments and holders. That
+ * invalidates an earlier access, even if it happens only before the access's proof is read.
+ *
+ * @throws ClientError `not-enough-conversions`; the connection still keeps the evidence against faulty
+ * proxies
  */
 async function convertItems(
   connection: Connection,
@@ -219,7 +224,10 @@ async function readCurrentGrant({ state }: Connection, id: Uint8Array, options: 
   return grant;
 }
 
-/** Undefined when the holders changed before the proof was read: what was converted fits it no more. */
+/**
+ * Returns undefined if the holders changed before the proof was read, so that the conversions do not match
+ * it.
+ */
 async function convertOnce(
   connection: Connection,
   grant: Grant,
@@ -257,8 +265,8 @@ async function convertOnce(
 }
 
 /**
- * Puts a node's first lie on the ledger. That it is there already, or that the ledger cannot see it (a capsule which is
- * not the record's is shown by the file alone), is no reason to stop.
+ * Reports a node's first false conversion on the ledger. The call continues if the ledger already has the
+ * report or cannot verify it: only the evidence file can prove that a capsule is not the record's.
  */
 async function reportFalseConversions(
   { evidence, submission }: Connection,
@@ -275,7 +283,10 @@ async function reportFalseConversions(
   }
 }
 
-/** Header, slot and rekey of each hit that is not erased. @throws ClientError `no-access` when the grant does not cover one. */
+/**
+ * Finds the header, slot and rekey of each hit that is not erased. @throws ClientError `no-access` if one is
+ * outside the grant
+ */
 async function prepareConversionItems(
   connection: Connection,
   request: SharedHits,
@@ -285,7 +296,7 @@ async function prepareConversionItems(
   const { hits } = request;
   const granted = new Map(hits.map((hit) => [hit, grantedFor(request, hit)]));
   const anchored = await fetchVerifiedHeaders(connection, hits, options);
-  // An access that was asked for before names all of them.
+  // A request that is already committed names all the hits, so none may be missing.
   if (isAskedFor && anchored.length < hits.length)
     throw new ClientError('not-found', { what: 'erased record' });
   return anchored.map((one) => {

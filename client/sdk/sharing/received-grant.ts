@@ -126,7 +126,7 @@ export class ReceivedGrants {
     return { received, running, isWhole: running === undefined || areRoundsWhole(all, running.parts) };
   }
 
-  /** Undefined in the place of one whose terms do not open: whoever made it cannot spoil the rest. */
+  /** An extension whose terms do not open is undefined, so that its author cannot invalidate the others. */
   async #extensions(ids: readonly Uint8Array[], options: CallOptions): Promise<(GrantPart | undefined)[]> {
     const fresh = ids.filter((id) => !this.#opened.has(toHex(id)));
     const grants = await this.#connection.state.entries(STATE.grant, fresh, options);
@@ -182,7 +182,7 @@ async function openGrantTerms(
   const { backend, keys, blocks, state } = connection;
   const issuerKeys = [stateKeys.person(grant.issuer), stateKeys.keyHistory(grant.issuer)];
   const proven = await state.read(issuerKeys, options);
-  // The issuer may have other keys by now: what counts is the one of the grant's block.
+  // The issuer's keys may have changed since, so use those that were valid in the grant's block.
   const signKeys = readSignKeysAt(proven.get, grant.issuer, grant.height);
   if (signKeys.length === 0) throw new ClientError('not-found', { what: 'issuer' });
   const box = await blocks.get(grant.terms, options);

@@ -23,7 +23,7 @@ interface Opened {
   letter: CoveringLetter;
 }
 
-/** Everything that was ever shared with the reader. */
+/** Lists every share that the caller has ever received. */
 export async function receivedShares(client: PhrClient, options: CallOptions): Promise<ReceivedShare[]> {
   return together(client, await client.sharing.received(options), options);
 }
@@ -73,7 +73,7 @@ async function together(
   });
 }
 
-/** A share whose terms do not open is in the list all the same. */
+/** A share is listed even if its terms do not open. */
 async function openedOf(client: PhrClient, grant: Grant, options: CallOptions): Promise<Opened> {
   try {
     const { terms } = await client.sharing.open(grant.id, options);

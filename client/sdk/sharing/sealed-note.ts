@@ -25,7 +25,10 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Messages, reasons and profiles: short texts that only one person may read; the ledger has their links. */
+/**
+ * The length limit for messages and reasons. These short texts are sealed to their reader, and the ledger
+ * holds only their links.
+ */
 export const SEALED_NOTE_LENGTH_MAX = 4000;
 const NOTE_BYTES_MAX = 32 * 1024;
 /** The limits of a block that holds one box for each of several readers. */
@@ -217,7 +220,7 @@ function parseText(plaintext: Uint8Array): string {
   return expectText(map.text, SEALED_NOTE_LENGTH_MAX, 'text');
 }
 
-/** A salted commitment to a purpose: the salt shows later what was committed to, and nothing before. */
+/** A salted commitment to a purpose. It reveals nothing until the salt is disclosed. */
 export function purposeCommitment(salt: Uint8Array, purpose: string): Uint8Array {
   return hash(DOMAIN.purpose, salt, utf8(purpose));
 }

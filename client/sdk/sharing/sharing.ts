@@ -67,14 +67,14 @@ export interface GrantInit extends RecordSelection {
 
 const LISTS = { received: 'requests-to', sent: 'requests-from', about: 'requests-of' } as const;
 
-/** `about`: to see something of this patient, whoever was asked. */
+/** `about`: requests for this patient's records, whoever they were sent to. */
 export type RequestDirection = keyof typeof LISTS;
 
 /** Conditional sharing (SCHEME 5): requests, grants, revocations, and reading what was shared. */
 export class Sharing {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
-  /** When searches under a grant (hex id) were announced last. */
+  /** When a search was last announced, by the grant's hex id. */
   readonly #announced = new Map<string, number>();
   readonly #given: GivenShares;
   readonly #issuer: GrantIssuer;
@@ -335,10 +335,11 @@ export class Sharing {
   }
 
   /**
-   * Says on the ledger that searches under this grant begin, before the first of them and again after an hour: what the
-   * patient sees is that there were some, not how many or what for. Nodes can not tell a search from another read, so
-   * this is the client's word.
-   * @throws ClientError `refused` with the ledger's reason when the grant is over.
+   * Announces on the ledger that searches under this grant are taking place: before the first, and again
+   * after an hour. The patient sees that there were searches, but not how many or for what. Nodes cannot tell
+   * a search from another read, so this relies on the client.
+   *
+   * @throws ClientError `refused` with the ledger's reason if the grant has ended
    */
   async #announceSearch(grantId: Uint8Array, options: CallOptions): Promise<void> {
     const { clock, submission } = this.#connection;

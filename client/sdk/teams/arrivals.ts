@@ -9,7 +9,7 @@ export interface Arrival {
   readonly id: string;
   readonly family: string;
   readonly given: string;
-  /** `YYYY-MM-DD`, less of it, or empty. */
+  /** `YYYY-MM-DD`, `YYYY-MM`, `YYYY` or empty. */
   readonly birthDate: string;
   readonly sex: 'female' | 'male' | 'other' | 'unknown';
   readonly number: string;

@@ -107,7 +107,7 @@ export class BoxUnlocker {
       const secrets = await this.#request(networkKey, batch, options);
       for (const opening of batch) opening.resolve(secrets.get(opening));
     } catch (error) {
-      // One patient who was just discharged must not keep the others shut.
+      // One patient who was just discharged must not block the others.
       if (batch.length > 1 && isLedgerRefusal(error, 'not-in-care'))
         await Promise.all(batch.map((opening) => this.#settle(networkKey, [opening], options)));
       else for (const opening of batch) opening.reject(error);

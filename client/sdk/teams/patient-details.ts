@@ -19,7 +19,7 @@ const DETAILS_BYTES_MAX = 2048;
 export interface PatientDetails {
   readonly family: string;
   readonly given: string;
-  /** `YYYY-MM-DD`, or less of it. */
+  /** `YYYY-MM-DD`, `YYYY-MM` or `YYYY`. */
   readonly birthDate: string;
   readonly number: string;
 }

@@ -130,7 +130,7 @@ export class Roster {
   }
 }
 
-/** One patient whose record is shut, or who was just discharged, must not hold up the others. */
+/** One patient whose record is locked, or who was just discharged, must not hold up the others. */
 function skipPatient(error: unknown): undefined {
   const isOfPatient =
     error instanceof ClientError &&

@@ -1,4 +1,4 @@
-/** How a person stands to a patient who has teams, a card or emergency access. */
+/** A person's access to a patient who has teams, a card or emergency access. */
 import type { Scope } from '#crypto';
 import {
   standing,

@@ -10,7 +10,7 @@ import {
 } from './verify-conversion.ts';
 import { collectShares, type CollectedShares } from './collect-shares.ts';
 
-/** Conversions of one access; a lie names the first item that is false. */
+/** The conversions of one access. For a false answer, `lie` is the index of its first false item. */
 export type ProxyAnswers = CollectedShares<SignedProxyAnswer, SignedProxyAnswer & { readonly lie: number }>;
 
 /** Asks the proxies of a grant to convert what a committed access names; every proof is checked. */

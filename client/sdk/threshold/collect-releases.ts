@@ -21,10 +21,10 @@ import {
 } from '#node/api';
 import { assertThresholdMet, collectShares, type CollectedShares } from './collect-shares.ts';
 
-/** A node that put its name to a release which is none: its box holds a false share, or nothing of use. */
+/** A node that signed an invalid release: its box holds a false share or nothing usable. */
 export interface FalseRelease {
   readonly node: Uint8Array;
-  /** The answer as the node signed it; what is wrong inside shows to the requester alone. */
+  /** The answer as the node signed it. Only the requester can decrypt it and see the fault. */
   readonly answer: Uint8Array;
 }
 
@@ -36,19 +36,21 @@ export type CollectedReleases = CollectedShares<
 export interface ReleaseInit {
   readonly request: ReleaseRequest;
   readonly sharing: EmergencySharing;
-  /** The institutions of its shares, with the keys that sign their answers. */
+  /** The institutions that hold its shares, with the keys that sign their answers. */
   readonly holders: readonly HolderInstitution[];
-  /** The height at which the ledger opened it. */
+  /** The height at which the ledger authorised the release. */
   readonly height: number;
   readonly accessId: Uint8Array;
-  /** What the items of the request stand for, in their order. */
+  /** The capsules for the request's items, in order. */
   readonly capsules: readonly ReleaseCapsule[];
 }
 
 /**
- * Asks the institutions for their parts. Every share is checked against the commitments on the ledger, every partial
- * decryption by its proof.
- * @throws ClientError `not-enough-conversions`; also when the holders shared it again meanwhile: read it again
+ * Collects the institutions' releases. Each share is checked against the commitments on the ledger, and each
+ * partial decryption against its proof.
+ *
+ * @throws ClientError `not-enough-conversions`, also if the deposit was re-shared meanwhile; read it again in
+ * that case
  */
 export async function collectVerifiedReleases(
   connection: Connection,

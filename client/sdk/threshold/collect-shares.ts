@@ -6,9 +6,12 @@ import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { joinedHolders, shareHoldersOf, type HolderInstitution } from './verify-conversion.ts';
 
-/** How often the node is asked: once, and again while an institution that is late or behind may still answer. */
+/**
+ * The maximum number of requests to the node. It is asked again while a slow or lagging institution may still
+ * answer.
+ */
 const ROUNDS_MAX = 4;
-/** Reasons that pass by themselves. */
+/** Refusal codes that are temporary. */
 const TRANSIENT_REASONS = new Set([
   'stale-view',
   'access-unknown',
@@ -19,7 +22,7 @@ const TRANSIENT_REASONS = new Set([
   'busy',
 ]);
 
-/** A grant or deposit, as far as its shares are asked for. */
+/** The fields of a grant or deposit that are needed to request its shares. */
 interface ThresholdSharing {
   readonly threshold: number;
   /** The block since which these holders have their shares. */
@@ -27,7 +30,7 @@ interface ThresholdSharing {
   readonly shares: readonly { readonly node: Uint8Array }[];
 }
 
-/** What a holder put its name to: an answer that holds, or one that does not. */
+/** A holder's signed answer, judged as correct or false. */
 export type JudgedAnswer<Honest, Lie> = { readonly node: Uint8Array } & (
   | { readonly honest: Honest; readonly index: number }
   | { readonly lie: Lie }
@@ -37,22 +40,22 @@ interface ShareQuery<Honest, Lie> {
   readonly path: '/conversions' | '/releases' | '/key-answers';
   readonly json: object;
   readonly shared: ThresholdSharing;
-  /** Undefined for what proves nothing against anybody: the same as no answer. */
+  /** Returns undefined for an answer that proves nothing about anybody, which counts as no answer. */
   judge(answer: Uint8Array): JudgedAnswer<Honest, Lie> | undefined;
 }
 
 export interface CollectedShares<Honest, Lie> {
-  /** As many as the threshold demands, if they could be had, in the order of their share indices. */
+  /** Up to the threshold of correct answers, ordered by share index. */
   readonly honest: readonly Honest[];
-  /** One a node. */
+  /** At most one for each node. */
   readonly lies: readonly Lie[];
   /** Nodes that did not answer, and the last reason that they gave. */
   readonly refusals: readonly { readonly node: string; readonly code: string }[];
 }
 
 /**
- * Asks all who hold shares of a grant or deposit, at once, until as many as it demands have answered honestly: a faulty holder is
- * left out from then on, and whoever was late or behind is asked again in its place.
+ * Asks all holders of a grant's or deposit's shares concurrently, until a threshold has answered correctly. A
+ * faulty holder is excluded from later rounds, and slow or lagging holders are asked again.
  */
 export async function collectShares<Honest, Lie>(
   { api }: Connection,
@@ -63,7 +66,7 @@ export async function collectShares<Honest, Lie>(
   const refusals = new Map<string, string>();
   const honest = () => [...judged.values()].flatMap((one) => ('honest' in one ? [one] : []));
   const isEnough = (): boolean => honest().length >= shared.threshold;
-  /** Neither answered nor refused: the node did not wait for it. */
+  /** A holder that neither answered nor refused counts as timed out, because the node did not wait for it. */
   const mayStillAnswer = (name: string): boolean =>
     !judged.has(name) && TRANSIENT_REASONS.has(refusals.get(name) ?? 'timeout');
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
@@ -101,7 +104,7 @@ export function assertThresholdMet(
   throw new ClientError('not-enough-conversions', facts);
 }
 
-/** Who holds the shares; `joined` are those that the genesis does not name. */
+/** Reads the holders of the shares. `joined` lists those that are not in the genesis. */
 export async function readHolders(
   { genesis, state }: Connection,
   shared: ThresholdSharing,
@@ -113,10 +116,10 @@ export async function readHolders(
 }
 
 /**
- * Asks the holders of now, also when they shared the deposit again while they were asked: shares of before and after do
- * not join.
+ * Asks the current holders, and starts again if they re-shared the deposit meanwhile, because old and new
+ * shares cannot be combined.
  *
- * @param read the deposit as it is now
+ * @param read reads the current deposit
  */
 export async function askCurrentHolders<Ground extends { readonly sharing: ThresholdSharing }, T>(
   first: Ground,

@@ -5,9 +5,9 @@ import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /**
- * Shares a secret among all members, of which `threshold` together (default: the least that the consortium allows) can
- * give it out from then on, and stores what was sealed (SCHEME 7). Gives the body of the transaction that deposits it;
- * when members change, the holders share it again by themselves.
+ * Splits a secret among all members and stores the sealed shares (SCHEME 7). Any `threshold` of them
+ * (default: the consortium's minimum) can release it. Returns the body of the deposit transaction. The
+ * holders re-share it automatically when the members change.
  */
 export async function storeDeposit(
   connection: Connection,

@@ -154,7 +154,9 @@ function collectAnswers(
   );
 }
 
-/** Puts a node's first lie on the ledger. A report that fails must not keep a carer from the record. */
+/**
+ * Reports a node's first false answer on the ledger. A failed report must not keep a carer from the record.
+ */
 async function reportLies(
   { evidence, submission }: Connection,
   { id: request }: KeyRequest,

@@ -18,7 +18,7 @@ import {
 } from '#consensus/ledger';
 import { decodeProxyAnswer, verifyProxyAnswer, type UnverifiedProxyAnswer } from '#node/api';
 
-/** A committed access request with the capsules that it names: what a proxy's answer is judged by. */
+/** A committed access request with its capsules, against which a proxy's answer is checked. */
 export interface ConvertedAccess {
   readonly chainId: Uint8Array;
   readonly grant: Grant;
@@ -27,11 +27,11 @@ export interface ConvertedAccess {
   /** The block that holds it. */
   readonly height: number;
   readonly items: readonly (AccessItem & { readonly E: Uint8Array })[];
-  /** Who holds shares of the grant, with the keys that sign their answers. */
+  /** The holders of the grant's shares, with the keys that sign their answers. */
   readonly holders: readonly HolderInstitution[];
 }
 
-/** An institution as far as its answers are judged. */
+/** The details of an institution that are needed to check its answers. */
 export interface HolderInstitution {
   readonly id: Uint8Array;
   readonly name: string;
@@ -40,20 +40,23 @@ export interface HolderInstitution {
   readonly validatorKey: Uint8Array;
 }
 
-/** An answer, signed by a node that holds a share of the grant, to this very request. */
+/** An answer to this request, signed by a node that holds a share of the grant. */
 export interface SignedProxyAnswer extends UnverifiedProxyAnswer {
   readonly bytes: Uint8Array;
 }
 
 export type ConversionVerdict =
-  /** Every item is converted, and the proof of each holds. */
+  /** Every item is converted with a valid proof. */
   | { readonly kind: 'honest' }
-  /** The node put its name to a conversion that is none; `item` is the first. */
+  /** The node signed a false conversion. `item` is the first one. */
   | { readonly kind: 'false'; readonly item: number }
-  /** Nothing false, but not everything that was asked for. */
+  /** No conversion is false, but some are missing. */
   | { readonly kind: 'incomplete' };
 
-/** The answer if its node, share index, request and signature are right; anything else proves nothing. */
+/**
+ * Returns the answer if its node, share index, request and signature are valid. Any other answer proves
+ * nothing.
+ */
 export function authenticateProxyAnswer(
   backend: Backend,
   access: ConvertedAccess,
@@ -66,7 +69,10 @@ export function authenticateProxyAnswer(
   });
 }
 
-/** An answer to this very request under the name, index and signature of a holder; anything else proves nothing. */
+/**
+ * Returns the answer if it is for this request and has a holder's id, index and signature. Any other answer
+ * proves nothing.
+ */
 export function authenticateHolderAnswer<
   Answer extends { readonly node: Uint8Array; readonly index: number },
 >(
@@ -87,13 +93,16 @@ export function authenticateHolderAnswer<
     const isSound = holder?.index === answer.index && isFor(answer) && isSigned(answer, holder.validatorKey);
     return isSound ? answer : undefined;
   } catch (error) {
-    // A node that relays rubbish: the same as one that did not answer.
+    // A malformed answer counts as no answer.
     if (error instanceof CryptoError) return undefined;
     throw error;
   }
 }
 
-/** Checks the proof of every item (SCHEME 5): a capsule that is not the record's is as false as a wrong point. */
+/**
+ * Checks the proof of every item (SCHEME 5). A capsule that is not the record's makes it false, just as a
+ * wrong point does.
+ */
 export function judgeProxyAnswer(
   backend: Backend,
   access: ConvertedAccess,
@@ -132,12 +141,12 @@ export function isSameAccess(one: ConvertedAccess, other: ConvertedAccess): bool
   return equalBytes(statementOf(one), statementOf(other));
 }
 
-/** A grant or deposit, as far as it names holders. */
+/** The holders of a grant or deposit. */
 interface SharingHolders {
   readonly shares: readonly { readonly node: Uint8Array }[];
 }
 
-/** Holders of a grant's shares that the genesis does not name, in the order of the shares. */
+/** The holders of a grant's shares that are not in the genesis, in share order. */
 export function joinedHolders(genesis: Genesis, grant: SharingHolders): Uint8Array[] {
   return grant.shares
     .map(({ node }) => node)
@@ -145,8 +154,8 @@ export function joinedHolders(genesis: Genesis, grant: SharingHolders): Uint8Arr
 }
 
 /**
- * Every holder of a grant's shares; `get` shows those who joined. Whoever is unknown to both is left out. Each has its
- * newest key among the verified `changes`.
+ * All holders of a grant's shares, from the genesis or, for later members, from `get`. Unknown ones are left
+ * out. Each has its newest key from the verified `changes`.
  */
 export function shareHoldersOf(
   genesis: Genesis,

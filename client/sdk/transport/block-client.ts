@@ -15,18 +15,21 @@ import { ClientError, receiptsSchema, STORE_CONTENT_TYPE, storedSchema } from '#
 import type { CallOptions } from './call-options.ts';
 import type { NodeHttpClient } from './http-client.ts';
 
-/** Bytes of a request, but for one larger block: at 256 kbit/s it is at the node well within the minute that this gives it. */
+/**
+ * The size limit for a request, unless a single block is larger. At 256 kbit/s it arrives well within the
+ * node's one-minute limit.
+ */
 const BATCH_BYTES_MAX = 1024 * 1024;
 /** CBOR around one block of a store request: map heads, the names `codec` and `bytes`, the codec, lengths. */
 const BLOCK_FRAME_BYTES = 48;
 const REQUEST_FRAME_BYTES = 64;
-/** Number of blocks from which on reads are batched; fewer are requested one by one. */
+/** The number of blocks at which reads are batched. Fewer are requested one by one. */
 const BATCH_READ_MIN = 8;
 
 export interface StoredBlock {
   readonly codec: 'raw' | 'dag-cbor';
   readonly bytes: Uint8Array;
-  /** When whoever made the block has hashed it already. */
+  /** The block's CID, if the caller has already computed it. */
   readonly cid?: CID;
 }
 
@@ -34,7 +37,10 @@ export interface BlockReader {
   get(cid: CID, options: CallOptions): Promise<Uint8Array>;
 }
 
-/** Blocks to and from the node. What comes is checked against its own address, so the node can only withhold. */
+/**
+ * Stores and fetches blocks. Each fetched block is checked against its CID, so the node can withhold it but
+ * not alter it.
+ */
 export class BlockClient {
   readonly #api: NodeHttpClient;
   readonly #sha256: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
@@ -59,7 +65,7 @@ export class BlockClient {
     };
   }
 
-  /** Stores blocks, many small ones in one request; the links come back in the order of the blocks. */
+  /** Stores blocks, batching small ones, and returns their links in the same order. */
   async put(blocks: readonly StoredBlock[], options: CallOptions = {}): Promise<CID[]> {
     const links = blocks.map((block) => block.cid ?? linkOf(block.codec, block.bytes));
     let done = 0;
@@ -83,7 +89,7 @@ export class BlockClient {
     return cid;
   }
 
-  /** One block. @throws ClientError `proof-invalid` when the bytes are not those of the link. */
+  /** Fetches one block. @throws ClientError `proof-invalid` if the bytes do not match the link */
   async get(cid: CID, options: CallOptions = {}): Promise<Uint8Array> {
     this.#inFlight += 1;
     this.#isBatching ||= this.#inFlight > BATCH_READ_MIN;

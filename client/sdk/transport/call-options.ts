@@ -1,7 +1,10 @@
 import type { Header } from '#consensus';
 import { ClientError, type ClientFacts } from '#node/api';
 
-/** Long enough for a committed block with one dead proposer, short enough that nobody stares at a blank screen. */
+/**
+ * Long enough to commit a block despite one failed proposer, and short enough that a user is not left
+ * waiting.
+ */
 export const CALL_TIMEOUT_MS = 30_000;
 
 /** The progress of a long call: `done` of `total` units have reached the step `what`. */
@@ -51,12 +54,13 @@ export interface KnownValue {
   readonly head: { readonly height: number; readonly header: Header | null };
 }
 
-/** The slowest line that a request is made for: 128 kbit/s, in bytes a millisecond. */
+/** The slowest supported connection, 128 kbit/s, in bytes per millisecond. */
 const MIN_BYTES_PER_MS = 16;
 
 /**
- * The caller's signal and the time limit in one.
- * @param bytes that go over the line: they take their time beside that of the answer
+ * Combines the caller's signal with the request's timeout.
+ *
+ * @param bytes the size of the transfer, whose duration is added to the timeout
  */
 export function deadline(options: CallOptions, bytes = 0): AbortSignal {
   const limit = AbortSignal.timeout(
@@ -65,12 +69,12 @@ export function deadline(options: CallOptions, bytes = 0): AbortSignal {
   return options.signal ? AbortSignal.any([options.signal, limit]) : limit;
 }
 
-/** Throws `aborted` when the caller has ended the work. */
+/** Throws `aborted` if the caller has aborted the call. */
 export function throwIfAborted(options: CallOptions): void {
   if (options.signal?.aborted) throw new ClientError('aborted');
 }
 
-/** What an aborted or failed fetch means for the caller. `hint` becomes the facts of `unreachable`. */
+/** Converts an aborted or failed fetch to a ClientError. `hint` becomes the facts of `unreachable`. */
 export function toNetworkError(
   cause: unknown,
   options: CallOptions,

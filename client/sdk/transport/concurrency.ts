@@ -1,7 +1,7 @@
-/** Requests that one long work keeps under way at a time: enough to hide the round trip, few enough to be polite. */
+/** Concurrent requests for one long job: enough to hide the round trip without overloading the node. */
 export const REQUESTS_CONCURRENT = 6;
 
-/** Maps in order with at most `limit` calls under way; the first failure ends it. */
+/** Maps the items in order, with at most `limit` calls in flight. It stops at the first failure. */
 export async function mapConcurrently<T, R>(
   items: readonly T[],
   map: (item: T, index: number) => Promise<R>,

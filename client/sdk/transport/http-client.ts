@@ -12,7 +12,7 @@ import { withRetry } from './retry.ts';
 
 /** Largest JSON answer that is read: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
 export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
-/** How long a call waits for its turn at a node that takes no more requests just now. */
+/** How long a call waits for a node that is rate-limiting it. */
 const RATE_LIMIT_WAIT_MS_MAX = 60_000;
 const ERROR_BYTES_MAX = 64 * 1024;
 const REQUEST_TIMEOUT = 408;
@@ -28,11 +28,14 @@ interface ApiRequest {
   readonly path: string;
   readonly json?: unknown;
   readonly body?: { readonly type: string; readonly bytes: Uint8Array };
-  /** Bytes that the answer may have, where they are many. */
+  /** The expected maximum size of a large response, which extends the timeout. */
   readonly lineBytes?: number;
 }
 
-/** HTTP to one node: limits, time-outs, the session token and the shape of answers. Verifies nothing. */
+/**
+ * The HTTP client for one node. It handles size limits, timeouts, the session token and response schemas, but
+ * no proofs.
+ */
 export class NodeHttpClient {
   readonly #base: string;
   readonly #fetch: typeof fetch;
@@ -76,7 +79,7 @@ export class NodeHttpClient {
     return this.json({ method: 'POST', path, json }, schema, options, use);
   }
 
-  /** A JSON answer in the given shape. @throws ClientError */
+  /** Sends a request and validates the JSON response against a schema. @throws ClientError */
   async json<T>(
     request: ApiRequest,
     schema: z.ZodMiniType<T>,
@@ -99,7 +102,7 @@ export class NodeHttpClient {
       if (options.patienceMs === undefined) return await send();
     } catch (error) {
       if (use !== 'renewing' || !isRateLimited(error)) throw error;
-      // Many records are more requests than a node takes at once: it says when to go on.
+      // Many records can exceed the node's rate limit. Its response says when to retry.
       const { onProgress: _, ...quiet } = options;
       return await withRetry({ ...quiet, patienceMs: RATE_LIMIT_WAIT_MS_MAX }, send, isRateLimited);
     }
@@ -149,7 +152,8 @@ export class NodeHttpClient {
       const whole = body === undefined ? init : { ...init, body: body as BodyInit };
       let response = await this.#fetch(url, whole).catch(async (error: unknown) => {
         if (!isClosedConnection(error)) throw error;
-        // After a turn in which this side hears of every other connection that was ended meanwhile.
+        // Wait one turn of the event loop, so that the runtime notices any other connections that were closed
+        // meanwhile.
         await new Promise((resolve) => setTimeout(resolve));
         return await this.#fetch(url, whole);
       });
@@ -169,8 +173,9 @@ export class NodeHttpClient {
 }
 
 /**
- * A node ends connections on which nothing came for seconds. Who was busy that long, with keys or with other work on the
- * machine, has not heard of it and sends into a closed one: browsers then send again by themselves, Node does not.
+ * A node closes connections that are idle for some seconds. A client that was busy for that long, for example
+ * with key derivation, has not noticed and sends on a closed one. Browsers retry automatically, but Node does
+ * not.
  */
 const isClosedConnection = (error: unknown): boolean =>
   error instanceof TypeError &&
@@ -214,7 +219,7 @@ async function toApiError(response: Response): Promise<ClientError> {
   }
 }
 
-/** Reads no further than the bound, whatever the node claims about the length. */
+/** Reads at most `bytesMax` bytes, whatever length the node claims. */
 async function readBounded(response: Response, bytesMax: number): Promise<Uint8Array> {
   if (!response.body) return new Uint8Array();
   const parts: Uint8Array[] = [];

@@ -10,8 +10,8 @@ interface PendingBatch<T> {
 }
 
 /**
- * Makes one question of all that is asked in one moment: a doctor's list looks up the same few things of each of hundreds of
- * patients, and a question for each costs more than its answer.
+ * Combines concurrent reads into one request. A doctor's list looks up the same few entries for hundreds of
+ * patients, and a request for each would cost more than its response.
  */
 export class ReadBatcher<T> {
   readonly #ask: (names: ReadonlySet<string>, options: CallOptions) => Promise<T>;
@@ -23,7 +23,7 @@ export class ReadBatcher<T> {
     this.#ask = ask;
   }
 
-  /** An answer that covers these names, and those of others. */
+  /** Returns a response that covers these names, and possibly those of other callers. */
   async read(wanted: Iterable<string>, options: CallOptions): Promise<T> {
     const known = this.#open.find((one) => hasSameOptions(one.options, options));
     const names = known?.names ?? new Set<string>();
@@ -35,7 +35,7 @@ export class ReadBatcher<T> {
   }
 
   async #send(names: Set<string>, options: CallOptions): Promise<T> {
-    // Until everybody who goes on in this moment has asked.
+    // Let the other callers in this turn of the event loop add their names.
     await new Promise((resolve) => setTimeout(resolve));
     while (this.#inFlight >= BATCHES_IN_FLIGHT_MAX)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
@@ -50,7 +50,10 @@ export class ReadBatcher<T> {
   }
 }
 
-/** Who gives up, and when, must be the same for all who wait for one answer; who is patient asks alone. */
+/**
+ * Callers can share a request only if they have the same signal and timeout. A caller that retries is never
+ * batched.
+ */
 const hasSameOptions = (one: CallOptions, other: CallOptions): boolean =>
   one.signal === other.signal &&
   one.timeoutMs === other.timeoutMs &&

@@ -4,7 +4,7 @@ import type { CallOptions } from './call-options.ts';
 const BACKOFF_MS_FIRST = 250;
 const BACKOFF_MS_MAX = 5_000;
 
-/** Refusals of a node that are about this moment, not about the request. */
+/** Refusal codes that reflect the node's current condition and not a fault in the request. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'rate-limited',
   'no-quorum',
@@ -16,7 +16,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'sessions-full',
 ]);
 
-/** Whether waiting can help: the node is away, busy, or alone. */
+/** Whether a retry can help: the node is unreachable, busy or cut off from the others. */
 export function isTransientError(error: unknown): boolean {
   if (!(error instanceof ClientError)) return false;
   if (error.code === 'unreachable' || error.code === 'timed-out') return true;
@@ -24,8 +24,9 @@ export function isTransientError(error: unknown): boolean {
 }
 
 /**
- * Does it again, with growing pauses, as long as it fails in a way that passes, and `options.patienceMs` lasts.
- * @throws what it threw last; ClientError `aborted`
+ * Retries with exponential backoff while the error is transient, for up to `options.patienceMs`.
+ *
+ * @throws the last error; ClientError `aborted`
  */
 export async function withRetry<T>(
   options: CallOptions,

@@ -8,7 +8,7 @@ export interface SignInOptions extends CallOptions {
   readonly toObject?: boolean;
 }
 
-/** Challenges are short; a longer one could be something else that we would sign. */
+/** Challenges are short. A longer one could trick this client into signing something else. */
 const CHALLENGE_BYTES_MAX = 64;
 
 /** The session of one person at one node; the token stays in memory. */
