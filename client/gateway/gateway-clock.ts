@@ -1,25 +1,28 @@
-/** The ledger's time is this far ahead at most of a clock that is right. */
+/** The most that a correct clock can be behind the ledger's time. */
 const BEHIND_MS_MAX = 2 * 60_000;
-/** A block that was just committed is this old at most. */
+/** The maximum age of a block that has just been committed. */
 const AHEAD_MS_MAX = 10 * 60_000;
 
 export interface ClockSources {
   /** The machine's clock, Unix milliseconds; may be wrong and may jump. */
   wall(): number;
-  /** Milliseconds since some moment; never goes back. */
+  /** Monotonic time in milliseconds. */
   monotonic(): number;
 }
 
 /**
- * The time by which readings are judged. Runs on the monotonic clock from where it began, so that a jump of the
- * machine's clock moves nothing, and is set right by the times that institutions have agreed on.
+ * The clock against which readings' times are checked. It advances with the monotonic clock, so a jump of the
+ * machine's clock has no effect, and it is corrected by the times of committed blocks.
  */
 export class GatewayClock {
   readonly #sources: ClockSources;
   #base: number;
   #since: number;
 
-  /** @param floorMs the latest time that an earlier run of this gateway has seen: a clock that lost its battery starts there */
+  /**
+   * @param floorMs the latest time that an earlier run saw; a machine whose clock has been reset starts from
+   * there
+   */
   constructor(sources: ClockSources, floorMs: number) {
     this.#sources = sources;
     this.#base = Math.max(sources.wall(), floorMs);
@@ -31,8 +34,9 @@ export class GatewayClock {
   }
 
   /**
-   * Compares with the time of a block.
-   * @param isFresh the block was committed just now, so that being ahead of it means being wrong
+   * Corrects the clock by a block's time.
+   *
+   * @param isFresh the block has just been committed, so a clock that is far ahead of it is wrong
    */
   observe(ledgerMs: number, isFresh: boolean): void {
     const [now, wall] = [this.now(), this.#sources.wall()];

@@ -1,48 +1,51 @@
-/** Every code with which the gateway refuses or fails; docs/ERRORS.md has a line for each. */
+/** The gateway's error codes. docs/ERRORS.md describes each. */
 export const GATEWAY_ERROR_CODES = [
-  /** The secret or the authentication code of a message is wrong: somebody else made it. */
+  /** The message's secret or authentication code is wrong. */
   'forged',
   /** No enrolment of this gateway has this name, or it was withdrawn. */
   'source-unknown',
   /** The message names another patient than the one whose lane its source writes to. */
   'other-patient',
-  /** A source sends more than one may; the fact `retryMs` says when to go on. */
+  /** The source has exceeded its rate limit. The fact `retryMs` says when to retry. */
   'too-fast',
-  /** The queue is more than half full, and this source has its equal share of it. */
+  /** The queue is more than half full, and this source has used its equal share. */
   'share-full',
-  /** A message is larger than the gateway takes, or holds more readings. */
+  /** The message has too many bytes or too many readings. */
   'message-too-large',
-  /** A message has not the shape of readings. */
+  /** The message is not a valid list of readings. */
   'message-malformed',
   /** A code that the gateway has no unit and bounds for. */
   'code-unknown',
   /** The unit of a reading is not that of its code. */
   'unit-mismatch',
-  /** The counter was used: the readings are here already. The fact `next` says where to go on. */
+  /**
+   * The counter was already used, so the readings are stored. The fact `next` is the counter to continue
+   * with.
+   */
   'replayed',
-  /** Counters within a message do not rise. */
+  /** The counters within a message do not increase. */
   'out-of-order',
-  /** More sources than a gateway keeps counters for. */
+  /** The gateway has reached its limit of sources or enrolments. */
   'sources-full',
-  /** The queue on disk has reached its bound; the device keeps what it has and tries later. */
+  /** The queue on disk is full. The device should keep its readings and retry later. */
   'queue-full',
   /** The queue cannot be written; nothing was accepted. */
   'queue-failed',
   /** Another process uses this directory. */
   'already-running',
-  /** The directory holds no enrolled gateway, or one already. */
+  /** The directory has no such enrolment, or already has it. */
   'not-enrolled',
   'already-enrolled',
-  /** The enrolment code is for another network than the node shows. */
+  /** The enrolment code is for a different network than the node's. */
   'other-network',
-  /** What was read from the disk does not open: another key, or a damaged file. */
+  /** Data on disk cannot be decrypted, because the key is wrong or the file is damaged. */
   'disk-damaged',
   /** Readings or the gateway's session would cross a network in the clear. */
   'transport-insecure',
 ] as const;
 export type GatewayErrorCode = (typeof GATEWAY_ERROR_CODES)[number];
 
-/** The one error class of the gateway. Facts are counters, bounds and ids: never values. */
+/** The gateway's error class. Facts hold counters, limits and ids, never measured values. */
 export class GatewayError extends Error {
   override readonly name = 'GatewayError';
   readonly code: GatewayErrorCode;

@@ -22,29 +22,33 @@ import type { QueuedObject } from './queue/queue.ts';
 import { enrolmentOfLane, QUEUE_FILE, QueueDatabase } from './queue/database.ts';
 import { RoundRobin } from './upload/round-robin.ts';
 
-/** Soon enough for a doctor who looks at a patient. */
+/** The time between segments while a doctor is viewing the patient. */
 export const SEGMENT_MS_DEFAULT = 2 * 60_000;
-/** While nobody looks: with its object a day of a stream costs the ledger four keys and less than 5 kB. */
+/**
+ * The time between segments while nobody is. With its day object, a day of one stream costs the ledger four
+ * keys and under 5 kB.
+ */
 export const QUIET_MS_DEFAULT = 6 * 60 * 60_000;
 const TICK_MS = 1_000;
-/** Between the first questions of the lanes: each signs in, and a node takes so many from one address. */
+/** Staggers the lanes' first requests, because each signs in and a node limits sign-ins per address. */
 const SIGN_IN_MS = 100;
 export const GRACE_MS_DEFAULT = 60 * 60_000;
 const UPKEEP_MS = 15_000;
 /**
- * Numbers below are of gateways whose broker knows them by a name of 24 characters; a strict broker takes 23 letters and
- * digits (MQTT 3.1.1, 3.1.3.1), and what it keeps for a name is lost when that changes.
+ * Client numbers below this belong to gateways with an older, 24-character MQTT client id. A strict broker
+ * accepts only 23 letters and digits (MQTT 3.1.1, 3.1.3.1), but changing an id would lose the messages that
+ * the broker keeps for it.
  */
 const CLIENTS_OLD = 2 ** 47;
-/** How soon a new enrolment, and the end of one, is seen. */
+/** The interval between checks for new and withdrawn enrolments. */
 const ENROLMENT_SCAN_MS = 2_000;
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 60_000;
 
 export interface GatewayInit {
-  /** Of one network; the first one's directory of the gateway holds the queue. */
+  /** All must be on one network. The queue is in the first one's `gatewayDirectory`. */
   readonly enrolments: readonly GatewayEnrolment[];
-  /** Enrolments that are there and did not open: what the queue has of them is kept. */
+  /** Enrolments that exist but failed to open. Their queued readings are kept. */
   readonly leftOut?: readonly string[];
   readonly backend: Backend;
   /** Port for HTTP on loopback; 0 for any. */
@@ -62,30 +66,33 @@ export interface GatewayInit {
   readonly clock?: ClockSources;
   readonly fetch?: typeof fetch;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
-  /** Opens an enrolment that comes while the gateway runs; without it, what comes waits for the next run. */
+  /**
+   * Opens an enrolment that is added while the gateway runs. Without it, new enrolments wait for the next
+   * run.
+   */
   readonly open?: (name: string) => Promise<GatewayEnrolment>;
-  /** Enrolments that are served at the same time. */
+  /** The maximum number of enrolments served at a time. */
   readonly enrolmentsMax?: number;
   readonly onEnrolment?: (event: EnrolmentEvent) => void;
-  /** Told of every failure to write or send, and of the enrolment that it concerns; the work is tried again. */
+  /** Called for every failure to write or send, with the enrolment concerned. The work is retried. */
   readonly onFailure?: (error: unknown, enrolment: string | null) => void;
 }
 
-/** What becomes of an enrolment while the gateway runs. */
+/** A change of an enrolment's state while the gateway runs. */
 export type EnrolmentEvent = { readonly enrolment: string } & (
   | { readonly kind: 'taken-up' }
   | { readonly kind: 'left-out'; readonly error: unknown }
-  /** It takes nothing more; so many readings are to be sent before its keys are destroyed. */
+  /** It accepts no more readings. `readings` must be sent before its keys are destroyed. */
   | { readonly kind: 'withdrawn'; readonly readings: number }
-  /** It is forgotten. What it had not sent, nobody can send any more. */
+  /** It is removed, and its `givenUp` unsent readings are lost. */
   | { readonly kind: 'ended'; readonly givenUp: number }
-  /** The network was restored from backups, and so many readings are sent again. */
+  /** The network was restored from backups, and `readings` readings are sent again. */
   | { readonly kind: 'network-restarted'; readonly readings: number }
 );
 
-/** Of one enrolment, or of all together. */
+/** The status of one enrolment, or of all together. */
 export interface GatewayStatus {
-  /** Messages on disk that are in no segment yet. */
+  /** Messages on disk that are not in a segment yet. */
   readonly messages: number;
   /** Objects that the ledger does not have yet. */
   readonly waiting: number;
@@ -98,7 +105,7 @@ export interface GatewayStatus {
   readonly timeMs: number;
 }
 
-/** A gateway: one intake, one queue and one line of senders for the lanes of all its enrolments. */
+/** A gateway. All its enrolments' lanes share one intake, one queue file and one upload scheduler. */
 export class Gateway {
   readonly #file: QueueDatabase;
   readonly #clock: GatewayClock;
@@ -113,7 +120,7 @@ export class Gateway {
   readonly #directory: string;
   readonly #laneOf: (enrolment: GatewayEnrolment) => GatewayLane;
   readonly #watch: EnrolmentWatcher | undefined;
-  /** Lanes of which it was said that they are withdrawn. */
+  /** The lanes whose withdrawal has been reported. */
   readonly #withdrawn = new Set<GatewayLane>();
   readonly #ended = new AbortController();
   readonly #timers: NodeJS.Timeout[] = [];
@@ -194,7 +201,10 @@ export class Gateway {
     });
   }
 
-  /** Under which a broker keeps messages while this gateway is away, whichever enrolments come and go. */
+  /**
+   * The MQTT client id, under which a broker keeps messages while this gateway is offline. It is independent
+   * of the enrolments.
+   */
   #clientId(): string {
     const known = this.#file.number('client') ?? CLIENTS_OLD + randomInt(CLIENTS_OLD);
     this.#file.setNumber('client', known);
@@ -206,7 +216,7 @@ export class Gateway {
   async start(): Promise<number> {
     const port = await this.#http.start();
     this.#mqtt?.start();
-    // What an earlier run took in has waited long enough.
+    // Send the readings from an earlier run without further delay.
     this.segment();
     const { signal } = this.#ended;
     for (const [i, lane] of [...this.#lanes.values()].entries())
@@ -219,7 +229,7 @@ export class Gateway {
     return port;
   }
 
-  /** Stops taking and sending; what is on the disk stays there for the next run. */
+  /** Stops accepting and sending. The queue stays on disk for the next run. */
   async stop(): Promise<void> {
     for (const timer of [...this.#timers, ...this.#retries.values()]) clearTimeout(timer);
     this.#ended.abort();
@@ -232,13 +242,13 @@ export class Gateway {
     this.#file.close();
   }
 
-  /** Puts what has come into segments now, and sends them. */
+  /** Puts all received readings into segments now, and sends them. */
   segment(): void {
     this.#intake.flush();
     this.#each((lane) => lane.segment(this.#clock.now()));
   }
 
-  /** The same for the patients for whom it is time. */
+  /** Like `segment`, for only the lanes that are due. */
   segmentDue(): void {
     const due = [...this.#lanes.values()].filter(({ isDue }) => isDue);
     this.#each((lane) => {
@@ -280,7 +290,7 @@ export class Gateway {
     };
   }
 
-  /** One lane's failure is its own. */
+  /** Runs `work` for each lane. A failure in one lane does not affect the others. */
   #each(work: (lane: GatewayLane) => void, lanes: Iterable<GatewayLane> = this.#lanes.values()): void {
     for (const lane of lanes) {
       this.#try(lane, work);
@@ -310,7 +320,7 @@ export class Gateway {
     this.#failure = null;
   }
 
-  /** Takes up enrolments that are new, and ends those that are withdrawn and may end. */
+  /** Picks up new enrolments, and ends the withdrawn ones that are ready to end. */
   async scanEnrolments(): Promise<void> {
     if (this.#ended.signal.aborted) return;
     try {
@@ -322,12 +332,12 @@ export class Gateway {
     }
   }
 
-  /** Enrolments that are there and are not served. */
+  /** The enrolments that exist on disk but are not served. */
   get leftOut(): readonly string[] {
     return this.#watch?.leftOut ?? [];
   }
 
-  /** Ends a lane that was withdrawn, when it has sent what it had or is to give that up. */
+  /** Ends a withdrawn lane once its queue is sent, or at once with `give-up`. */
   #end(lane: GatewayLane): void {
     const { name, queue, withdrawal, hasFiles } = lane;
     if (!this.#withdrawn.has(lane)) {
@@ -343,13 +353,16 @@ export class Gateway {
     this.#retries.delete(lane);
     this.#withdrawn.delete(lane);
     this.#lanes.delete(name);
-    // The rows go first: what ends here in between ends again at the next start.
+    // Delete the rows first. If the process stops in between, the next start finishes the removal.
     const givenUp = this.#file.giveUp(queue.lane);
     if (hasFiles) removeEnrolment(this.#directory, name);
     this.#onEnrolment({ kind: 'ended', enrolment: name, givenUp });
   }
 
-  /** One that does not open can send nothing: it ends when it has nothing to send, or is to give that up. */
+  /**
+   * An enrolment that fails to open cannot send, so a withdrawal ends it only if its queue is empty, or with
+   * `give-up`.
+   */
   #endUnopened(name: string): void {
     const withdrawal = readWithdrawalMode(enrolmentDirectory(this.#directory, name));
     const lanes = this.#file.lanes().filter((lane) => enrolmentOfLane(lane) === name);
@@ -360,7 +373,10 @@ export class Gateway {
     this.#onEnrolment({ kind: 'ended', enrolment: name, givenUp });
   }
 
-  /** Rows of lanes whose keys were removed while the gateway was down: nobody can open them any more, and that is said. */
+  /**
+   * Deletes and reports the rows of lanes whose keys were removed while the gateway was down. They can no
+   * longer be decrypted.
+   */
   #dropKeyless(leftOut: readonly string[]): void {
     const kept = new Set([...this.#lanes.values()].map(({ queue }) => queue.lane));
     for (const lane of this.#file.lanes()) {
@@ -395,7 +411,7 @@ export class Gateway {
   }
 }
 
-/** Twice as long after every failure, up to a minute, and never all gateways at once. */
+/** Exponential backoff up to a minute, with jitter so that gateways do not all retry at once. */
 function retryMs(failures: number): number {
   const longest = Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** Math.min(failures, 16));
   return longest / 2 + ((randomBytes(1)[0] ?? 0) / 255) * (longest / 2);

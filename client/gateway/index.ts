@@ -1,4 +1,7 @@
-/** A device gateway for one patient or a ward. A process of its own that writes into lanes of its own and reads nothing. */
+/**
+ * A device gateway for one patient or a ward. It runs as a separate process, writes to its own lanes, and
+ * reads no records.
+ */
 export { DiskCipher } from './queue/disk-encryption.ts';
 export { Gateway, type EnrolmentEvent, type GatewayInit } from './gateway.ts';
 export { GatewayClock } from './gateway-clock.ts';

@@ -17,10 +17,10 @@ import { RunThrottle, urgentPeaks } from './upload/urgent-screen.ts';
 import { SourceEpochs } from './intake/source-epochs.ts';
 import { SourceSecrets } from './intake/source-secrets.ts';
 
-/** Between two questions whether somebody looks: while the node waits with its answer, after it said yes, and else. */
+/** The interval between polls for a viewer of the patient: normally, and after the node has reported one. */
 const VIEWER_POLL_MS = 15_000;
 const WATCHED_MS = 60_000;
-/** Between two looks at the patient's limits while nothing is sent. */
+/** The interval between checks of the patient's limits while nothing is sent. */
 const LIMITS_POLL_MS = 60_000;
 
 export interface GatewayLaneInit extends FlushPolicyInit {
@@ -28,7 +28,7 @@ export interface GatewayLaneInit extends FlushPolicyInit {
   readonly backend: Backend;
   readonly file: QueueDatabase;
   readonly clock: GatewayClock;
-  /** Milliseconds; never goes back. */
+  /** Monotonic time in milliseconds. */
   readonly monotonic: () => number;
   readonly graceMs: number;
   readonly localCodes?: LocalCodes | undefined;
@@ -39,17 +39,17 @@ export interface GatewayLaneInit extends FlushPolicyInit {
 }
 
 /**
- * One enrolment of a gateway: one patient, and keys, kits, secrets of sources, rows of the queue and failures of its
- * own. What happens to one lane happens to no other.
+ * One enrolment of a gateway, for one patient. It has its own keys, kits, source secrets, queue rows and
+ * failures, so nothing that happens to one lane affects another.
  */
 export class GatewayLane {
   readonly name: string;
-  /** Hex. */
+  /** The patient's id in hex. */
   readonly patient: string;
   readonly queue: EnrolmentQueue;
   readonly secrets: SourceSecrets;
   readonly refusals: Record<string, number> = {};
-  /** Failures to send, one after the other. */
+  /** The number of consecutive failures to send. */
   failures = 0;
   failure: string | null = null;
   readonly #directory: string;
@@ -91,7 +91,7 @@ export class GatewayLane {
     const epochs = new SourceEpochs(enrolment.directory, enrolment.keys.root);
     this.secrets = new SourceSecrets(enrolment.keys.root, (source) => epochs.epochOf(source));
     const { queue } = this;
-    // Not all gateways in the same minute.
+    // Jitter, so that gateways do not all compact in the same minute.
     const graceMs = Math.round(init.graceMs * (1 + (enrolment.keys.id[0] ?? 0) / 256));
     this.#segmenter = new Segmenter({ queue, random: (length) => backend.random(length), graceMs });
     this.#sender = new QueueUploader({
@@ -108,27 +108,29 @@ export class GatewayLane {
     });
   }
 
-  /** False from the moment the enrolment is withdrawn: nothing is taken any more, and what was taken still goes out. */
+  /**
+   * False once the enrolment is withdrawn. It then accepts no more readings, but still sends the queued ones.
+   */
   get isOpen(): boolean {
     return this.hasFiles && this.withdrawal === null;
   }
 
-  /** How it was withdrawn; null also when its files are simply gone. */
+  /** The mode of its withdrawal. Null if it is not withdrawn, or if its files are gone. */
   get withdrawal(): WithdrawalMode | null {
     return this.hasFiles ? readWithdrawalMode(this.#directory) : null;
   }
 
-  /** False when its files are gone, or are another enrolment's by now. */
+  /** False if its files are gone or now belong to another enrolment. */
   get hasFiles(): boolean {
     return this.#fingerprint.isSame();
   }
 
-  /** Nothing of it waits. */
+  /** Whether the lane has nothing left to send. */
   get isEmpty(): boolean {
     return this.queue.intakeRows === 0 && this.queue.waitingObjects === 0;
   }
 
-  /** Whether what has come is to be sealed now, see `FlushPolicy`. */
+  /** Whether the received readings should be sealed now; see `FlushPolicy`. */
   get isDue(): boolean {
     return this.#flushPolicy.isDue(this.#monotonic());
   }
@@ -141,7 +143,10 @@ export class GatewayLane {
     if (peaks.length > 0) this.#flushPolicy.hurry();
   };
 
-  /** When the limits have changed, what waits goes out: it was judged by the old ones. */
+  /**
+   * If the limits have changed, the waiting readings are sent at once, because they were screened against the
+   * old ones.
+   */
   async #fetchLimits(signal: AbortSignal): Promise<WriterLimits> {
     const limits = await this.#client.alerts.writerLimits(fromHex(this.patient), { signal });
     const textOf = (one: WriterLimits): string => JSON.stringify([one.limits, one.birthDate]);
@@ -154,14 +159,17 @@ export class GatewayLane {
     this.#flushPolicy.flush(this.#monotonic(), () => this.#segmenter.cut(nowMs));
   }
 
-  /** What still waits of a day that is over goes into its object, and into no segment. */
+  /**
+   * Readings of a finished day that are still unsent go into its day object instead of being sent as a
+   * segment.
+   */
   compact(nowMs: number): void {
     if (!this.#segmenter.hasDue(nowMs)) return;
     this.segment(nowMs);
     this.#segmenter.compact(nowMs);
   }
 
-  /** Asks the node whether somebody looks at the patient, and for her limits, for as long as this lane is served. */
+  /** Polls the node for viewers of the patient, and for her limits, for as long as this lane is served. */
   async pollViewers(signal: AbortSignal, afterMs = 0): Promise<void> {
     await delay(afterMs, undefined, { signal }).catch(() => undefined);
     let limitsMs = Number.NEGATIVE_INFINITY;
@@ -172,7 +180,7 @@ export class GatewayLane {
         const limits = await this.#fetchLimits(signal).catch(() => undefined);
         if (limits !== undefined) limitsMs = askedMs;
       }
-      // In doubt somebody looks.
+      // On a failure, assume that somebody is viewing.
       const isWatched = await this.#client.records.isWatched({ signal }).catch(() => true);
       this.#flushPolicy.isWatched = isWatched;
       const pauseMs = isWatched ? WATCHED_MS : Math.max(0, VIEWER_POLL_MS - (this.#monotonic() - askedMs));
@@ -180,7 +188,7 @@ export class GatewayLane {
     }
   }
 
-  /** Within a transaction. */
+  /** Saves the verified height, term and members. Call it within a transaction. */
   remember(): void {
     const { chainId, vault } = this.#client;
     this.queue.setNumber('height', vault.newestHeight);

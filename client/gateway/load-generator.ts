@@ -5,7 +5,7 @@ import { simulateSource } from './simulated-source.ts';
 
 const RETRY_MS = 250;
 const REQUEST_TIMEOUT_MS = 10_000;
-/** A whole run is given up when the gateway is away for this long. */
+/** The run is abandoned if the gateway is unreachable for this long. */
 const AWAY_MS_MAX = 5 * 60_000;
 
 const answerSchema = z.object({ accepted: z.number(), flagged: z.number(), next: z.number() });
@@ -17,7 +17,7 @@ export interface GatewayLoadInit {
   /** Origin of the gateway. */
   readonly url: string;
   readonly secretOf: (source: string) => string;
-  /** By which the gateway knows a source; its name alone unless told otherwise. */
+  /** The address of a source at the gateway. Default: its name. */
   readonly addressOf?: (source: string) => string;
   readonly wearables: number;
   readonly hz: number;
@@ -29,14 +29,14 @@ export interface GatewayLoadInit {
 
 export interface GatewayLoadReport {
   readonly sent: number;
-  /** Readings whose acceptance the gateway confirmed, in whatever answer. */
+  /** Readings that the gateway confirmed, by an acknowledgement or as a replay. */
   readonly accepted: number;
   readonly flagged: number;
   /** Messages that had to be sent again. */
   readonly retries: number;
   readonly refusals: Readonly<Record<string, number>>;
   readonly seconds: number;
-  /** From sending a message to its answer. */
+  /** The latency from sending a message to its response. */
   readonly answerMs: { readonly p50: number; readonly p95: number };
 }
 
@@ -53,8 +53,8 @@ export const simulatedSourceName = (index: number): string =>
   `wearable-${String(index + 1).padStart(3, '0')}`;
 
 /**
- * Wearables that send in real time, each a message a second at a moment of its own. One whose gateway is away keeps
- * its readings and sends them when it is back, as a device does.
+ * Simulates wearables in real time. Each sends one message a second, at its own offset. While the gateway is
+ * unreachable a wearable buffers its readings and sends them later, as a real device does.
  */
 export async function runGatewayLoad(init: GatewayLoadInit): Promise<GatewayLoadReport> {
   const tally: Tally = { sent: 0, accepted: 0, flagged: 0, retries: 0, refusals: {}, answerMs: [] };
@@ -115,7 +115,7 @@ async function sendOnce(
     const { code, facts } = refusalSchema.parse(json).error;
     tally.refusals[code] = (tally.refusals[code] ?? 0) + 1;
     const next = facts?.next;
-    // The answer to an earlier sending was lost: what is below `next` is there.
+    // An earlier response was lost, and the readings below `next` are stored.
     if (code !== 'replayed' || next === undefined) return kept;
     const left = kept.filter(({ n }) => n >= next);
     tally.accepted += kept.length - left.length;

@@ -1,7 +1,7 @@
 import { seededRandom, simulateWearable, type VitalSignsObservation } from '#client/clinical';
 import type { DeviceReading } from './intake/device-reading.ts';
 
-/** Chance in a second that the sensor loses contact, and for how long it does. */
+/** The chance per second that the sensor loses contact, and the longest such gap. */
 const GAP_CHANCE = 0.002;
 const GAP_SECONDS_MAX = 30;
 /** Chance that a reading is an artefact: a finger that moved, a strap that slipped. */
@@ -15,9 +15,9 @@ export interface SimulatedMessage {
 }
 
 /**
- * What a wearable sends: a message a second with the day curves of `simulateWearable`, gaps where the sensor has no
- * contact, and artefacts that no body has. Same seed and start, same messages. Counters begin at the start time, so
- * that a later run goes on above an earlier one.
+ * Simulates a wearable: one message a second with the daily curves of `simulateWearable`, gaps where the
+ * sensor loses contact, and impossible values as artefacts. The same seed and start give the same messages.
+ * Counters begin at the start time, so that a later run continues above an earlier one.
  */
 export function* simulateSource(init: {
   readonly seed: number;

@@ -48,17 +48,17 @@ const enrolmentFileSchema = z.strictObject({
   nodeId: hex32,
   nodeUrl: z.url(),
   genesis: z.string().regex(/^[A-Za-z0-9_-]*$/),
-  /** Checked by who opens it. */
+  /** Validated by `openVault`. */
   vault: z.unknown(),
 });
 
-/** What an enrolled gateway is. */
+/** One opened enrolment of a gateway. */
 export interface GatewayEnrolment {
   /** The enrolment's name at this gateway. */
   readonly name: string;
-  /** Where its own files are. */
+  /** The directory of the enrolment's own files. */
   readonly directory: string;
-  /** Of the gateway: where the queue of all enrolments is. */
+  /** The gateway's directory, which holds the queue of all enrolments. */
   readonly gatewayDirectory: string;
   readonly patient: Uint8Array;
   readonly nodeId: string;
@@ -72,17 +72,20 @@ export interface GatewayEnrolment {
 
 interface EnrolmentOptions {
   readonly backend: Backend;
-  /** Of the gateway. */
+  /** The gateway's directory. */
   readonly directory: string;
   readonly passphrase: string;
-  /** Of the enrolment; the first needs none. */
+  /** The enrolment's name. The first enrolment needs none. */
   readonly name?: string;
 }
 
 /**
- * Makes a gateway's keys for a patient's code and writes its enrolment file. The root key never leaves the gateway.
- * @returns the answer that goes back to the patient's client
- * @throws GatewayError `already-enrolled`, `transport-insecure`, `other-network`, ClientError `input-invalid` for a bad or expired code
+ * Creates a gateway's keys for a patient's enrolment code, and writes the enrolment file. The root key never
+ * leaves the gateway.
+ *
+ * @returns the answer to give to the patient's client
+ * @throws GatewayError `already-enrolled`, `transport-insecure`, `other-network`, ClientError `input-invalid`
+ * for a bad or expired code
  */
 export async function enrolGateway(
   init: EnrolmentOptions & { readonly code: string; readonly nowMs: number; readonly fetch?: typeof fetch },
@@ -112,7 +115,8 @@ export async function enrolGateway(
     vault: await sealVault(backend, { keys, vault: emptyVault(), passphrase }),
   };
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  // A gateway that runs looks for new files: it finds a whole one or none, and none is written over.
+  // A running gateway watches for new files. Linking a finished draft is atomic, and never overwrites an
+  // existing file.
   const draft = `${file}.${toHex(backend.random(8))}`;
   try {
     writeFileSync(draft, `${JSON.stringify(contents)}\n`, { mode: 0o600, flag: 'wx', flush: true });
@@ -153,7 +157,7 @@ export async function openGatewayEnrolment(
   };
 }
 
-/** The file of an enrolment; undefined when it has not the shape of one. */
+/** Reads an enrolment's file. Undefined if it is malformed. */
 export function readEnrolmentFile(directory: string): z.infer<typeof enrolmentFileSchema> | undefined {
   const file = join(directory, ENROLMENT_FILE);
   if (statSync(file).size > ENROLMENT_FILE_BYTES_MAX) return undefined;
@@ -163,7 +167,7 @@ export function readEnrolmentFile(directory: string): z.infer<typeof enrolmentFi
 /** A gateway's queue already has what it sent, and a journal for each of its patients would only take memory. */
 const NO_JOURNAL: ReportStore = { list: async () => new Map(), put: async () => {}, delete: async () => {} };
 
-/** The gateway's own client: a device's. */
+/** Creates the gateway's client, which signs in as a device. */
 export function createGatewayClient(
   enrolment: GatewayEnrolment & { readonly localCodes?: LocalCodes | undefined },
   backend: Backend,
@@ -184,7 +188,10 @@ export function createGatewayClient(
   });
 }
 
-/** The genesis as the node tells it, and only if it is the one of the code. @throws GatewayError `other-network` */
+/**
+ * Fetches the genesis from the node, and checks it against the code's chain id. @throws GatewayError
+ * `other-network`
+ */
 async function fetchVerifiedGenesis(
   code: EnrolmentCode,
   backend: Backend,
@@ -203,7 +210,10 @@ async function fetchVerifiedGenesis(
   return genesis;
 }
 
-/** Readings are sealed; the session of the gateway is not, and who has it can read what the node tells the gateway. */
+/**
+ * Readings are sealed, but the session token is not. Anybody who captures it can read what the node shows the
+ * gateway.
+ */
 function requireSecureTransport(nodeUrl: string): void {
   const url = URL.parse(nodeUrl);
   if (url === null || !isSecureOrigin(url)) throw new GatewayError('transport-insecure');

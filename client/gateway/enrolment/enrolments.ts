@@ -14,13 +14,13 @@ import { GatewayError } from '../gateway-error.ts';
 import { openGatewayEnrolment, readEnrolmentFile, type GatewayEnrolment } from './enrolment-file.ts';
 import { enrolmentOfLane, QUEUE_FILE, QueueDatabase } from '../queue/database.ts';
 
-/** What can be said of an enrolment without its passphrase. */
+/** The details of an enrolment that can be read without its passphrase. */
 export interface EnrolmentInfo {
   readonly name: string;
   /** Hex; null when the file is damaged. */
   readonly patient: string | null;
   readonly nodeUrl: string | null;
-  /** It takes nothing more, and ends when what it has is sent. */
+  /** If true, it accepts no more readings, and ends once its queue has been sent. */
   readonly isWithdrawn: boolean;
 }
 
@@ -34,9 +34,10 @@ export function listEnrolments(directory: string): EnrolmentInfo[] {
 }
 
 /**
- * Opens every enrolment of a gateway. One that does not open, is of another network than the first or one more than a
- * gateway serves is left out and named: it holds up nobody else.
- * @throws GatewayError `not-enrolled`, and the failure of the first when none opens
+ * Opens every enrolment of a gateway. One that fails to open, belongs to another network than the first, or
+ * exceeds the limit is reported in `leftOut` and does not block the others.
+ *
+ * @throws GatewayError `not-enrolled`, or the first failure if none opens
  */
 export async function openEnrolments(init: {
   readonly backend: Backend;
@@ -51,7 +52,7 @@ export async function openEnrolments(init: {
       if (enrolments.length >= ENROLMENTS_MAX)
         throw new GatewayError('sources-full', { enrolmentsMax: ENROLMENTS_MAX });
       const enrolment = await openGatewayEnrolment({ ...init, name });
-      // Times of blocks set the clock for all lanes: they come from one network.
+      // All lanes share one clock, which is set by block times, so they must be on the same network.
       if (enrolments[0] !== undefined && !equalBytes(enrolments[0].genesis, enrolment.genesis))
         throw new GatewayError('other-network', { enrolment: name });
       enrolments.push(enrolment);
@@ -64,18 +65,20 @@ export async function openEnrolments(init: {
   return { enrolments, leftOut };
 }
 
-/** What a withdrawal came to. */
+/** The outcome of a withdrawal. */
 export type EnrolmentWithdrawalResult =
-  /** The keys are destroyed; so many readings were given up. */
+  /** The keys are destroyed, and `givenUp` unsent readings were discarded. */
   | { readonly kind: 'ended'; readonly givenUp: number }
-  /** So many readings are to be sent first: the gateway does that at its next run, and destroys the keys then. */
+  /** `readings` must be sent first. The gateway sends them at its next run, and then destroys the keys. */
   | { readonly kind: 'waits'; readonly readings: number }
-  /** A gateway runs: it takes nothing more from now on, and ends the enrolment when it may. */
+  /** A gateway is running. It stops accepting readings now, and ends the enrolment as soon as it can. */
   | { readonly kind: 'running' };
 
 /**
- * Withdraws an enrolment: from the next message on nothing is taken for it. What it has taken is sent, and then its keys
- * are destroyed; with `give-up` they are destroyed at once, and readings that were not sent are lost and counted.
+ * Withdraws an enrolment, so that no further message is accepted for it. Its queued readings are sent, and
+ * then its keys are destroyed. With `give-up` the keys are destroyed at once, and unsent readings are counted
+ * and lost.
+ *
  * @throws GatewayError `not-enrolled`, `queue-failed`
  */
 export function withdrawEnrolment(

@@ -3,24 +3,30 @@ import { join } from 'node:path';
 import { DEFAULT_ENROLMENT, isSourceName } from '../intake/source-secrets.ts';
 import { equalBytes, sha256 } from '#crypto';
 
-/** Of every enrolment: what it is, with its keys sealed. */
+/** The file that describes an enrolment and holds its sealed keys. */
 export const ENROLMENT_FILE = 'gateway.json';
 /** Marks a withdrawn enrolment until its keys are destroyed. */
 const WITHDRAWAL_FILE = 'withdrawn';
 const GIVE_UP = 'give-up';
 const FOLDER = 'enrolments';
-/** A ward, or a clinic; what is more wants a second gateway. */
+/** Enough for a ward or a clinic. Use a second gateway for more. */
 export const ENROLMENTS_MAX = 256;
 
-/** What becomes of readings that an enrolment has not sent when it is withdrawn. */
+/** What happens to an enrolment's unsent readings when it is withdrawn. */
 export type WithdrawalMode = 'send-first' | typeof GIVE_UP;
 
-/** Where an enrolment lies: the first in the gateway's directory itself, each other one in a folder of its own. */
+/**
+ * An enrolment's directory: the gateway's own for the first enrolment, and a separate folder for each other
+ * one.
+ */
 export function enrolmentDirectory(directory: string, name: string): string {
   return name === DEFAULT_ENROLMENT ? directory : join(directory, FOLDER, name);
 }
 
-/** Names of the enrolments of a gateway, the first one first; those that were withdrawn are there until they end. */
+/**
+ * The names of a gateway's enrolments, beginning with the default one. Withdrawn ones are listed until they
+ * end.
+ */
 export function enrolmentNames(directory: string): string[] {
   const folder = join(directory, FOLDER);
   const others = existsSync(folder) ? readdirSync(folder).filter(isSourceName).toSorted() : [];

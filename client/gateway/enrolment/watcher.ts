@@ -2,26 +2,26 @@ import { enrolmentDirectory, enrolmentFileStamp, enrolmentNames } from './folder
 import { GatewayError } from '../gateway-error.ts';
 import type { GatewayEnrolment } from './enrolment-file.ts';
 
-/** Instead of a stamp: there was no room for it. */
+/** Stored instead of a file stamp for an enrolment that was left out because the gateway is full. */
 const FULL = 'full';
 
 export interface EnrolmentWatcherInit {
-  /** Of the gateway. */
+  /** The gateway's directory. */
   readonly directory: string;
   readonly enrolmentsMax: number;
   readonly open: (name: string) => Promise<GatewayEnrolment>;
-  /** Names of those that the gateway serves. */
+  /** The names of the enrolments that the gateway serves. */
   readonly served: () => ReadonlySet<string>;
-  /** @throws GatewayError when it does not fit the others */
+  /** @throws GatewayError if the enrolment is incompatible with the others */
   readonly take: (enrolment: GatewayEnrolment) => void;
-  /** Enrolments that were there when the gateway started, and did not open. */
+  /** The enrolments that failed to open when the gateway started. */
   readonly leftOut: readonly string[];
   readonly onLeftOut: (name: string, error: unknown) => void;
 }
 
 /**
- * Takes up enrolments that come while a gateway runs. One that does not open is reported once, holds up nobody, and is
- * tried again when its file has changed.
+ * Picks up enrolments that are added while a gateway runs. One that fails to open is reported once, does not
+ * block the others, and is tried again when its file changes.
  */
 export class EnrolmentWatcher {
   readonly #init: EnrolmentWatcherInit;
@@ -34,12 +34,12 @@ export class EnrolmentWatcher {
     this.#leftOut = new Map(init.leftOut.map((name) => [name, this.#stampOf(name)]));
   }
 
-  /** Enrolments that are there and are not served. */
+  /** The enrolments that exist on disk but are not served. */
   get leftOut(): readonly string[] {
     return [...this.#leftOut.keys()];
   }
 
-  /** Looks once; whoever asks meanwhile waits for the same look. */
+  /** Scans once. Concurrent callers wait for the same scan. */
   async scan(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = undefined;
@@ -47,7 +47,7 @@ export class EnrolmentWatcher {
     await this.#looking;
   }
 
-  /** Resolves when nothing is taken any more. */
+  /** Resolves when the current scan has ended. No enrolment is added afterwards. */
   async stop(): Promise<void> {
     this.#isEnded = true;
     await this.#looking;

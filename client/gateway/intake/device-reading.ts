@@ -13,11 +13,11 @@ import { GatewayError } from '../gateway-error.ts';
 
 export const DEVICE_MESSAGE_BYTES_MAX = 256 * 1024;
 export const MESSAGE_READINGS_MAX = 1_000;
-/** A value beyond this is no measurement of anything that a body has. */
+/** No physiological measurement exceeds this. */
 const VALUE_MAX = 1e9;
-/** Device times from 1970 to 9999: a wrong clock is flagged, but it must be a time. */
+/** Device times run from 1970 to 9999. A wrong clock is only flagged, but the value must be a valid time. */
 const TIME_MS_MAX = 253_402_300_799_999;
-/** How far ahead of the gateway a device's clock may be, and how old what it buffered may be. */
+/** How far a device's clock may be ahead of the gateway's, and how old its buffered readings may be. */
 export const READING_AHEAD_MS_MAX = 5 * 60_000;
 export const READING_BEHIND_MS_MAX = 31 * 24 * 3_600_000;
 
@@ -31,7 +31,7 @@ export type ReadingFlag = (typeof READING_FLAGS)[number];
 
 /** A reading as its source sent it. */
 export interface DeviceReading {
-  /** Counter of the source: rises with every reading, whatever its clock does. */
+  /** The source's counter. It increases with every reading, regardless of the source's clock. */
   readonly n: number;
   /** When it was measured, by the source's clock, Unix milliseconds. */
   readonly timeMs: number;
@@ -41,7 +41,7 @@ export interface DeviceReading {
   readonly values: readonly number[];
 }
 
-/** A reading that was accepted, with what the gateway noticed. */
+/** An accepted reading, with the gateway's flags. */
 export interface FlaggedReading extends DeviceReading {
   /** The claimed time of a reading whose clock is wrong; `timeMs` is then the time of arrival. */
   readonly claimedMs: number | null;
@@ -72,11 +72,12 @@ export function vitalSignsForCode(code: string): readonly VitalSign[] | undefine
 }
 
 /**
- * The readings of a message `{"readings": [{n, timeMs, code, value | values, unit?}], "patient"?}`. A device that knows
- * whom it is on may say so: a wrist on which the wrong band was put is noticed then.
- * @param patient hex of the patient whose lane it goes to
- * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`, `unit-mismatch`,
- * `out-of-order`
+ * Parses a message `{"readings": [{n, timeMs, code, value | values, unit?}], "patient"?}`. A device that
+ * knows its patient can name her, so that a band on the wrong person's wrist is detected.
+ *
+ * @param patient the hex id of the patient whose lane receives the message
+ * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`,
+ * `unit-mismatch`, `out-of-order`
  */
 export function decodeDeviceMessage(bytes: Uint8Array, patient: string): DeviceReading[] {
   if (bytes.length > DEVICE_MESSAGE_BYTES_MAX)
@@ -107,7 +108,10 @@ export function decodeDeviceMessage(bytes: Uint8Array, patient: string): DeviceR
   });
 }
 
-/** A value in the unit of its code, by the same table as every import; undefined when the unit is of another quantity. */
+/**
+ * Converts a value to its code's unit, with the same table as imports use. Undefined if the unit measures
+ * another quantity.
+ */
 const inOwnUnit = (
   value: number,
   unit: string | undefined,
@@ -131,7 +135,7 @@ export interface AbnormalValue {
   readonly value: number;
 }
 
-/** What of a reading belongs on a doctor's list; a value that nobody believes does not. */
+/** The abnormal values of a reading, for a doctor's list. Implausible readings have none. */
 export function abnormalValues({
   code,
   values,
@@ -153,7 +157,10 @@ export const isWithinSensorLimits = (value: number, { plausible: [low, high] }: 
 export const isCrossed = ([first = 0, second]: readonly number[]): boolean =>
   second !== undefined && first <= second;
 
-/** Flags what cannot be true, and loses nothing: a wrong clock's reading is filed under the time of its arrival. */
+/**
+ * Flags a reading that cannot be true, without dropping it. One with a wrong clock is filed under its time of
+ * arrival.
+ */
 export function flagReading(reading: DeviceReading, nowMs: number): FlaggedReading {
   const { timeMs, code, values } = reading;
   const clockIsWrong = timeMs > nowMs + READING_AHEAD_MS_MAX || timeMs < nowMs - READING_BEHIND_MS_MAX;

@@ -8,7 +8,7 @@ const CONNECTIONS_MAX = 512;
 const REQUEST_TIMEOUT_MS = 10_000;
 const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::[0-9]{1,5})?$/;
 
-/** HTTP status of a refusal; what is not here is 503: try again later. */
+/** The HTTP status of each refusal. Any other code gives 503, which means "retry later". */
 const STATUS: Partial<Record<GatewayErrorCode, number>> = {
   forged: 401,
   'source-unknown': 401,
@@ -44,7 +44,8 @@ export class HttpIntake extends LocalServer {
     const router = this.#router;
     const address = String(request.headers['phr-source'] ?? '');
     try {
-      // A page that points its own name at this machine has another host name.
+      // Guards against DNS rebinding: a web page that resolves its own name to this machine sends another
+      // host name.
       if (!LOOPBACK_HOST.test(request.headers.host ?? '') || request.headers.origin !== undefined)
         throw new GatewayError('forged');
       const entry = router.route(address);
@@ -63,7 +64,7 @@ export class HttpIntake extends LocalServer {
       if (typeof facts['retryMs'] === 'number')
         response.setHeader('retry-after', Math.ceil(facts['retryMs'] / 1000));
       answer(response, STATUS[code] ?? 503, { error: { code, facts } });
-      // The rest of an enormous message is not read to its end.
+      // Do not read the rest of an oversized message.
       if (!request.complete) request.destroy();
     }
   }

@@ -8,26 +8,26 @@ import { advanceCounters, type CounterGaps, type SourceCounters } from './source
 export const SOURCES_MAX = 4_096;
 /** Messages that arrive within this time share one sync of the disk. */
 const GROUP_MS = 4;
-/** Messages that wait for the disk at once; a sender beyond that waits for an answer anyway. */
+/** The maximum number of messages waiting to be written to disk. */
 const PENDING_MAX = 4_096;
 
-/** What a source is told: its readings are on the gateway's disk. */
+/** Tells a source that its readings are on the gateway's disk. */
 export interface IntakeAcknowledgement {
   readonly accepted: number;
-  /** Of these, how many were flagged. */
+  /** The number of accepted readings that were flagged. */
   readonly flagged: number;
-  /** The counter behind the highest that was taken. */
+  /** The counter after the highest one accepted. */
   readonly next: number;
-  /** Runs of lower counters that did not come, if there are any: they are taken whenever they come. */
+  /** Ranges of lower counters that have not arrived, if any. They are accepted whenever they arrive. */
   readonly missing?: CounterGaps;
 }
 
-/** Where the readings of a message go. */
+/** The destination of a message's readings. */
 export interface IntakeLane {
-  /** Hex. */
+  /** The patient's id in hex. */
   readonly patient: string;
   readonly queue: Pick<EnrolmentQueue, 'lane' | 'accept' | 'countersOf' | 'waitingOf'>;
-  /** Told of readings when they are on the disk. */
+  /** Called once readings are on disk. */
   readonly onTaken?: (readings: readonly FlaggedReading[]) => void;
 }
 
@@ -41,8 +41,9 @@ interface Pending {
 }
 
 /**
- * Takes messages of authenticated sources: shape, counters, flags, then the disk. An answer means that the readings
- * survive a power cut; a message without an answer is sent again, and counters tell what is there already.
+ * Accepts messages from authenticated sources. It validates them, checks their counters, flags readings and
+ * writes them to disk. An acknowledgement means that the readings survive a power cut. A source resends an
+ * unacknowledged message, and the counters detect duplicates.
  */
 export class Intake {
   readonly #file: QueueDatabase;
@@ -62,9 +63,11 @@ export class Intake {
   }
 
   /**
-   * All readings of a message or none.
-   * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`, `unit-mismatch`,
-   * `out-of-order`, `replayed` with the counter to go on with, `sources-full`, `share-full`, `queue-full`, `queue-failed`
+   * Accepts all readings of a message or none.
+   *
+   * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`,
+   * `unit-mismatch`, `out-of-order`, `replayed` with the next counter, `sources-full`, `share-full`,
+   * `queue-full`, `queue-failed`
    */
   accept(lane: IntakeLane, source: string, message: Uint8Array): Promise<IntakeAcknowledgement> {
     const { queue, patient } = lane;
@@ -92,12 +95,12 @@ export class Intake {
     return promise;
   }
 
-  /** Why nothing can be written, while that is so. */
+  /** The last write error, until a write succeeds again. */
   get failure(): GatewayError | undefined {
     return this.#failure;
   }
 
-  /** Puts what waits on the disk now, and answers. */
+  /** Writes the pending messages to disk now, and acknowledges them. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -110,7 +113,7 @@ export class Intake {
       });
       this.#failure = undefined;
     } catch (error) {
-      // What was counted was not kept: the counters of the disk hold again.
+      // Nothing was stored, so fall back to the counters on disk.
       this.#counters.clear();
       this.#sources = this.#file.sources;
       this.#failure =
@@ -124,7 +127,10 @@ export class Intake {
     }
   }
 
-  /** What is left of the disk when half of it is in use belongs to those who have taken less than their share. */
+  /**
+   * Once the queue is half full, the remaining space is reserved for sources that have used less than their
+   * share.
+   */
   #requireRoom(queue: IntakeLane['queue'], source: string): void {
     const [bytes, bytesMax] = [this.#file.bytes, this.#bytesMax];
     if (this.#pending.length >= PENDING_MAX || bytes >= bytesMax)

@@ -7,19 +7,19 @@ import type { IntakeRouter } from './router.ts';
 
 const TOPIC = /^phr\/([^/]+(?:\/[^/]+)?)\/readings$/;
 const SUBSCRIPTIONS = ['phr/+/readings', 'phr/+/+/readings'];
-/** The broker keeps these: nothing that anybody sends has a place now. */
+/** Refusals that affect every source. The message is left unacknowledged, so that the broker keeps it. */
 const KEPT: ReadonlySet<string> = new Set(['queue-full', 'queue-failed']);
 const CONNECT_TIMEOUT_MS = 10_000;
 const RETRY_MS = 2_000;
-/** Of a subscription that the broker refuses (MQTT 3.1.1, 3.9.3). */
+/** The return code of a refused subscription (MQTT 3.1.1, 3.9.3). */
 const REFUSED = 0x80;
 
-/** `refused`: the broker answers, and does not let this gateway in or does not give it the readings. */
+/** `refused`: the broker is reachable, but refuses this gateway's connection or subscription. */
 export type MqttState = 'connected' | 'away' | 'refused';
 
-/** Where a source publishes its readings, by its address. */
+/** The topic on which the source with this address publishes its readings. */
 export const readingsTopic = (address: string): string => `phr/${address}/readings`;
-/** Where the gateway answers it: `{accepted, flagged, next}` or `{error: {code, facts}}`. */
+/** The topic on which the gateway replies with `{accepted, flagged, next}` or `{error: {code, facts}}`. */
 export const answersTopic = (address: string): string => `phr/${address}/answers`;
 
 export interface MqttIntakeInit {
@@ -27,23 +27,23 @@ export interface MqttIntakeInit {
   /** `mqtts://...`, or `mqtt://` to a broker on this machine. */
   readonly url: string;
   readonly password?: string | undefined;
-  /** Under which the broker keeps messages while the gateway is away. */
+  /** The id under which the broker keeps messages while the gateway is offline. */
   readonly clientId: string;
 }
 
 /**
- * Readings over MQTT with QoS 1: a message is acknowledged to the broker when it is on the gateway's disk, so that
- * the broker keeps and repeats what a dead gateway did not take. What is refused is acknowledged too, or it would stand
- * in the way of everybody else’s; its source learns of it on its answers topic, and keeps and repeats what it may. While
- * the disk takes nothing at all, no message is taken or acknowledged, and the broker repeats all of them in their order
- * (MQTT 3.1.1, 4.4 and 4.6).
+ * Receives readings over MQTT with QoS 1. A message is acknowledged only once it is on the gateway's disk, so
+ * the broker redelivers whatever a crashed gateway did not store. Refused messages are acknowledged too, or
+ * they would block everybody else's. The source sees the refusal on its answers topic and can resend. While
+ * the disk accepts nothing, no message is acknowledged, and the broker redelivers all of them in order (MQTT
+ * 3.1.1, 4.4 and 4.6).
  */
 export class MqttIntake {
   readonly #init: MqttIntakeInit;
   #client: MqttClient | undefined;
   #state: MqttState = 'away';
   #retry: NodeJS.Timeout | undefined;
-  /** Why nothing more is taken until the broker repeats what it keeps. */
+  /** The error for which messages are refused until the next connection, when the broker redelivers them. */
   #held: GatewayError | undefined;
 
   /** @throws GatewayError `transport-insecure` */
@@ -54,7 +54,7 @@ export class MqttIntake {
     this.#init = init;
   }
 
-  /** Goes on trying by itself when the broker is away, and when it refuses. */
+  /** Connects, and keeps retrying while the broker is unreachable or refuses. */
   start(): void {
     const { url, clientId, password } = this.#init;
     const client = connect(url, {
@@ -68,10 +68,11 @@ export class MqttIntake {
       resubscribe: false,
     });
     this.#client = client;
-    // Before the first packet: what a broker has kept for us comes right after the greeting.
+    // Set this before the first packet, because the broker sends its stored messages right after the
+    // handshake.
     client.handleMessage = (packet, done) => void this.#takeAndAnswer(packet, done);
     client.on('error', (error) => {
-      // A broker that answers has a code for its refusal (3.2.2.3); one that is away has none of these.
+      // A broker's refusal has a numeric code (MQTT 3.1.1, 3.2.2.3). A network error does not.
       const isRefusal = 'code' in error && typeof error.code === 'number';
       this.#state = isRefusal ? 'refused' : 'away';
       this.#init.router.refused('', isRefusal ? 'mqtt-connection' : 'unreachable');
@@ -86,7 +87,7 @@ export class MqttIntake {
     });
   }
 
-  /** Asks again as long as the broker refuses: who runs it may give the right later. */
+  /** Keeps retrying while the broker refuses, because its operator may grant the right later. */
   #subscribe(client: MqttClient): void {
     client.subscribe(SUBSCRIPTIONS, { qos: 1 }, (error, granted = []) => {
       if (!client.connected) return;
@@ -117,7 +118,7 @@ export class MqttIntake {
     done(failure);
   }
 
-  /** Resolves when the message may be acknowledged; rejects when the broker is to keep it. */
+  /** Resolves if the message can be acknowledged. Rejects if the broker should keep it. */
   async #take({ topic, payload }: IPublishPacket): Promise<void> {
     if (this.#held !== undefined) throw this.#held;
     const address = TOPIC.exec(topic)?.[1] ?? '';
@@ -137,12 +138,12 @@ export class MqttIntake {
         this.#hold(error);
         throw error;
       }
-      // Nobody who can not name a source's secret is answered in its name.
+      // Do not reply on a source's topic to a sender who does not have its secret.
       if (code !== 'forged' && code !== 'source-unknown') this.#answer(address, { error: { code, facts } });
     }
   }
 
-  /** A broker repeats what was not acknowledged on a new connection alone. */
+  /** Drops the connection, because a broker redelivers unacknowledged messages only on a new one. */
   #hold(error: GatewayError): void {
     this.#held = error;
     this.#client?.stream.destroy();

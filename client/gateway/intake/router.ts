@@ -8,11 +8,11 @@ import { parseSourceAddress } from './source-secrets.ts';
 export interface SourceEndpoint {
   /** @throws GatewayError `forged` */
   checkSecret(secret: string): void;
-  /** The message in what came over MQTT. @throws GatewayError `forged` */
+  /** Authenticates an MQTT payload and returns its message. @throws GatewayError `forged` */
   openMessage(topic: string, payload: Uint8Array): Uint8Array;
   /** @throws GatewayError, see `Intake.accept`; `too-fast` */
   accept(message: Uint8Array): Promise<IntakeAcknowledgement>;
-  /** What this lane may know of the gateway. */
+  /** The part of the gateway's status that this lane's sources may see. */
   status(): unknown;
 }
 
@@ -24,8 +24,8 @@ export interface IntakeRouterInit {
 }
 
 /**
- * Leads every message to the lane that its address names, and to no other: the secret that is asked for there is made of
- * that lane's own keys, so a device of one patient cannot write to another one.
+ * Routes each message to the lane that its address names. The required secret is derived from that lane's own
+ * keys, so one patient's device cannot write to another patient.
  */
 export class IntakeRouter {
   readonly refusals: Record<string, number> = {};
@@ -37,7 +37,7 @@ export class IntakeRouter {
     this.#limits = new SourceRateLimiter(init.monotonic);
   }
 
-  /** @throws GatewayError `forged` for what is no address, `source-unknown` */
+  /** @throws GatewayError `forged` for a malformed address, `source-unknown` */
   route(text: string): SourceEndpoint {
     const address = parseSourceAddress(text);
     if (address === undefined) throw new GatewayError('forged');
@@ -56,7 +56,7 @@ export class IntakeRouter {
     };
   }
 
-  /** Counts a refusal, for the gateway and for the lane that it was about. */
+  /** Counts a refusal for the gateway and for the lane concerned. */
   refused(text: string, code: string): void {
     const lane = this.#init.lanes.get(parseSourceAddress(text)?.enrolment ?? '');
     for (const counts of [this.refusals, ...(lane === undefined ? [] : [lane.refusals])])

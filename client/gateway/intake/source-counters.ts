@@ -1,19 +1,21 @@
-/** Counters of a source that did not come, first and last of each run, lowest first. */
+/** The ranges of a source's counters that have not arrived, each as first and last, in ascending order. */
 export type CounterGaps = readonly (readonly [number, number])[];
 
-/** How far a source has counted: everything up to `last` was taken, but for the gaps. */
+/** A source's progress: every counter up to `last` has been accepted, except those in `gaps`. */
 export interface SourceCounters {
   readonly last: number;
   readonly gaps: CounterGaps;
 }
 
-/** Runs that are remembered of a source; of more the lowest are given up. */
+/** The maximum number of gaps remembered for a source. Beyond that the lowest are dropped. */
 const GAPS_MAX = 64;
 
 /**
- * With the counters of one more message. What a broker dropped during an outage comes later than what followed it, and is
- * taken then; nothing is taken twice.
- * @param numbers rising @returns undefined when one of them was taken before
+ * Adds the counters of one message. Readings that a broker dropped during an outage can arrive after later
+ * ones, and are still accepted. No counter is accepted twice.
+ *
+ * @param numbers the counters in ascending order
+ * @returns undefined if one of them was accepted before
  */
 export function advanceCounters(
   { last, gaps }: SourceCounters,

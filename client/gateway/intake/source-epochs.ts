@@ -19,9 +19,9 @@ const epochsSchema = z
   .max(SOURCES_MAX);
 
 /**
- * How often the secret of each source was withdrawn: a lost or stolen wearable gets a new one, and its old one is
- * worth nothing from the next message on, also in a gateway that runs. The file is authenticated under the gateway's
- * root; one that does not fit stops the intake rather than bring an old secret back.
+ * Counts how often each source's secret was withdrawn. A lost or stolen wearable gets a new secret, and the
+ * old one is refused from the next message on, even by a running gateway. The file is authenticated under the
+ * gateway's root. An invalid file stops the intake instead of restoring an old secret.
  */
 export class SourceEpochs {
   readonly #file: string;
@@ -55,12 +55,12 @@ export class SourceEpochs {
     return prf(DOMAIN.gatewaySource, this.#key, utf8(epochs));
   }
 
-  /** Reads the file again when it is another one than before. */
+  /** Reloads the file if it has changed. */
   #refresh(): void {
     const stat = statSync(this.#file, { bigint: true, throwIfNoEntry: false });
     const stamp = stat === undefined ? 'none' : `${stat.ino}/${stat.mtimeNs}/${stat.size}`;
     if (stamp === this.#stamp) return;
-    // Whoever removes the file while the gateway runs does not bring old secrets back.
+    // Removing the file while the gateway runs must not restore old secrets.
     if (stat === undefined || stat.size > BigInt(FILE_BYTES_MAX))
       throw new GatewayError('disk-damaged', { file: FILE });
     this.#epochs = this.#read();

@@ -2,9 +2,9 @@ import { GatewayError } from '../gateway-error.ts';
 
 /** A wearable at 100 Hz sends 6 KB a second. */
 const BYTES_PER_SECOND = 64 * 1024;
-/** What a device has kept while it was out of reach comes at once: a day at 1 Hz is 6 MB. */
+/** A device that was out of range sends its backlog at once. A day at 1 Hz is 6 MB. */
 export const BURST_BYTES_MAX = 16 * 1024 * 1024;
-/** Messages of one source that are on their way to the disk at once. */
+/** The maximum number of one source's messages that wait for the disk at a time. */
 export const SOURCE_IN_FLIGHT_MAX = 16;
 
 interface Allowance {
@@ -14,19 +14,19 @@ interface Allowance {
 }
 
 /**
- * How much one source may send, so that one that has gone wild takes neither time nor room from the others. Counted in
- * bytes, before anything of a message is looked at.
+ * Limits each source's rate, so that a runaway device cannot take time or space from the others. It counts
+ * bytes, before a message is parsed.
  */
 export class SourceRateLimiter {
   readonly #now: () => number;
   readonly #allowances = new Map<string, Allowance>();
 
-  /** @param now milliseconds that never go back */
+  /** @param now monotonic time in milliseconds */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** @throws GatewayError `too-fast` with the milliseconds after which it may go on */
+  /** @throws GatewayError `too-fast`, with the delay before a retry in milliseconds */
   async within<T>(source: string, bytes: number, work: () => Promise<T>): Promise<T> {
     const allowance = this.#allowanceOf(source);
     if (allowance.bytes < bytes || allowance.inFlight >= SOURCE_IN_FLIGHT_MAX) {

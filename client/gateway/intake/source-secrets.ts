@@ -4,15 +4,15 @@ import { GatewayError } from '../gateway-error.ts';
 
 const SOURCE = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAC_TEXT_LENGTH = 43;
-/** The enrolment that lies in the gateway's directory itself. */
+/** The enrolment that is stored directly in the gateway's directory. */
 export const DEFAULT_ENROLMENT = 'default';
 
 /** The name of a wearable or sensor: lowercase letters, digits and hyphens. */
 export const isSourceName = (text: string): boolean => SOURCE.test(text);
 
 /**
- * Enrolment and source of an address: `bed-12/watch-1`, or `watch-1` alone for the enrolment that a gateway of one patient
- * has. Undefined for what is no address.
+ * Splits an address into enrolment and source: `bed-12/watch-1`, or just `watch-1` for the default enrolment.
+ * Undefined for a malformed address.
  */
 export function parseSourceAddress(text: string): { enrolment: string; source: string } | undefined {
   const parts = text.split('/');
@@ -23,14 +23,14 @@ export function parseSourceAddress(text: string): { enrolment: string; source: s
     : { enrolment: first, source: second };
 }
 
-/** What its devices are called by: by their names alone in the first enrolment. */
+/** A source's address. In the default enrolment it is just the source's name. */
 export const sourceAddress = (enrolment: string, source: string): string =>
   enrolment === DEFAULT_ENROLMENT ? source : `${enrolment}/${source}`;
 
 /**
- * The secrets of the sources, each out of the gateway's root and the source's name: none is stored, and a source can
- * speak for no other. Over HTTP the secret is the bearer token; over MQTT, where a broker stands between, it makes an
- * authentication code over topic and message.
+ * The sources' secrets, each derived from the gateway's root and the source's name. None is stored, and no
+ * source can impersonate another. Over HTTP the secret is the bearer token. Over MQTT, where a broker relays
+ * the message, it is the key of an authentication code over the topic and the message.
  */
 export class SourceSecrets {
   readonly #key: Uint8Array;
@@ -54,7 +54,7 @@ export class SourceSecrets {
     if (!isSourceName(source) || !equalTexts(given, this.secretOf(source))) throw new GatewayError('forged');
   }
 
-  /** The message out of what came over MQTT. @throws GatewayError `forged` */
+  /** Authenticates an MQTT payload and returns its message. @throws GatewayError `forged` */
   openMessage(source: string, topic: string, payload: Uint8Array): Uint8Array {
     const message = payload.subarray(MAC_TEXT_LENGTH + 1);
     const mac = new TextDecoder().decode(payload.subarray(0, MAC_TEXT_LENGTH));

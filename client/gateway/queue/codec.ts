@@ -12,7 +12,10 @@ import { GatewayError } from '../gateway-error.ts';
 import { READING_FLAGS, type FlaggedReading, type ReadingFlag } from '../intake/device-reading.ts';
 import type { ReadingStream, StreamObject, StreamSample } from '../upload/stream.ts';
 
-/** Forms in which things lie (sealed) in the queue: plain data for canonical CBOR, and back with every field checked. */
+/**
+ * Entries are converted to plain data for canonical CBOR, and every field is validated when they are read
+ * back.
+ */
 const LIST_MAX = 1_000_000;
 const TIME_MAX = Number.MAX_SAFE_INTEGER;
 

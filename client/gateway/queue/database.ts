@@ -3,7 +3,7 @@ import type { MemberTrust } from '#client/sdk';
 import { isFileInUse, SqliteFile } from '../../sqlite-file.ts';
 import { GatewayError } from '../gateway-error.ts';
 
-/** In the directory of a gateway. */
+/** The queue's file name in the gateway's directory. */
 export const QUEUE_FILE = 'queue.sqlite';
 
 const SCHEMA = `
@@ -51,10 +51,13 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS objects_by_stream ON objects (stream, seq);
 `;
 
-/** Whose lane it is: a lane is called by its enrolment, and by the keys that this had. */
+/** The enrolment's name in a lane's name, which also identifies the enrolment's keys. */
 export const enrolmentOfLane = (lane: string): string => lane.split('/')[0] ?? '';
 
-/** The one SQLite file of a gateway, with the queues of all its enrolments: every change one synced transaction. */
+/**
+ * The gateway's SQLite file, which holds the queues of all its enrolments. Every change is a synced
+ * transaction.
+ */
 export class QueueDatabase extends SqliteFile {
   /** @throws GatewayError `already-running` when another process has the file open, `queue-failed` */
   constructor(file: string) {
@@ -65,7 +68,7 @@ export class QueueDatabase extends SqliteFile {
     }
   }
 
-  /** All or nothing, on the disk when it returns. @throws GatewayError `queue-failed` */
+  /** Atomic, and durable when it returns. @throws GatewayError `queue-failed` */
   override transaction<T>(work: () => T): T {
     try {
       return super.transaction(work);
@@ -75,7 +78,7 @@ export class QueueDatabase extends SqliteFile {
     }
   }
 
-  /** Bytes in use; what was sent and deleted is used again. */
+  /** The bytes in use. Pages of deleted rows are reused and do not count. */
   get bytes(): number {
     const pragma = (name: string): number => Number(this.get(`PRAGMA ${name}`)?.[name] ?? 0);
     return (pragma('page_count') - pragma('freelist_count')) * pragma('page_size');
@@ -105,24 +108,24 @@ export class QueueDatabase extends SqliteFile {
     this.run(sql, chainId, fromHeight, hash, timeMs);
   }
 
-  /** Sources of all lanes that have sent something once. */
+  /** The number of sources, in all lanes, that have ever sent a reading. */
   get sources(): number {
     return this.count('SELECT count(*) AS n FROM counters');
   }
 
-  /** Readings of all lanes that the ledger does not have yet, and how many sources they are of. */
+  /** The number of readings in all lanes that are not on the ledger yet, and the number of their sources. */
   get waitingReadings(): { readings: number; sources: number } {
     const row = this.get('SELECT sum(waiting) AS n, count(*) AS m FROM counters WHERE waiting > 0');
     return { readings: Number(row?.['n'] ?? 0), sources: Number(row?.['m'] ?? 0) };
   }
 
-  /** Lanes of which there is something. */
+  /** The lanes that have any rows. */
   lanes(): string[] {
     const sql = 'SELECT lane FROM counters UNION SELECT lane FROM intake UNION SELECT lane FROM objects';
     return this.all(sql).map((row) => String(row['lane']));
   }
 
-  /** What a lane has to send: readings that the ledger does not have, and rows of any kind. */
+  /** What a lane still has to send: the number of readings, and the number of queue rows of any kind. */
   unsentOf(lane: string): { readings: number; rows: number } {
     const count = (sql: string): number => this.count(sql, lane);
     return {
@@ -133,7 +136,7 @@ export class QueueDatabase extends SqliteFile {
     };
   }
 
-  /** Forgets what a lane holds. @returns readings that were given up by that */
+  /** Deletes a lane's rows. @returns the number of unsent readings that were discarded */
   giveUp(lane: string): number {
     return this.transaction(() => {
       const { readings } = this.unsentOf(lane);

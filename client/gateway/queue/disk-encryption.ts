@@ -8,8 +8,9 @@ const NONCE_BYTES = 24;
 const PLAINTEXT_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * What lies on the gateway's disk: XChaCha20-Poly1305 under a key out of the gateway's root, a random nonce for each
- * box, and the box's place as associated data, so that no row can be put in another's stead.
+ * Encrypts the gateway's data on disk with XChaCha20-Poly1305, under a key derived from its root and a random
+ * nonce for each box. A box's place is its associated data, so it cannot be substituted for a box in another
+ * place.
  */
 export class DiskCipher {
   readonly #key: Uint8Array;
@@ -36,7 +37,7 @@ export class DiskCipher {
     }
   }
 
-  /** A stable name for something whose real name should not lie on the disk: 32 hex digits. */
+  /** A stable pseudonym of 32 hex digits for a name that must not be stored on disk. */
   pseudonym(name: string): string {
     return toHex(prf(DOMAIN.gatewayDisk, this.#nameKey, utf8(name)).subarray(0, 16));
   }

@@ -11,12 +11,14 @@ import type { QueueDatabase } from './database.ts';
 import type { CounterGaps, SourceCounters } from '../intake/source-counters.ts';
 import { streamKey, type StreamObject, type StreamSample } from '../upload/stream.ts';
 
-/** Queue on disk at which nothing more is accepted. A day of 50 sources at 1 Hz takes about 0.5 GB. */
+/** The queue size at which no more readings are accepted. A day of 50 sources at 1 Hz takes about 0.5 GB. */
 export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
 
 /**
- * `sending`: an upload was begun, so the ledger may know it. `anchored`: the ledger knows it. `provisional`: until the next upload
- * of what is to stay. `merged`: it never will, since the day object that covers it brings the readings.
+ * - `sending`: an upload has begun, so the ledger may have it.
+ * - `anchored`: the ledger has it.
+ * - `provisional`: the ledger has it until the next permanent upload replaces it.
+ * - `merged`: it is never sent, because a day object contains its readings.
  */
 const STATES = ['ready', 'sending', 'anchored', 'provisional', 'merged'] as const;
 export type QueuedObjectState = (typeof STATES)[number];
@@ -27,7 +29,7 @@ type LaneNumber = 'height' | 'term' | 'anchored' | 'repaired';
 export interface QueuedObject {
   readonly seq: number;
   readonly nonce: Uint8Array;
-  /** What its nonce makes of this patient and gateway. */
+  /** The record id that follows from the nonce, the patient and the gateway. */
   readonly recordId: Uint8Array;
   /** Pseudonym of the stream. */
   readonly stream: string;
@@ -46,11 +48,11 @@ export interface NewQueuedObject {
 }
 
 /**
- * What one enrolment has in the gateway's queue: every reading sealed under this enrolment's own key, and no statement
- * that reaches another lane. In the clear are counts, pseudonyms, months and times of work to do.
+ * One enrolment's part of the gateway's queue. Every reading is sealed under the enrolment's own key, and no
+ * SQL statement touches another lane. Only counts, pseudonyms, months and due times are stored in the clear.
  */
 export class EnrolmentQueue {
-  /** In the clear on the disk: the enrolment's name, and which keys it had. */
+  /** The enrolment's name and a pseudonym of its keys. It is stored in the clear. */
   readonly lane: string;
   readonly #file: QueueDatabase;
   readonly #seal: DiskCipher;
@@ -66,7 +68,7 @@ export class EnrolmentQueue {
     this.lane = `${init.name}/${init.seal.pseudonym('lane').slice(0, 16)}`;
   }
 
-  /** All or nothing, on the disk when it returns. @throws GatewayError `queue-failed` */
+  /** Atomic, and durable when it returns. @throws GatewayError `queue-failed` */
   transaction<T>(work: () => T): T {
     return this.#file.transaction(work);
   }
@@ -79,7 +81,7 @@ export class EnrolmentQueue {
     this.#file.setNumber(`${this.lane}:${name}`, value);
   }
 
-  /** Which counters of a source were taken. */
+  /** The counters that have been accepted from a source. */
   countersOf(source: string): SourceCounters {
     const key = [this.lane, this.#seal.pseudonym(source)];
     const runs = this.#file.get('SELECT runs FROM gaps WHERE lane = ? AND source = ?', ...key)?.['runs'];
@@ -93,7 +95,7 @@ export class EnrolmentQueue {
     return this.#file.count('SELECT waiting AS n FROM counters WHERE lane = ? AND source = ?', ...key);
   }
 
-  /** Within a transaction: readings that arrived, and how far their source has counted. */
+  /** Stores received readings and their source's counters. Call it within a transaction. */
   accept(entry: IntakeEntry, { last, gaps }: SourceCounters): void {
     const source = this.#seal.pseudonym(entry.source);
     this.#file.run(
@@ -116,7 +118,7 @@ export class EnrolmentQueue {
     return this.#file.count('SELECT count(*) AS n FROM intake WHERE lane = ?', this.lane);
   }
 
-  /** The oldest messages that are in no object yet. */
+  /** The oldest messages that are not in an object yet. */
   intake(limit: number): { seq: number; entry: IntakeEntry }[] {
     return this.#file
       .all('SELECT seq, box FROM intake WHERE lane = ? ORDER BY seq LIMIT ?', this.lane, limit)
@@ -126,12 +128,12 @@ export class EnrolmentQueue {
       }));
   }
 
-  /** Within a transaction: the messages up to `seq` are in objects now. */
+  /** Deletes the messages up to `seq`, which are now in objects. Call it within a transaction. */
   dropIntake(seq: number): void {
     this.#file.run('DELETE FROM intake WHERE lane = ? AND seq <= ?', this.lane, seq);
   }
 
-  /** Within a transaction. @returns its sequence number */
+  /** Queues an object. Call it within a transaction. @returns its sequence number */
   add({ nonce, object, dueMs }: NewQueuedObject): number {
     const { lastInsertRowid } = this.#file.run(
       `INSERT INTO objects (lane, source, nonce, stream, kind, state, due, month, box)
@@ -148,7 +150,7 @@ export class EnrolmentQueue {
     return Number(lastInsertRowid);
   }
 
-  /** Within a transaction: what is to be sent says something else now. */
+  /** Replaces the contents of a queued object. Call it within a transaction. */
   replace({ nonce, seq }: QueuedObject, object: StreamObject): void {
     const box = this.#seal.seal(`object:${toHex(nonce)}`, encodeStreamObject(object));
     this.#file.run('UPDATE objects SET box = ? WHERE seq = ?', box, seq);
@@ -164,7 +166,10 @@ export class EnrolmentQueue {
     return rows.map((row) => String(row['month']));
   }
 
-  /** What is to be sent of a month: the oldest of every source, then the second of every source, and so on. */
+  /**
+   * A month's unsent objects, interleaved by source: each source's oldest first, then each source's second,
+   * and so on.
+   */
   waiting(month: string, limit: number): QueuedObject[] {
     return this.#objects(
       `SELECT o.* FROM objects AS o JOIN (
@@ -185,8 +190,8 @@ export class EnrolmentQueue {
   }
 
   /**
-   * Whether something waits that is to stay: the object of a day, or what has the readings of provisional ones. Everything
-   * provisional goes with the first upload of it.
+   * Whether a permanent object is waiting: a day object, or one that contains the readings of provisional
+   * objects. Its first upload replaces all provisional records.
    */
   get isSettling(): boolean {
     const row = this.#file.get(
@@ -197,7 +202,7 @@ export class EnrolmentQueue {
     return row !== undefined;
   }
 
-  /** Provisional objects whose readings nothing else has, oldest first. */
+  /** The provisional objects that no other object covers, oldest first. */
   provisional(): QueuedObject[] {
     return this.#objects(
       "SELECT * FROM objects WHERE lane = ? AND state = 'provisional' AND covered IS NULL ORDER BY seq",
@@ -205,14 +210,16 @@ export class EnrolmentQueue {
     );
   }
 
-  /** Months of which there is something provisional. */
+  /** The months that have provisional objects. */
   provisionalMonths(): string[] {
     return this.#file
       .all("SELECT DISTINCT month FROM objects WHERE lane = ? AND state = 'provisional'", this.lane)
       .map((row) => String(row['month']));
   }
 
-  /** Within a transaction: nothing took the place of what was provisional. */
+  /**
+   * Marks the provisional objects as permanent, because nothing replaced them. Call it within a transaction.
+   */
   keepProvisional(): void {
     this.#file.run(
       "UPDATE objects SET state = 'anchored' WHERE lane = ? AND state = 'provisional'",
@@ -231,7 +238,7 @@ export class EnrolmentQueue {
     return this.number('anchored') ?? 0;
   }
 
-  /** The segment of a stream that nobody has begun to send: it can still grow. */
+  /** The stream's segment whose upload has not begun, and which can therefore still grow. */
   unsentSegment(name: string): QueuedObject | undefined {
     return this.#objects(
       `SELECT * FROM objects WHERE stream = ? AND kind = 'segment' AND state = 'ready' AND covered IS NULL
@@ -252,17 +259,20 @@ export class EnrolmentQueue {
     return object.samples.filter(({ timeMs, values }) => !known.has([timeMs, ...values].join()));
   }
 
-  /** Within a transaction: these are not sent, see `QueuedObjectState`. */
+  /** Marks objects as `merged`, so that they are not sent. Call it within a transaction. */
   merge(objects: readonly QueuedObject[]): void {
     for (const { seq } of objects) this.#file.run("UPDATE objects SET state = 'merged' WHERE seq = ?", seq);
   }
 
-  /** Within a transaction: from now on the ledger may know these. */
+  /**
+   * Marks objects whose upload begins, since the ledger may have them from now on. Call it within a
+   * transaction.
+   */
   markSending(objects: readonly QueuedObject[]): void {
     for (const { seq } of objects) this.#file.run("UPDATE objects SET state = 'sending' WHERE seq = ?", seq);
   }
 
-  /** Within a transaction: the ledger has it. What a day object covers is needed no more. */
+  /** Marks an object as anchored, and deletes the objects that it covers. Call it within a transaction. */
   markAnchored(
     { seq, stream, object }: QueuedObject,
     header: CID,
@@ -271,7 +281,7 @@ export class EnrolmentQueue {
     this.#file.run('UPDATE objects SET state = ?, header = ? WHERE seq = ?', state, header.toString(), seq);
     this.setNumber('anchored', this.anchoredObjects + 1);
     if (object.kind === 'segment') {
-      // What it has of provisional ones was counted with these.
+      // The readings that came from provisional objects were already counted as sent.
       const before = this.#objects("SELECT * FROM objects WHERE covered = ? AND state = 'provisional'", seq);
       const known = before.reduce((sum, one) => sum + one.object.samples.length, 0);
       this.#noteSent(object, known);
@@ -314,9 +324,11 @@ export class EnrolmentQueue {
   }
 
   /**
-   * Within a transaction: the network has lost this object. It waits again, unless another one has its readings.
-   * @param nonce makes it a new record that takes the place of the lost one
-   * @returns how many readings wait again
+   * Queues an object again that the network has lost, unless another one covers it. Call it within a
+   * transaction.
+   *
+   * @param nonce makes it a new record that replaces the lost one
+   * @returns the number of readings that were queued again
    */
   sendAgain(seq: number, nonce?: Uint8Array): number {
     const [lost] = this.#objects('SELECT * FROM objects WHERE seq = ? AND coalesce(covered, 0) = 0', seq);
@@ -352,7 +364,10 @@ export class EnrolmentQueue {
     );
   }
 
-  /** Streams that are due for compaction: segments that no day object covers, and no day object on its way. */
+  /**
+   * The streams that are due for compaction: they have uncovered segments, and no day object waiting to be
+   * anchored.
+   */
   dueStreams(nowMs: number, limit: number): string[] {
     const rows = this.#file.all(
       `SELECT DISTINCT stream FROM objects AS o
@@ -371,12 +386,12 @@ export class EnrolmentQueue {
     return this.#objects('SELECT * FROM objects WHERE stream = ? AND covered IS NULL ORDER BY seq', stream);
   }
 
-  /** Within a transaction: the day object `by` has the readings of these. */
+  /** Records that the object `by` contains the readings of these. Call it within a transaction. */
   cover(seqs: readonly number[], by: number): void {
     for (const seq of seqs) this.#file.run('UPDATE objects SET covered = ? WHERE seq = ?', by, seq);
   }
 
-  /** Within a transaction: day objects of months long gone; late data cannot reach them any more. */
+  /** Deletes day objects that are too old for late readings to amend. Call it within a transaction. */
   forgetDays(dueBeforeMs: number): void {
     this.#file.run(
       "DELETE FROM objects WHERE lane = ? AND state = 'anchored' AND due < ? AND (kind = 'day' OR covered = 0)",

@@ -1,26 +1,26 @@
 import { abnormalValues, type FlaggedReading } from '../intake/device-reading.ts';
 
-/** Readings of one segment, so that its text stays below what FHIR allows. */
+/** The maximum number of readings in a segment, which keeps its text below FHIR's size limit. */
 const READINGS_MAX = 80_000;
-/** After so long a value that is no further out than before is told again. */
+/** After this long an abnormal value is reported again, even if it has not worsened. */
 const ALERT_REPEAT_MS = 60 * 60_000;
-/** When the disk did not take the segments. */
+/** The delay before a retry when segments could not be written to disk. */
 const RETRY_MS = 15_000;
 
 export interface FlushPolicyInit {
-  /** Between segments while somebody looks, and between alerts. */
+  /** The time between segments while somebody views the patient, and between alerts. */
   readonly segmentMs: number;
-  /** Between segments when nobody does. */
+  /** The time between segments while nobody does. */
   readonly quietMs: number;
 }
 
 /**
- * When the readings that wait are sealed. A segment costs the ledger the same for good, however much is in it, so they wait
- * long; but not while somebody looks at the patient or nobody knows whether, nor when a value is out of the usual: that goes
- * out at once, and again when it gets worse. All times are of a clock that never goes back.
+ * Decides when waiting readings are sealed. A segment has the same permanent cost on the ledger whatever its
+ * size, so readings normally wait a long time. They wait less while somebody views the patient or that is
+ * unknown. An abnormal value is sent at once, and again if it worsens. All times are monotonic.
  */
 export class FlushPolicy {
-  /** True also while the node does not say. */
+  /** Also true while the node has not answered. */
   isWatched = true;
   readonly #init: FlushPolicyInit;
   #readings = 0;
@@ -31,14 +31,14 @@ export class FlushPolicy {
   #alertMs = Number.NEGATIVE_INFINITY;
   #isAlert = false;
   #isUrgent = false;
-  /** By sign and side, the value furthest out. */
+  /** The most extreme value reported, by vital sign and side. */
   readonly #told = new Map<string, { readonly value: number; readonly atMs: number }>();
 
   constructor(init: FlushPolicyInit) {
     this.#init = init;
   }
 
-  /** Readings that are on the disk now. */
+  /** Notes readings that have been written to disk. */
   addReadings(readings: readonly FlaggedReading[], nowMs: number): void {
     if (this.#readings === 0) this.#firstMs = nowMs;
     this.#readings += readings.length;
@@ -70,7 +70,7 @@ export class FlushPolicy {
     );
   }
 
-  /** Seals all that waits by `cut`. @throws what that throws */
+  /** Seals all waiting readings by calling `cut`. @throws what `cut` throws */
   flush(nowMs: number, cut: () => void): void {
     this.#failedMs = nowMs;
     cut();

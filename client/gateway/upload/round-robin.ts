@@ -1,9 +1,9 @@
-/** Lanes that send at the same time; the others stand in line. */
+/** The maximum number of lanes that send at a time. The others wait in a queue. */
 const SENDING_MAX = 4;
 
 /**
- * Who may send next. Each in line has one turn, which is one batch, and goes to the end of the line when it has more:
- * whoever has much waits behind everybody who has little.
+ * Schedules uploads in turn. Each entry sends one batch and goes to the back of the queue if it has more, so
+ * a large backlog does not delay the others.
  */
 export class RoundRobin<T> {
   readonly #turn: (one: T) => Promise<boolean>;
@@ -23,12 +23,12 @@ export class RoundRobin<T> {
     this.#next();
   }
 
-  /** Whether its turn is on. */
+  /** Whether this entry is sending now. */
   isSending(one: T): boolean {
     return this.#sending.has(one);
   }
 
-  /** Resolves when the turns that run are over; none begins any more. */
+  /** Resolves when the running turns have ended. No new turn starts. */
   async stop(): Promise<void> {
     this.#isEnded = true;
     this.#line = [];

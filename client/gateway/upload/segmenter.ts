@@ -13,20 +13,26 @@ import {
 
 /** Messages that are put into segments in one transaction. */
 const MESSAGES_MAX = 20_000;
-/** FHIR keeps a text below 1 MB; a day at 1 Hz has 86,400 readings. What is above stays in its segments. */
+/**
+ * FHIR limits a string to 1 MB, and a day at 1 Hz has 86,400 readings. Readings beyond the limit stay in
+ * their segments.
+ */
 export const SAMPLES_PER_DAY_OBJECT_MAX = 100_000;
 const STREAMS_MAX = 16;
 
 export interface SegmenterInit {
   readonly queue: EnrolmentQueue;
   readonly random: (length: number) => Uint8Array;
-  /** How long after its day, and after late data, a stream is compacted. */
+  /** The delay before a stream is compacted, after its day ends or after late readings. */
   readonly graceMs: number;
 }
 
 type NewSegment = Pick<StreamObject, 'stream' | 'samples'> & Partial<Pick<StreamObject, 'covers'>>;
 
-/** Turns messages into segments, what waits of a stream into one, and the segments of a day that is over into one object. */
+/**
+ * Turns messages into segments, merges a stream's unsent segments, and compacts a finished day's segments
+ * into one object.
+ */
 export class Segmenter {
   readonly #init: SegmenterInit;
 
@@ -69,7 +75,7 @@ export class Segmenter {
     return queue.add({ nonce: random(RECORD_NONCE_BYTES), object, dueMs });
   }
 
-  /** Puts the readings of all provisional segments into ones that stay: one for each stream. */
+  /** Moves the readings of all provisional segments into permanent ones, one for each stream. */
   settle(nowMs: number): void {
     const { queue } = this.#init;
     queue.transaction(() => {
@@ -96,8 +102,10 @@ export class Segmenter {
   }
 
   /**
-   * Makes the day object of every stream that is due. One that has its day object already gets a new version that
-   * amends it: that is how late data comes in. @returns how many
+   * Builds the day object of every stream that is due. If a stream already has one, a new version amends it
+   * with the late readings.
+   *
+   * @returns the number of objects built
    */
   compact(nowMs: number): number {
     const { queue } = this.#init;
@@ -128,10 +136,11 @@ export class Segmenter {
       .slice(taken.length)
       .filter(({ state }) => state !== 'provisional')
       .map(({ seq }) => seq);
-    // Those are final: 0 stands for no object, so they are not looked at again.
+    // These segments are final. Marking them as covered by 0, which is no object, excludes them from later
+    // compaction.
     queue.cover(left, 0);
     if (taken.length === 0) return false;
-    // What nobody has begun to send comes with this object alone.
+    // Segments whose upload has not begun are sent only as part of this object.
     const begun = taken.filter((segment) => !isFresh(segment));
     const object: StreamObject = {
       kind: 'day',
@@ -148,10 +157,10 @@ export class Segmenter {
   }
 }
 
-/** Nobody has begun to send it, nor anything that it has. */
+/** Whether no upload has begun of this segment or of any of its readings. */
 const isFresh = ({ state, object }: QueuedObject): boolean => state === 'ready' && object.covers.length === 0;
 
-/** As many together as one object takes. */
+/** Groups segments into as many as fit into one object. */
 function partsOf(segments: readonly QueuedObject[]): QueuedObject[][] {
   const parts: QueuedObject[][] = [];
   let count = Number.POSITIVE_INFINITY;

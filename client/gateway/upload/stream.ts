@@ -26,12 +26,13 @@ const CLAIMED_TIMES = 'urn:phr-mesh:claimed-times';
 const CODINGS_OF_SATURATION = '2708-6';
 
 /**
- * A segment is found by what it is, and its values roughly: its day's object, which takes its place, says them finely.
- * Together with `*`, which is among them, they fill the tags of an anchor (`TAG_PADDING`).
+ * The number of keywords for each kind of object. A segment is indexed by its kind and coarsely by value; the
+ * day object that replaces it is indexed finely. Including `*`, they fill an anchor's padded tags
+ * (`TAG_PADDING`).
  */
 const KEYWORDS_OF = { segment: 16, day: 60 } as const;
 
-/** What ends up in one object: readings of one source, code and day (UTC), with the same flags. */
+/** The readings that go into one object: those of one source, code and UTC day, with the same flags. */
 export interface ReadingStream {
   readonly source: string;
   readonly code: string;
@@ -40,19 +41,19 @@ export interface ReadingStream {
   readonly flags: readonly ReadingFlag[];
 }
 
-/** Time, values, and the time claimed when it is not believed. */
+/** A reading's time and values, and the device's claimed time if that was rejected. */
 export interface StreamSample {
   readonly timeMs: number;
   readonly values: readonly number[];
   readonly claimedMs: number | null;
 }
 
-/** What is sealed as one record: a few minutes of a stream, or all of its day. */
+/** The contents of one record: a few minutes of a stream, or its whole day. */
 export interface StreamObject {
   readonly kind: 'segment' | 'day';
   readonly stream: ReadingStream;
   readonly samples: readonly StreamSample[];
-  /** Records whose readings are all in here: a reader shows this one in their stead. */
+  /** The records whose readings are all contained in this one. A reader shows this one instead of them. */
   readonly covers: readonly Uint8Array[];
   readonly amends: { readonly recordId: Uint8Array; readonly header: CID } | null;
 }
@@ -130,7 +131,7 @@ function abnormalOf({ stream: { code, flags }, samples }: StreamObject): string[
   return sides.length === 0 ? [] : ['flag:abnormal', ...sides.map((side) => `flag:${side}`)];
 }
 
-/** The record to upload, the same bytes whenever it is made. */
+/** The record to upload. The same object always gives the same bytes. */
 export function streamUploadRecord(
   object: StreamObject,
   nonce: Uint8Array,

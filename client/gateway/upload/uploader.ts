@@ -5,16 +5,19 @@ import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
 import { GATEWAY_CATEGORY, streamUploadRecord } from './stream.ts';
 import { RunThrottle, urgentPeaks, type UrgentPeak } from './urgent-screen.ts';
 
-/** Objects of one upload: what one anchor takes. */
+/** The maximum number of objects in an upload, which is what one anchor holds. */
 const OBJECTS_MAX = 64;
-/** Readings of one upload, so that memory stays bounded when day objects are sent. */
+/** The maximum number of readings in an upload, which bounds memory when day objects are sent. */
 const SAMPLES_MAX = 400_000;
-/** Objects that are replaced together: half of what the ledger takes, as one upload more may be on its way. */
+/**
+ * The number of provisional objects that triggers their replacement. It is half the ledger's limit, since
+ * another upload may be in flight.
+ */
 const PROVISIONAL_MAX = 512;
 
 export interface QueueUploaderInit {
   readonly queue: EnrolmentQueue;
-  /** What of the client the sender uses. */
+  /** The parts of the client that the uploader uses. */
   readonly client: Pick<PhrClient, 'head' | 'read'> & {
     readonly records: Pick<PhrClient['records'], 'upload' | 'anchored' | 'canWrite'>;
   };
@@ -27,14 +30,15 @@ export interface QueueUploaderInit {
   /** Whether the network has restarted since the queue was last compared with the ledger. */
   readonly isRepairDue: () => boolean;
   readonly monotonic: () => number;
-  /** Puts the readings of all provisional objects into ones that stay. */
+  /** Moves the readings of all provisional objects into permanent ones. */
   readonly settle: () => void;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
 }
 
 /**
- * Uploads what waits, exactly once: what makes the ids is on the disk before anything goes out, what may have been sent
- * is looked up in the proven state before it is sent again, and the ledger takes an id once, from this gateway alone.
+ * Uploads queued objects exactly once. Their nonces are on disk before anything is sent, an object that may
+ * have been sent is looked up in proven state before a retry, and the ledger accepts each id once and only
+ * from this gateway.
  */
 export class QueueUploader {
   readonly #init: QueueUploaderInit;
@@ -72,13 +76,13 @@ export class QueueUploader {
     const { queue, client, patient, writer } = this.#init;
     const doubtful = queue.waiting(month, OBJECTS_MAX).filter(({ state }) => state === 'sending');
     if (await this.#findAnchored(doubtful, signal)) return true;
-    // Whatever is to stay takes the place of all that is provisional, so that goes along.
+    // A permanent upload replaces all provisional records, so their readings must be included in it.
     if (queue.isSettling || queue.provisionalObjects >= PROVISIONAL_MAX) this.#init.settle();
     const canReplace = queue.isSettling && (await this.#canReplace(signal));
     if (queue.waiting(month, 1).length === 0) return false;
     const limits = await this.#init.limits(signal);
     if (this.#init.isRepairDue()) return true;
-    // Read now: while this side was waiting, what had not been begun may have grown.
+    // Read the queue only now, because unsent segments may have grown during the requests above.
     const unsent = bounded(queue.waiting(month, OBJECTS_MAX));
     if (unsent.length === 0) return false;
     const peaks = unsent.map((one) => this.#peaksOf(one, limits));
@@ -107,7 +111,7 @@ export class QueueUploader {
       this.#init.onAnchored?.(unsent, uploaded.at(-1)?.height ?? 0);
     } catch (error) {
       if (isLedgerRefusal(error, 'previous-amended')) this.#standAlone(unsent);
-      // An earlier attempt got through: the next look at the state says which.
+      // An earlier attempt succeeded. The next lookup in the state shows which objects it stored.
       else if (!isLedgerRefusal(error, 'record-exists')) throw error;
       return true;
     }
@@ -123,18 +127,18 @@ export class QueueUploader {
     return this.#raised.due(urgentPeaks(readings, limits, clock.now()), monotonic());
   }
 
-  /** What is provisional stays when something that has its readings can not be written now. */
+  /** Provisional records must stay if an object that contains their readings cannot be written now. */
   async #canReplace(signal: AbortSignal): Promise<boolean> {
     const { queue, client, patient } = this.#init;
     const months = queue.provisionalMonths();
     return await client.records.canWrite(patient, { category: GATEWAY_CATEGORY, months }, { signal });
   }
 
-  /** Marks what an earlier attempt got through. @returns whether there was any */
+  /** Marks the objects that an earlier attempt stored. @returns whether there were any */
   async #findAnchored(doubtful: readonly QueuedObject[], signal: AbortSignal): Promise<boolean> {
     const { queue, client, patient, writer } = this.#init;
     if (doubtful.length === 0) {
-      // With a node that is away nothing is begun.
+      // Do not mark anything as `sending` while the node is unreachable.
       await client.head({ signal });
       return false;
     }
@@ -157,7 +161,10 @@ export class QueueUploader {
     return true;
   }
 
-  /** A doctor or the patient has amended the day object: the new one stands beside theirs and replaces nothing. */
+  /**
+   * A doctor or the patient has amended the day object, so the new one is stored beside their version and
+   * amends nothing.
+   */
   #standAlone(unsent: readonly QueuedObject[]): void {
     const { queue } = this.#init;
     queue.transaction(() => {

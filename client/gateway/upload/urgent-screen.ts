@@ -25,7 +25,7 @@ const keyOf = ({ code, side }: UrgentPeak): string => `${code}/${side}`;
 const worseBy = ({ side, value }: UrgentPeak, than: number): number =>
   side === 'high' ? value - than : than - value;
 
-/** The peaks among these readings. A value that nobody believes, or that is over a week old, is not urgent. */
+/** The peaks among these readings. A value that is implausible or over a week old is not urgent. */
 export function urgentPeaks(
   readings: readonly Reading[],
   limits: WriterLimits,
