@@ -1,13 +1,13 @@
 /**
- * Sizes and counts that several parts of the scheme share, and the ledger with them (SCHEME 2 to 5). Apart from the code
- * that uses them: who only reads the ledger does not load how grants and records are made.
+ * Sizes and counts that several parts of the scheme and the ledger share (SCHEME 2 to 5). They have their own
+ * module, so that code which only reads the ledger does not load the code for grants and records.
  */
 export const ROOT_BYTES = 32;
 export const GRANT_NONCE_BYTES = 16;
-/** Re-encryption keys in one grant: compartments by generations. */
+/** The maximum number of re-encryption keys in a grant, one for each compartment and generation. */
 export const GRANT_REKEYS_MAX = 64;
-/** Compartments that one record can be opened with. */
+/** The maximum number of compartments that can open one record. */
 export const RECORD_SLOTS_MAX = 8;
 export const SEARCH_TAG_BYTES = 16;
-/** As much of a search tag as an anchor shows when the ledger's state has no entry for it. */
+/** The length to which an anchor truncates a search tag that has no entry in the ledger's state. */
 export const SHORT_TAG_BYTES = 8;

@@ -15,7 +15,7 @@ const COMMITMENT_BYTES = 32;
 const SIGNATURE_BYTES = 64;
 const AEAD_TAG_BYTES = 16;
 
-/** What a box is longer than its plaintext: version, capsule, key commitment, signature, AEAD tag. */
+/** The bytes that a box adds to its plaintext: version, capsule, key commitment, signature and AEAD tag. */
 export const BOX_OVERHEAD_BYTES = 1 + KEM_BYTES + COMMITMENT_BYTES + SIGNATURE_BYTES + AEAD_TAG_BYTES;
 
 /** 16 MiB: boxes carry keys and terms, not documents. */
@@ -25,7 +25,7 @@ export interface SealBoxInit {
   readonly sender: { readonly id: Uint8Array; readonly secretKey: Uint8Array };
   /** X-Wing public key, 1216 bytes. */
   readonly recipientSeal: Uint8Array;
-  /** Whatever the box must not be moved away from. */
+  /** The context to which the box is bound. It does not open in any other. */
   readonly context: Uint8Array;
   readonly plaintext: Uint8Array;
 }
@@ -39,7 +39,10 @@ export interface OpenBoxInit {
 }
 
 export interface UnsealBoxInit extends Omit<OpenBoxInit, 'senderPublicKey'> {
-  /** What the platform found in the capsule, 32 bytes; without it JavaScript opens that. */
+  /**
+   * The capsule's 32-byte shared secret, if the platform has computed it. Otherwise it is computed in
+   * JavaScript.
+   */
   readonly shared?: Uint8Array | undefined;
 }
 
@@ -87,9 +90,9 @@ export function openBox(backend: Backend, init: OpenBoxInit): Uint8Array {
 }
 
 /**
- * What is in a box of at least 1233 bytes, and the signature (64 bytes, over a hash of 32) that says whether it is the
- * sender's: for who verifies many together, and never to be used before that (SCHEME 2). Throws
- * CryptoError('open-failed').
+ * Decrypts a box of at least 1233 bytes without verifying its sender, for callers that verify signatures in
+ * bulk (SCHEME 2). It also returns the 64-byte signature and the 32-byte hash that it signs. Never use the
+ * plaintext before that signature is verified. Throws CryptoError('open-failed').
  */
 export function unsealBox(init: UnsealBoxInit): UnsealedBox {
   const former = (init.recipient.former ?? []).map((recipient) => ({

@@ -26,7 +26,10 @@ export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   return joined;
 }
 
-/** Equality of bytes whose time depends on the length only, as far as an engine allows (SCHEME 10). Never throws. */
+/**
+ * Compares bytes in time that depends only on their length, as far as the engine allows (SCHEME 10). Never
+ * throws.
+ */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   let difference = 0;
@@ -47,7 +50,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** WebCrypto wants bytes of a plain ArrayBuffer; a copy is made only for others. */
+/** Web Crypto needs bytes in a plain ArrayBuffer. Other arrays are copied. */
 export function plainBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return bytes.buffer instanceof ArrayBuffer ? (bytes as Uint8Array<ArrayBuffer>) : Uint8Array.from(bytes);
 }
@@ -58,9 +61,9 @@ export function wipe(...secrets: readonly Uint8Array[]): void {
 }
 
 /**
- * Gives memory back at once, without waiting for the collector; `bytes` has 0 bytes afterwards. Only for an array that
- * nobody else holds and that has a buffer of its own: any other is left alone, and so is one of an old engine. No part
- * of the scheme (SCHEME 4 bodies are what is given back). Never throws.
+ * Frees an array's memory without waiting for the garbage collector; `bytes` is empty afterwards. Use it only
+ * for an array that nothing else refers to, such as a record body's block (SCHEME 4). It does nothing for a
+ * view of a larger buffer, or in an older engine. Never throws.
  */
 export function release(bytes: Uint8Array): void {
   const { buffer } = bytes;
@@ -84,7 +87,7 @@ export function uint64(value: number): Uint8Array {
   return concatBytes(uint32(Math.floor(value / 2 ** 32)), uint32(value % 2 ** 32));
 }
 
-/** Values of letters by their code; `NO_VALUE` for all others. */
+/** Maps character codes to their values in the alphabet, and all others to `NO_VALUE`. */
 function valuesOf(alphabet: string): Uint8Array {
   const values = new Uint8Array(128).fill(NO_VALUE);
   for (let i = 0; i < alphabet.length; i++) values[alphabet.charCodeAt(i)] = i;
@@ -95,13 +98,13 @@ const NO_VALUE = 0xff;
 const HEX = '0123456789abcdef';
 const HEX_LETTERS = encoder.encode(HEX);
 const HEX_VALUES = valuesOf(HEX);
-/** For every call: a list that grows from nothing takes many times the memory of its text. */
+/** Reused by every call, because growing a new array takes many times the memory of the resulting string. */
 const hexLetters: number[] = [];
 
 /** Encodes bytes as lowercase hex (RFC 4648, 8), two characters per byte. Never throws. */
 export function toHex(bytes: Uint8Array): string {
   const half = bytes.length >> 1;
-  // More than an engine takes as arguments.
+  // Split long inputs, because engines limit the number of arguments.
   if (half > 4096) return toHex(bytes.subarray(0, half)) + toHex(bytes.subarray(half));
   if (hexLetters.length !== 2 * bytes.length) hexLetters.length = 2 * bytes.length;
   for (let i = 0; i < bytes.length; i++) {
@@ -109,7 +112,8 @@ export function toHex(bytes: Uint8Array): string {
     hexLetters[2 * i] = HEX_LETTERS[byte >> 4] ?? 0;
     hexLetters[2 * i + 1] = HEX_LETTERS[byte & 15] ?? 0;
   }
-  // Not letter by letter: such a text is put together once more by whoever compares it.
+  // Build the string in one call. A string concatenated letter by letter must be flattened when it is first
+  // compared.
   return String.fromCharCode.apply(undefined, hexLetters);
 }
 

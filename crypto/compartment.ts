@@ -6,7 +6,10 @@ import { hashToScalar, prf } from './hash.ts';
 
 export const GENERATION_SEED_BYTES = 32;
 
-/** What a condition is made of: patient x category x period x generation (the patient is in the seed). */
+/**
+ * Identifies a compartment, the unit of a grant's condition: category, period and generation. The seed
+ * implies the patient.
+ */
 export interface CompartmentName {
   /** 1 to 64 of a-z, 0-9, `-`. */
   readonly category: string;
@@ -46,8 +49,8 @@ export interface WriterKit {
 }
 
 /**
- * Refuses a name that is not of the form of SCHEME 3 (category of 1 to 64 bytes, generation below 2^32, period);
- * throws CryptoError('input-invalid').
+ * Validates a compartment's name (SCHEME 3): a category of 1 to 64 bytes, a generation below 2^32, and a
+ * period. Throws CryptoError('input-invalid').
  */
 export function checkCompartmentName(name: CompartmentName): void {
   const categoryIsValid = /^[a-z0-9-]{1,64}$/.test(name.category);
@@ -59,9 +62,9 @@ export function checkCompartmentName(name: CompartmentName): void {
 }
 
 /**
- * All keys of a compartment, 32 bytes each, out of the 32-byte generation seed of its category (SCHEME 3). Category
- * and generation are bound in as well as the period, so that even one seed used twice by mistake opens one
- * compartment only. Throws CryptoError('input-invalid' | 'key-invalid').
+ * Derives all keys of a compartment, 32 bytes each, from the 32-byte generation seed of its category (SCHEME
+ * 3). The category and generation are bound in as well as the period, so that even a seed that is reused by
+ * mistake gives separate compartments. Throws CryptoError('input-invalid' | 'key-invalid').
  */
 export function deriveCompartment(
   backend: Backend,
@@ -83,7 +86,7 @@ export function deriveCompartment(
   return {
     name,
     a,
-    // Only who writes or shares needs it, and it costs far more than the rest.
+    // Computed lazily, because only writing and sharing need it and it costs far more than the rest.
     get A() {
       return (A ??= backend.group.multiplyBase(a));
     },
@@ -97,7 +100,10 @@ export function laneBodyKey(kappa: Uint8Array, writer: Uint8Array): Uint8Array {
   return prf(DOMAIN.laneBody, kappa, writer);
 }
 
-/** The lane's search key: ix_m of SCHEME 3, PRF(ix, writer), 32 bytes of 32 and 32. Never throws. */
+/**
+ * The lane's search key: ix_m of SCHEME 3, PRF(ix, writer). Both inputs and the result have 32 bytes. Never
+ * throws.
+ */
 export function laneIndexKey(ix: Uint8Array, writer: Uint8Array): Uint8Array {
   return prf(DOMAIN.laneIndex, ix, writer);
 }

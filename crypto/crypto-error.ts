@@ -1,6 +1,6 @@
 /**
- * Every refusal of this room, by a stable code. The texts carry sizes and names of fields only: never a key, a
- * plaintext, a keyword or a name. The table in crypto/SCHEME.md says what a person can do about each.
+ * The stable error codes of this package. Messages contain only sizes and field names, never a key,
+ * plaintext, keyword or person's name. The table in crypto/SCHEME.md says what to do about each.
  */
 export const CRYPTO_ERROR_CODES = [
   'encoding',

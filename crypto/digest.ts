@@ -5,17 +5,18 @@ export type Sha256 = (bytes: Uint8Array) => Uint8Array;
 
 let current: Sha256 = sha256;
 
-/** The SHA-256 behind every hash of the scheme: noble's, or what `useSha256` put in its place. */
+/** The SHA-256 behind every hash of the scheme: noble's, unless `useSha256` has replaced it. */
 export const digest: Sha256 = (bytes) => current(bytes);
 
-/** FIPS 180-4 examples and lengths around a block, each against noble's. */
+/** Input lengths on which a replacement is compared with noble's, including those around block boundaries. */
 const PROBE_LENGTHS = [0, 1, 3, 31, 32, 55, 56, 63, 64, 65, 119, 120, 200, 1000, 4096, 70_000];
 
 /**
- * Puts another implementation of the same function in place, for the whole process: ids, links, state keys and roots are
- * hashes, and a node computes thousands a second. It is compared first, so that a platform whose function differs is found
- * when a node starts and not as a fork. It must give the 32 bytes of FIPS 180-4.
- * @throws Error when an answer differs: this platform must not run the native backend
+ * Installs a faster SHA-256 (FIPS 180-4) for the whole process. Ids, links, state keys and roots are hashes,
+ * and a node computes thousands a second. The implementation is first compared with noble's, so that a faulty
+ * platform is detected at startup and not by a fork.
+ *
+ * @throws Error if a digest differs; this platform must not run the native backend
  */
 export function useSha256(implementation: Sha256): void {
   if (implementation === current) return;

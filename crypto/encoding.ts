@@ -16,7 +16,7 @@ export function encode(value: unknown): Uint8Array {
   }
 }
 
-/** The head of tag 42 in canonical CBOR: no link stands in bytes without it. */
+/** The head of tag 42 in canonical CBOR. Bytes that lack it contain no link. */
 const LINK_HEAD = [0xd8, 0x2a] as const;
 
 function mayHaveLinks(bytes: Uint8Array): boolean {
@@ -26,7 +26,7 @@ function mayHaveLinks(bytes: Uint8Array): boolean {
   return false;
 }
 
-/** Links of another form than `linkOf` gives are followed by nobody, so they are not read either. */
+/** Nothing follows links in a form other than that of `linkOf`, so decoding rejects them. */
 function hasForeignLink(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false;
   const cid = CID.asCID(value);
@@ -35,8 +35,8 @@ function hasForeignLink(value: unknown): boolean {
 }
 
 /**
- * Strict decoding (SCHEME 1): refuses more than `bytesMax` bytes before looking at them, every encoding that is not the
- * one `encode` would give, and every link that is not of the one form. Throws CryptoError('encoding').
+ * Strict decoding (SCHEME 1). It rejects input above `bytesMax` bytes before parsing it, any encoding that
+ * `encode` would not produce, and any link not in the form of `linkOf`. Throws CryptoError('encoding').
  */
 export function decode(bytes: Uint8Array, bytesMax: number): unknown {
   if (bytes.length > bytesMax) throw new CryptoError('encoding', `more than ${bytesMax} bytes`);

@@ -13,25 +13,32 @@ import {
 import type { AccountSecrets } from './keystore/account.ts';
 
 /**
- * A passphrase that another institution takes part in (SCHEME 7): what opens the account is the value of that
- * institution's oblivious PRF (RFC 9497) at what the passphrase gives. It sees a random point; and who has the node's disk, or
- * all that was ever sent to the node, can try no passphrase without asking it once for each.
+ * Passphrase hardening by another institution (SCHEME 7). The account is opened by the output of that
+ * institution's oblivious PRF (RFC 9497) on a value derived from the passphrase. The institution sees only a
+ * random point. An attacker with the node's disk, or with everything ever sent to the node, must query that
+ * institution once for each guess.
  */
 
 /**
- * An institution's key for the accounts of others, out of its node's root of 32 bytes (SCHEME 7): the same after every
- * restart. @throws CryptoError `key-invalid` for a root of another length
+ * Derives an institution's key for hardening other institutions' accounts from its node's 32-byte root
+ * (SCHEME 7). It is the same after every restart.
+ *
+ * @throws CryptoError `key-invalid` for a root of another length
  */
 export const deriveHardeningKeys = (root: Uint8Array): IdentityKeys => oprfKeysOf(root, DOMAIN.nodeHardening);
 
-/** What a passphrase gives, under a fresh blind of 32 bytes (SCHEME 7). Throws only what a failing generator throws. */
+/**
+ * Blinds the value derived from a passphrase with a fresh 32-byte blind (SCHEME 7). Throws only if the random
+ * generator fails.
+ */
 export function blindSecrets(backend: Backend, { lookup }: Pick<AccountSecrets, 'lookup'>): BlindedIdentity {
   return blindIdentity(backend, hash(DOMAIN.accountHardening, utf8('input'), lookup));
 }
 
 /**
- * Id and key, 32 bytes each, of the box that one institution's evaluation opens (SCHEME 7).
- * @throws CryptoError `evaluation-invalid` unless it was made with the key behind `publicKey`
+ * The lookup id and key, 32 bytes each, of the box that one institution's evaluation opens (SCHEME 7).
+ *
+ * @throws CryptoError `evaluation-invalid` unless the evaluation was made with the secret key of `publicKey`
  */
 export function hardenedSecrets(
   blinded: BlindedIdentity,

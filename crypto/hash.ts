@@ -24,8 +24,8 @@ export function sha256(bytes: Uint8Array): Hash {
 }
 
 /**
- * Injective encoding of a list of parts: every part behind its length as 4 bytes big-endian. Two different lists
- * never give the same bytes, so `hash(t, 'a', 'bc')` and `hash(t, 'ab', 'c')` have nothing in common.
+ * Injective encoding of a list of parts, each prefixed with its length as 4 big-endian bytes. Different lists
+ * never give the same bytes, so `hash(t, 'a', 'bc')` and `hash(t, 'ab', 'c')` are unrelated.
  */
 export function frame(...parts: readonly Uint8Array[]): Uint8Array {
   let length = 0;
@@ -46,7 +46,10 @@ function putFramed(part: Uint8Array, bytes: Uint8Array, offset: number): number 
   return offset + 4 + size;
 }
 
-/** For what is hashed at once: every state key and leaf of the ledger, and an array of more than 64 bytes costs more than its hash. */
+/**
+ * A reused buffer for short inputs such as state keys and leaves. Allocating over 64 bytes costs more than
+ * hashing them.
+ */
 const scratch = new Uint8Array(512);
 
 /** Calls `use` with the framed tag and parts, and wipes them afterwards: they may be secret. */
@@ -79,8 +82,8 @@ export function prf(tag: DomainTag, key: Uint8Array, ...parts: readonly Uint8Arr
 }
 
 /**
- * The KDF of SCHEME 1: HKDF-SHA-256 (RFC 5869) without salt; `info` is the framed tag and parts. At most 8160 bytes;
- * more throws a plain Error, since lengths are constants of the code.
+ * The KDF of SCHEME 1: HKDF-SHA-256 (RFC 5869) without salt; `info` is the framed tag and parts. The output
+ * has at most 8160 bytes. More throws a plain Error, since lengths are constants in the code.
  */
 export function kdf(
   tag: DomainTag,
@@ -92,9 +95,10 @@ export function kdf(
 }
 
 /**
- * The HS of SCHEME 1, a scalar of ristretto255 out of any input: RFC 9380 `expand_message_xmd` with SHA-512 and the
- * tag as DST, 64 bytes read little-endian (as RFC 9497 does for this group) and reduced mod l. 32 bytes, never zero:
- * throws CryptoError('scalar-invalid') in the case of probability 2^-252.
+ * The HS of SCHEME 1, which hashes any input to a ristretto255 scalar: RFC 9380 `expand_message_xmd` with
+ * SHA-512 and the tag as DST, 64 bytes read little-endian (as RFC 9497 does for this group) and reduced mod
+ * l. The result has 32 bytes and is never zero: in that case, of probability 2^-252, it throws
+ * CryptoError('scalar-invalid').
  */
 export function hashToScalar(tag: DomainTag, ...parts: readonly Uint8Array[]): Uint8Array {
   const wide = expand_message_xmd(frame(...parts), tagBytes(tag), 64, sha512);

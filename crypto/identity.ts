@@ -9,9 +9,9 @@ import { hash, kdf } from './hash.ts';
 import { ROOT_BYTES } from './bounds.ts';
 
 /**
- * Finding one person's registrations at several institutions (SCHEME 9): the verifiable oblivious PRF of RFC 9497,
- * suite ristretto255-SHA512, mode 0x01. The institution that evaluates sees a random point; who asked can check that
- * the key was the published one, and learns the value at this input alone.
+ * Finds one person's registrations at several institutions (SCHEME 9), with the verifiable oblivious PRF of
+ * RFC 9497, suite ristretto255-SHA512, mode 0x01. The evaluating institution sees only a random point. The
+ * requester can verify that the published key was used, and learns the output for this input only.
  */
 const { voprf } = createOPRF({
   name: 'ristretto255-SHA512',
@@ -22,7 +22,7 @@ const { voprf } = createOPRF({
 });
 
 export const IDENTITY_PROOF_BYTES = 64;
-/** Names with birth date, and a number that a person keeps for life. */
+/** There are two kinds of input: names with the date of birth, and a lifelong identity number. */
 export const IDENTITY_INPUTS_MAX = 2;
 
 export interface IdentityKeys {
@@ -32,7 +32,7 @@ export interface IdentityKeys {
   readonly publicKey: Uint8Array;
 }
 
-/** One input on its way: `blind` stays with who asks, `blinded` (32 bytes) goes out. */
+/** A blinded input. The requester keeps `blind`, and sends `blinded` (32 bytes). */
 export interface BlindedIdentity {
   readonly input: Uint8Array;
   readonly blind: Uint8Array;
@@ -46,7 +46,9 @@ export interface IdentityEvaluation {
 }
 
 /**
- * An institution's key for identities, out of its node's root of 32 bytes (SCHEME 9): the same after every restart.
+ * Derives an institution's identity key from its node's 32-byte root (SCHEME 9). It is the same after every
+ * restart.
+ *
  * @throws CryptoError `key-invalid` for a root of another length
  */
 export function deriveIdentityKeys(root: Uint8Array): IdentityKeys {
@@ -54,7 +56,8 @@ export function deriveIdentityKeys(root: Uint8Array): IdentityKeys {
 }
 
 /**
- * A key pair of 32 bytes each for one use of the PRF, out of a root of 32 bytes (SCHEME 9).
+ * Derives a key pair, 32 bytes each, for one use of the PRF from a 32-byte root (SCHEME 9).
+ *
  * @throws CryptoError `key-invalid` for a root of another length
  */
 export function oprfKeysOf(root: Uint8Array, tag: DomainTag): IdentityKeys {
@@ -62,14 +65,14 @@ export function oprfKeysOf(root: Uint8Array, tag: DomainTag): IdentityKeys {
   return voprf.deriveKeyPair(kdf(tag, root, [], 32), utf8(tag));
 }
 
-/** 32 bytes to evaluate (SCHEME 9): attributes that were normalised, and what kind they are of. Never throws. */
+/** The 32-byte PRF input for normalised attributes of one kind (SCHEME 9). Never throws. */
 export function identityInput(kind: string, ...attributes: readonly string[]): Uint8Array {
   return hash(DOMAIN.identityInput, utf8(kind), ...attributes.map(utf8));
 }
 
 /**
- * The input of 32 bytes under a fresh blind (SCHEME 9; RFC 9497, 3.3.2): two queries for one person have nothing in
- * common. Throws only what a failing generator throws.
+ * Blinds a 32-byte input with a fresh blind (SCHEME 9; RFC 9497, 3.3.2), so that two queries for one person
+ * are unlinkable. Throws only if the random generator fails.
  */
 export function blindIdentity(backend: Backend, input: Uint8Array): BlindedIdentity {
   const { blind, blinded } = voprf.blind(input, (length = 32) => backend.random(length));
@@ -77,9 +80,11 @@ export function blindIdentity(backend: Backend, input: Uint8Array): BlindedIdent
 }
 
 /**
- * Multiplies one or two blinded elements of 32 bytes by the key, with one proof for all of them (SCHEME 9; RFC 9497,
- * 3.3.2).
- * @throws CryptoError `point-invalid` for what is no canonical element, or the identity, and for any other number
+ * Multiplies one or two blinded 32-byte elements by the key, with one proof for all of them (SCHEME 9; RFC
+ * 9497, 3.3.2).
+ *
+ * @throws CryptoError `point-invalid` for a non-canonical element, the identity, or any other number of
+ * elements
  */
 export function evaluateIdentities(
   backend: Backend,
@@ -115,8 +120,8 @@ export function identityTags(
 }
 
 /**
- * What the ledger keeps of an identity (SCHEME 9): the tags of the home and of another institution in one hash, 32
- * bytes. No single institution's key makes it, the home's included. Never throws.
+ * The 32-byte tag that the ledger stores for an identity (SCHEME 9): a hash of the home institution's tag and
+ * another institution's. No single institution can compute it, not even the home one. Never throws.
  */
 export function witnessedTag(home: Uint8Array, witness: Uint8Array): Uint8Array {
   return hash(DOMAIN.identityWitnessed, home, witness);

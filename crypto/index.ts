@@ -1,7 +1,8 @@
 /**
- * `#crypto`: the scheme of PHR Mesh. Isomorphic: the same code in Node and in a browser. The algebra, encodings and
- * sizes are specified in crypto/SCHEME.md; the native backend is apart, in `#crypto/native`, and so is what only who
- * approves patients needs, in `#crypto/identity`, and who hashes by the hundred thousand, in `#crypto/words`.
+ * `#crypto`: the scheme of PHR Mesh. The same code runs in Node and in browsers. crypto/SCHEME.md specifies
+ * the algebra, encodings and sizes. Three parts have their own entry points: the native backend
+ * (`#crypto/native`), identity matching (`#crypto/identity`), and bulk hashing and verification
+ * (`#crypto/words`).
  */
 export type { Backend, Group, GroupTerm, SignatureKeyPair, Signatures } from './backend/backend.ts';
 export { nobleBackend } from './backend/noble.ts';

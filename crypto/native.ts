@@ -1,2 +1,2 @@
-/** `#crypto/native`: the faster backend of a node. Never imported by what runs in a browser. */
+/** `#crypto/native`: the faster backend for Node. Browser code must never import it. */
 export { createNativeBackend } from './backend/native/native-backend.ts';

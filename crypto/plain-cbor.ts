@@ -1,15 +1,16 @@
 import { CID } from './link.ts';
 
 /**
- * The part of canonical DAG-CBOR that nearly everything here consists of, in one pass: lists, maps with ASCII names, bytes,
- * ASCII texts, integers from 0 to 2^53 - 1, true, false, null and links of this network's form. Whatever else there is, and
- * all that is not canonical, gives `undefined` here: the library decides about it.
+ * A single-pass codec for the subset of canonical DAG-CBOR that nearly all our data uses: arrays, maps with
+ * ASCII keys, bytes, ASCII strings, integers from 0 to 2^53 - 1, true, false, null and links in this
+ * network's form. For anything else, including non-canonical input, it returns `undefined` and the caller
+ * falls back on the library.
  */
 export const plainCbor = { encode, decode };
 
 const DEPTH_MAX = 64;
 const TEXT_MAX = 4096;
-/** The least number that needs 1, 2, 4 and 8 bytes of its own after the head. */
+/** The smallest numbers that need 1, 2, 4 and 8 bytes after the initial byte. */
 const LEAST = [24, 0x100, 0x1_0000, 0x1_0000_0000] as const;
 const NUMBER = 0;
 const BYTES = 2;
@@ -17,17 +18,17 @@ const TEXT = 3;
 const LIST = 4;
 const MAP = 5;
 const [FALSE, TRUE, NULL, TAG] = [0xf4, 0xf5, 0xf6, 0xd8];
-/** What stands before the 36 bytes of a link: tag 42, 37 bytes, the first of them zero. */
+/** The prefix of a link's 36 bytes: tag 42, the head of a 37-byte string, and a zero byte. */
 const LINK_HEAD = [TAG, 0x2a, 0x58, 0x25, 0] as const;
 const LINK_BYTES = 36;
 
 const NOTHING = new Uint8Array(0);
 let source: Uint8Array = NOTHING;
-/** Runs past the end when something is cut off: the last check of `decode` finds that. */
+/** The read offset. It runs past the end of truncated input, which the final check in `decode` detects. */
 let at = 0;
 
 function decode(bytes: Uint8Array): unknown {
-  // What is cut out of a Buffer would be a Buffer, and a view.
+  // Slicing a Buffer would return a Buffer that shares its memory, so view it as a plain Uint8Array.
   source =
     bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   at = 0;
@@ -39,7 +40,7 @@ function decode(bytes: Uint8Array): unknown {
 
 const readByte = (): number => source[at++] ?? -1;
 
-/** The number in a head whose low five bits these are; -1 unless it has its shortest form. */
+/** Reads a head's argument, given the head's low five bits. Returns -1 unless it is in its shortest form. */
 function readNumber(low: number): number {
   if (low < 24) return low;
   const least = LEAST[low - 24];
@@ -67,7 +68,7 @@ function readValue(depth: number): unknown {
 function readText(length: number): string | undefined {
   if (length > TEXT_MAX) return undefined;
   for (let i = at; i < at + length; i++) if ((source[i] ?? 0) > 0x7f) return undefined;
-  // Not spread: that goes through an iterator.
+  // Spreading the arguments would go through an iterator, which is slower.
   return Reflect.apply(String.fromCharCode, undefined, source.subarray(at, (at += length)));
 }
 
@@ -95,7 +96,7 @@ function readMap(length: number, depth: number): Record<string, unknown> | undef
   return map;
 }
 
-/** Names that came lately, by a sum of their letters: the same few come again and again. */
+/** A cache of recent map keys, indexed by a hash of their characters. The same few keys recur constantly. */
 const names: (string | undefined)[] = Array.from({ length: 1024 });
 
 function readName(): string | undefined {
@@ -120,12 +121,15 @@ function isHere(name: string, length: number): boolean {
   return true;
 }
 
-/** The order of names in a map: by length, then by letters. */
+/** The order of map keys: by length, then by characters. */
 function isAfter(name: string, before: string): boolean {
   return name.length === before.length ? name > before : name.length > before.length;
 }
 
-/** Names that mean something to JavaScript, or to the library, which knows links of other copies of its code by them. */
+/**
+ * Keys with a special meaning in JavaScript, or by which the library recognises links made by other copies of
+ * itself.
+ */
 function isSpecial(name: string): boolean {
   return name === '/' || name === 'asCID' || name === '__proto__' || name === '';
 }
@@ -139,18 +143,22 @@ function readLink(): CID | undefined {
   return isOurs && bytes.length === LINK_BYTES ? CID.decode(bytes) : undefined;
 }
 
-/** A block of transactions fits; what is larger is left to the library. */
+/** Large enough for a block of transactions. Larger values are left to the library. */
 const target = new Uint8Array(2 * 1024 * 1024);
-/** May run past the end of `target`, where nothing is written: the last check of `encode` finds that. */
+/**
+ * The write offset. It may run past the end of `target`, where writes are ignored; the final check in
+ * `encode` detects that.
+ */
 let length = 0;
 
 function encode(value: unknown): Uint8Array | undefined {
-  // A getter of the value may encode something itself: that is written behind, and forgotten.
+  // A getter on the value may call `encode` itself. The nested call writes after this one's bytes and then
+  // resets the offset.
   const from = length;
   try {
     return writeValue(value, 0) && length <= target.length ? target.slice(from, length) : undefined;
   } finally {
-    // It may have been a secret.
+    // The bytes may be secret.
     target.fill(0, from, length);
     length = from;
   }

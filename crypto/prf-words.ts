@@ -16,8 +16,9 @@ const inner = new Int32Array(KEY_WORDS);
 const outer = new Int32Array(KEY_WORDS);
 
 /**
- * The PRF of SCHEME 1 for one message under many keys: `keys` holds 8 big-endian words a key, and so does the answer.
- * The same bytes as `prf`, with the message prepared once: a search on the device tries whole lives of months. Never throws.
+ * The PRF of SCHEME 1 for one message under many keys. `keys` and the result hold 8 big-endian words for each
+ * key. The output equals that of `prf`, but the message is prepared only once, because a local search tries
+ * every month of a lifetime. Never throws.
  */
 export function prfOfEach(keys: Int32Array, tag: DomainTag, ...parts: readonly Uint8Array[]): Int32Array {
   const message = messageOf(frame(utf8(tag), ...parts));
@@ -27,7 +28,7 @@ export function prfOfEach(keys: Int32Array, tag: DomainTag, ...parts: readonly U
     for (const schedule of message) compressWords(inner, schedule);
     startWith(outer, keys, at, OUTER_PAD);
     block.set(inner);
-    // What ends a message of one key block and one digest.
+    // The SHA-256 padding for a message of one key block and one digest.
     block.fill(0, KEY_WORDS);
     block[KEY_WORDS] = 0x80000000;
     block[BLOCK_WORDS - 1] = (64 + 32) * 8;
@@ -48,7 +49,10 @@ function startWith(state: Int32Array, keys: Int32Array, at: number, pad: number)
   compressWords(state, prepared);
 }
 
-/** Schedules of the blocks of a message that stands behind one block of key, padding included. Valid until the next call. */
+/**
+ * The message schedules, with padding, of a message that follows one key block. They are valid until the next
+ * call.
+ */
 function messageOf(bytes: Uint8Array): Int32Array[] {
   const count = Math.ceil((bytes.length + 9) / 64);
   for (let n = 0; n < count; n++) {

@@ -5,16 +5,16 @@ import { frame, hashToScalar } from './hash.ts';
 import { nonzeroScalarFromBytes, scalarFromBytes, scalarToBytes } from './scalar.ts';
 
 /**
- * Non-interactive proofs over several generators and several witnesses at once (Fiat-Shamir over Schnorr's and
- * Chaum-Pedersen's protocols). A proof is the challenge and one response a witness, 32 bytes each.
+ * Non-interactive proofs over several generators and several witnesses at once (Fiat-Shamir over Schnorr's
+ * and Chaum-Pedersen's protocols). A proof is the challenge and one response for each witness, 32 bytes each.
  *
- * A witness w comes with the bases it is used on: it claims `image = w * base` for every pair. One pair is a proof
- * of knowledge; two pairs are a proof that both images have the same discrete logarithm (DLEQ).
+ * A witness w comes with the bases it is used on: it claims `image = w * base` for every pair. One pair is a
+ * proof of knowledge; two pairs are a proof that both images have the same discrete logarithm (DLEQ).
  */
 export interface Claim {
   /** An empty base means the generator. */
   readonly pairs: readonly { readonly base?: Uint8Array; readonly image: Uint8Array }[];
-  /** The witness, where who verifies has found that every image is made of it: that spares her most of the work. */
+  /** The witness, if the verifier has already checked it against every image. It saves most of the work. */
   readonly known?: Uint8Array | undefined;
 }
 
@@ -36,8 +36,8 @@ function challengeOf(
 }
 
 /**
- * Nonces are hedged: fresh randomness together with the witness and the whole statement, so that neither a weak
- * generator nor a repeated statement gives a nonce away.
+ * Nonces are hedged: they are derived from fresh randomness, the witness and the whole statement, so that
+ * neither a weak generator nor a repeated statement reveals one.
  */
 export function prove(
   backend: Backend,

@@ -5,12 +5,12 @@ import { normaliseKeyword } from './search.ts';
 import { wordsOf } from './sha256-words.ts';
 
 /**
- * The keys and tags of SCHEME 3 and 6 for many lanes at once, 8 big-endian words each, for who looks through a whole life
- * of months on her own device. Everybody else uses `deriveCompartment`, `laneIndexKey`, `keywordKey` and `searchTag`,
- * which give the same bytes.
+ * The keys and tags of SCHEME 3 and 6 for many lanes at once, as 8 big-endian words each, for a local search
+ * of every month of a lifetime. Other code uses `deriveCompartment`, `laneIndexKey`, `keywordKey` and
+ * `searchTag`, which give the same bytes.
  */
 
-/** Words of one key, and of one tag in `searchTagsOf`: of a tag the first four count. */
+/** The number of words in a key, and in each result of `searchTagsOf`, whose first four words are the tag. */
 export const LANE_KEY_WORDS = 8;
 
 /** The index key `ix` (SCHEME 3) of a category's generation, seed of 32 bytes, in each of the periods. Never throws. */

@@ -20,7 +20,10 @@ const CODE_SYSTEMS: readonly (readonly [system: string, prefix: string])[] = [
   ['http://unitsofmeasure.org', 'ucum'],
 ];
 
-/** Every prefix is an alias of itself: the space of `loinc: 4548-4` goes as that of `ln: 4548-4` does. */
+/**
+ * Every prefix is an alias of itself, so that the space is removed from `loinc: 4548-4` as it is from `ln:
+ * 4548-4`.
+ */
 const PREFIX_ALIASES: readonly (readonly [alias: string, prefix: string])[] = [
   ...CODE_SYSTEMS.map(([, prefix]) => [prefix, prefix] as const),
   ['sct', 'snomed'],
@@ -38,16 +41,17 @@ const ALREADY_NORMAL = new RegExp(
 );
 
 /**
- * The one form of a keyword that writers and searchers both use (SCHEME 6): NFKC, lower case with `ss` and `σ` for `ß` and
- * `ς`, no control or formatting characters, single spaces, FHIR code systems as short prefixes (`loinc:4548-4`).
- * Idempotent. Throws CryptoError('input-invalid') when nothing is left, more than 256 bytes are, or no form is reached.
+ * The normal form of a keyword, used by both writers and searchers (SCHEME 6): NFKC, lower case with `ss` and
+ * `σ` for `ß` and `ς`, no control or formatting characters, single spaces, and FHIR code systems as short
+ * prefixes (`loinc:4548-4`). Idempotent. Throws CryptoError('input-invalid') if the result is empty or above
+ * 256 bytes, or if it does not converge.
  */
 export function normaliseKeyword(text: string): string {
   if (text.length > 16 * KEYWORD_BYTES_MAX) throw new CryptoError('input-invalid', 'keyword too long');
   let keyword = text.toWellFormed();
   if (ALREADY_NORMAL.test(keyword)) return keyword;
   let next = fold(keyword);
-  // Removing a joiner lets NFKC compose what it stood between, so passes are repeated until nothing changes.
+  // Removing a joiner lets NFKC compose the characters around it, so repeat until nothing changes.
   for (let pass = 1; next !== keyword; pass++) {
     if (pass > PASSES_MAX) throw new CryptoError('input-invalid', 'keyword has no form');
     [keyword, next] = [next, fold(next)];
@@ -57,7 +61,7 @@ export function normaliseKeyword(text: string): string {
   return keyword;
 }
 
-/** One pass. What case folding says of two letters: lower-casing alone would part `STRASSE` from `Straße`. */
+/** One pass. It case-folds two letters, because lower-casing alone would separate `STRASSE` from `Straße`. */
 function fold(text: string): string {
   const folded = text
     .normalize('NFKC')
@@ -78,7 +82,7 @@ function fold(text: string): string {
 }
 
 /**
- * PRF(ix_m, keyword) of SCHEME 6, 32 bytes out of 32; the keyword is normalised here. Throws
+ * PRF(ix_m, keyword) of SCHEME 6: a 32-byte key from a 32-byte one. It normalises the keyword. Throws
  * CryptoError('input-invalid').
  */
 export function keywordKey(ixLane: Uint8Array, keyword: string): Uint8Array {
@@ -86,8 +90,8 @@ export function keywordKey(ixLane: Uint8Array, keyword: string): Uint8Array {
 }
 
 /**
- * The tag of the n-th record (n = 0, 1, 2, ...) with this keyword in this lane (SCHEME 6): 16 bytes. Throws
- * CryptoError('input-invalid') when n is none.
+ * The 16-byte tag of the n-th record (n = 0, 1, 2, ...) with this keyword in this lane (SCHEME 6). Throws
+ * CryptoError('input-invalid') unless n is a non-negative safe integer.
  */
 export function searchTag(key: Uint8Array, n: number): Uint8Array {
   return prf(DOMAIN.searchTag, key, uint64(n)).slice(0, SEARCH_TAG_BYTES);

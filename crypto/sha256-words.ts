@@ -141,7 +141,7 @@ export function wordsOf(bytes: Uint8Array): Int32Array {
   return words;
 }
 
-/** The inverse of `wordsOf` (FIPS 180-4): 4 bytes a word. Never throws. */
+/** The inverse of `wordsOf` (FIPS 180-4): 4 bytes for each word. Never throws. */
 export function bytesOfWords(words: Int32Array): Uint8Array {
   const bytes = new Uint8Array(words.length * 4);
   const view = new DataView(bytes.buffer);

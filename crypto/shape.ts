@@ -3,8 +3,8 @@ import { CryptoError } from './crypto-error.ts';
 import { isLink, type LinkCodec } from './link.ts';
 
 /**
- * Shape checks for decoded values. Each takes what `decode` gave, names the field in its refusal, and throws
- * CryptoError('encoding'). Together they are the whole step from bytes to an unverified value.
+ * Shape checks for decoded values. Each takes a result of `decode`, and throws CryptoError('encoding') with
+ * the field's name. Together with `decode` they turn bytes into a well-formed but unverified value.
  */
 
 function refuse(field: string, expected: string): never {

@@ -3,8 +3,8 @@ import type { DomainTag } from './domain-tags.ts';
 import { hash } from './hash.ts';
 
 /**
- * The Sig of SCHEME 1, 64 bytes: Ed25519 over `hash(tag, message)`. A signature made for one purpose is none for
- * another. Throws CryptoError('key-invalid') for a key that has not 32 bytes.
+ * The Sig of SCHEME 1, 64 bytes: Ed25519 over `hash(tag, message)`. A signature for one purpose is invalid
+ * for any other. Throws CryptoError('key-invalid') unless the key has 32 bytes.
  */
 export function signTagged(
   backend: Backend,
@@ -15,7 +15,7 @@ export function signTagged(
   return backend.signatures.sign(hash(tag, message), secretKey);
 }
 
-/** The counterpart of `signTagged` (SCHEME 1): 64 bytes of signature, 32 of key, the strict reading. Never throws. */
+/** Strictly verifies a 64-byte signature from `signTagged` under a 32-byte key (SCHEME 1). Never throws. */
 export function verifyTagged(
   backend: Backend,
   tag: DomainTag,

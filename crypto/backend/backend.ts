@@ -1,6 +1,6 @@
 /**
- * The seam between the scheme and the libraries that do the arithmetic. Both implementations give the same bytes
- * and the same verdicts on every input (tests/property/crypto/backends.slow.test.ts).
+ * The interface between the scheme and the libraries that do the arithmetic. Both implementations give the
+ * same bytes and accept the same inputs (tests/property/crypto/backends.slow.test.ts).
  */
 
 /** One term of a sum: `coefficient * point`; the coefficient may be any integer and is taken mod l. */
@@ -10,8 +10,8 @@ export interface GroupTerm {
 }
 
 /**
- * ristretto255 (RFC 9496). Elements are 32 bytes and canonical; the identity is refused wherever an element comes
- * in. Scalars are 32 bytes little-endian, canonical, not zero.
+ * ristretto255 (RFC 9496). Elements are 32 bytes and canonical, and the identity is rejected as an input.
+ * Scalars are 32 bytes, little-endian, canonical and non-zero.
  */
 export interface Group {
   /** Encoding of the generator G. */
@@ -23,8 +23,9 @@ export interface Group {
   /** `scalar * G`, for secret scalars. Throws CryptoError('scalar-invalid'). */
   multiplyBase(scalar: Uint8Array): Uint8Array;
   /**
-   * The sum of all terms. Time depends on the coefficients: public values only. The result may be the identity
-   * (32 zero bytes), which `isElement` refuses. Throws CryptoError('point-invalid') for a bad point.
+   * The sum of all terms. Its running time depends on the coefficients, so use it only with public values.
+   * The result may be the identity (32 zero bytes), which `isElement` rejects. Throws
+   * CryptoError('point-invalid') for a bad point.
    */
   sum(terms: readonly GroupTerm[]): Uint8Array;
 }
@@ -36,7 +37,7 @@ export interface SignatureKeyPair {
   readonly secretKey: Uint8Array;
 }
 
-/** Ed25519 (RFC 8032) with one strict reading, equal in both backends: see `ed25519-strict.ts`. */
+/** Ed25519 (RFC 8032), with the same strict verification in both backends: see `ed25519-strict.ts`. */
 export interface Signatures {
   keyPair(seed: Uint8Array): SignatureKeyPair;
   /** 64 bytes, deterministic. */
@@ -45,20 +46,20 @@ export interface Signatures {
   verify(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): boolean;
 }
 
-/** AES-256-GCM over the chunks of one body (crypto/record/chunk-cipher.ts says which nonces). */
+/** AES-256-GCM over the chunks of one body. crypto/record/chunk-cipher.ts defines the nonces. */
 export interface ChunkCipher {
-  /** Into `target` when given, which is 16 bytes longer than the chunk. */
+  /** Writes into `target` if given, which must be 16 bytes longer than the chunk. */
   seal(
     chunk: Uint8Array,
     index: number,
     isLast: boolean,
     target?: Uint8Array,
   ): Uint8Array | Promise<Uint8Array>;
-  /** Throws or rejects when the chunk is not the one sealed at this place. */
+  /** Throws or rejects unless the chunk was sealed at this position. */
   open(sealed: Uint8Array, index: number, isLast: boolean): Uint8Array | Promise<Uint8Array>;
 }
 
-/** What a body of many megabytes is worked with. */
+/** The cipher and hash for record bodies, which can have many megabytes. */
 export interface Bodies {
   chunkCipher(dek: Uint8Array): ChunkCipher | Promise<ChunkCipher>;
   sha256(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
@@ -68,10 +69,10 @@ export interface Backend {
   readonly name: string;
   readonly group: Group;
   readonly signatures: Signatures;
-  /** Absent: Web Crypto, which is everywhere. */
+  /** Default: Web Crypto, which is available everywhere. */
   readonly bodies?: Bodies;
   /** The platform's SHA-256. The first client with this backend installs it for the whole SDK. */
   readonly sha256?: (bytes: Uint8Array) => Uint8Array;
-  /** Bytes from the system's generator. */
+  /** Bytes from the system's random number generator. */
   random(length: number): Uint8Array;
 }

@@ -14,7 +14,10 @@ const SMALL_ORDER_Y = new Set([
   'c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a',
 ]);
 
-/** The last two bytes of all that is refused, sign bit cleared: those above the field prime end with ff7f. Few points end so. */
+/**
+ * The last two bytes, sign bit cleared, of every rejected encoding; values above the field prime end with
+ * ff7f. Few valid points end this way, so it is a fast pre-check.
+ */
 const DOUBTFUL_ENDS = new Set([...SMALL_ORDER_Y].map((y) => Number.parseInt(y.slice(-4), 16)));
 
 /** A canonical y (below the field prime) that is not the y of a point of small order, with any sign bit. */
@@ -27,9 +30,9 @@ function isAcceptablePoint(bytes: Uint8Array): boolean {
 }
 
 /**
- * The part of verification that is decided by the encodings alone, shared by both backends so that two nodes (or a
- * node and a browser) never disagree: 64-byte signature, 32-byte key, S < l, A and R canonical and not of small
- * order. The rest is RFC 8032, 5.1.7 without the cofactor: [S]B = R + [k]A, exactly.
+ * The checks on the encodings alone. Both backends share them, so that two nodes, or a node and a browser,
+ * never disagree: a 64-byte signature, a 32-byte key, S < l, and A and R canonical and not of small order.
+ * The remaining check is the cofactorless equation of RFC 8032, 5.1.7: [S]B = R + [k]A.
  */
 export function hasStrictEncoding(signature: Uint8Array, publicKey: Uint8Array): boolean {
   if (signature.length !== 64 || publicKey.length !== 32) return false;
@@ -38,7 +41,10 @@ export function hasStrictEncoding(signature: Uint8Array, publicKey: Uint8Array):
   return isAcceptablePoint(publicKey) && isAcceptablePoint(signature.subarray(0, 32));
 }
 
-/** A signing key (32 bytes) under which `verify` can accept anything: a point, in the strict encoding (SCHEME 1). Never throws. */
+/**
+ * Whether a 32-byte public key is a strictly encoded point, without which `verify` accepts nothing (SCHEME
+ * 1). Never throws.
+ */
 export function isAcceptablePublicKey(publicKey: Uint8Array): boolean {
   if (publicKey.length !== 32 || !isAcceptablePoint(publicKey)) return false;
   try {

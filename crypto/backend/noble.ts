@@ -40,7 +40,7 @@ const group: Group = {
     let total: Element = Point.ZERO;
     for (const { coefficient, point } of terms) {
       const element = equalBytes(point, generator) ? Point.BASE : decodeElement(point);
-      // A small negative coefficient is far cheaper as the negative of a small one than as l - c.
+      // Multiplying by a small c and subtracting is far cheaper than multiplying by l - c.
       const small = coefficient < 0n && -coefficient < GROUP_ORDER;
       const product = element.multiplyUnsafe(small ? -coefficient : reduceScalar(coefficient));
       total = small ? total.subtract(product) : total.add(product);
@@ -58,8 +58,9 @@ const signatures: Signatures = {
     if (secretKey.length !== 32) throw new CryptoError('key-invalid', 'a signing key has 32 bytes');
     return ed25519.sign(message, secretKey);
   },
-  // Not `ed25519.verify`: that one checks the equation times the cofactor, which accepts keys with a torsion part
-  // that libsodium refuses. Two nodes must never differ about a signature, so the exact equation is checked here.
+  // `ed25519.verify` checks the cofactored equation, and so accepts keys with a torsion component that
+  // libsodium rejects. Two nodes must never disagree about a signature, so the cofactorless equation is
+  // checked here.
   verify(signature, message, publicKey) {
     if (!hasStrictEncoding(signature, publicKey)) return false;
     try {

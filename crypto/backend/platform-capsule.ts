@@ -5,7 +5,7 @@ import type { SealKeyPair } from '../keys/person.ts';
 
 const LATTICE_BYTES = 1088;
 const CURVE_BYTES = 32;
-/** What stands before the 32 bytes of an X25519 key (RFC 8410, 7). */
+/** The PKCS #8 prefix of a 32-byte X25519 private key (RFC 8410, 7). */
 const PRIVATE_KEY_HEAD = fromHex('302e020100300506032b656e04220420');
 const LABEL = utf8('\\.//^\\');
 
@@ -15,7 +15,7 @@ interface ExpandedKeys {
   users: number;
 }
 
-/** Making these keys out of the secret is a third of the work: capsules that are opened at the same time share them. */
+/** Expanding the secret into these keys is a third of the work, so concurrent decapsulations share them. */
 const inUse = new Map<Uint8Array, ExpandedKeys>();
 
 async function imported(privateKey: Uint8Array<ArrayBuffer>): Promise<CryptoKey | undefined> {
@@ -31,15 +31,15 @@ function expand(secretKey: Uint8Array): ExpandedKeys {
   const privateKey = Uint8Array.of(...PRIVATE_KEY_HEAD, ...seeds.subarray(64));
   const onCurve = imported(privateKey);
   const { secretKey: lattice } = ml_kem768.keygen(seeds.subarray(0, 64));
-  // The platform took a copy when it was called.
+  // Web Crypto copied the key during the call, so it can be wiped now.
   wipe(seeds, privateKey);
   return { onCurve, lattice, users: 0 };
 }
 
 /**
- * The shared secret of 32 bytes in an X-Wing capsule of 1,120, as `unsealBox` takes it (SCHEME 2), with the platform's own
- * X25519 (Web Cryptography): in JavaScript that is most of the work. Never throws: undefined where the platform has none, or
- * refuses the capsule.
+ * Decapsulates a 1,120-byte X-Wing capsule into the 32-byte shared secret that `unsealBox` takes (SCHEME 2).
+ * It uses Web Crypto for X25519, which is most of the work in JavaScript. Never throws: it returns undefined
+ * if the platform lacks X25519 or rejects the capsule.
  */
 export async function openedCapsule(
   capsule: Uint8Array,

@@ -1,6 +1,6 @@
 import { hasStrictEncoding } from './ed25519-strict.ts';
 
-/** A signature of 64 bytes over a message under a key of 32, as `Signatures.verify` takes them. */
+/** The arguments of `Signatures.verify`: a 64-byte signature, a message and a 32-byte key. */
 export interface SignatureCheck {
   readonly signature: Uint8Array;
   readonly message: Uint8Array;
@@ -8,9 +8,10 @@ export interface SignatureCheck {
 }
 
 /**
- * Which of these signatures, 64 bytes each, the platform's own Ed25519 (Web Cryptography) finds good, some twenty times faster than
- * JavaScript: for who has thousands. The encodings are judged as both backends do (SCHEME 1), the equation without the
- * cofactor is that of RFC 8032, 5.1.7. Never throws: where the platform has no Ed25519, none is good, and a backend says more.
+ * Returns the signatures that Web Crypto's Ed25519 accepts. It is about twenty times faster than JavaScript,
+ * for callers with thousands to verify. Encodings are checked as in both backends (SCHEME 1), and the
+ * equation is the cofactorless one of RFC 8032, 5.1.7. Never throws: on a platform without Ed25519 it returns
+ * none, and the caller falls back on a backend.
  */
 export async function goodSignatures(checks: readonly SignatureCheck[]): Promise<SignatureCheck[]> {
   const keys = new Map<string, Promise<CryptoKey>>();
@@ -32,5 +33,5 @@ export async function goodSignatures(checks: readonly SignatureCheck[]): Promise
 const importKey = async (publicKey: Uint8Array): Promise<CryptoKey> =>
   await crypto.subtle.importKey('raw', own(publicKey), 'Ed25519', false, ['verify']);
 
-/** Web Cryptography takes no view into memory that may be shared. */
+/** Web Crypto does not accept views of memory that may be shared. */
 const own = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => Uint8Array.from(bytes);

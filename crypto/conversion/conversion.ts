@@ -7,7 +7,7 @@ import { divideScalar, lagrangeAtZero, sharePublic } from '../grant/polynomial.t
 import { frame, type Hash } from '../hash.ts';
 import { prove, verifyProof } from '../schnorr.ts';
 
-/** One proxy's part: E_i = f(i)*E and the proof that it is. */
+/** One proxy's conversion: E_i = f(i)*E, with a proof of correctness. */
 export interface Conversion {
   /** The proxy's share index. */
   readonly index: number;
@@ -17,7 +17,7 @@ export interface Conversion {
   readonly proof: Uint8Array;
 }
 
-/** The access request that a conversion answers; its proof holds for no other. */
+/** The access request that a conversion answers. Its proof is valid for no other. */
 export interface ConversionContext {
   readonly chainId: Hash;
   readonly grantId: Hash;
@@ -57,9 +57,10 @@ export interface ConvertInit {
 }
 
 /**
- * The proxy's transformation (SCHEME 5): E_i = f(i)*E, proven with the same logarithm as f(i)*G (Chaum-Pedersen,
- * hedged nonce); share, E and E_i of 32 bytes, proof of 64. It sees neither sigma nor anything of the record. Throws
- * CryptoError('point-invalid' | 'scalar-invalid').
+ * The proxy's transformation (SCHEME 5): E_i = f(i)*E, with a proof that it has the same discrete logarithm
+ * as f(i)*G (Chaum-Pedersen, hedged nonce). The share, E and E_i have 32 bytes, and the proof has 64. The
+ * proxy learns neither sigma nor anything about the record. Throws CryptoError('point-invalid' |
+ * 'scalar-invalid').
  */
 export function convert(backend: Backend, init: ConvertInit): Conversion {
   return converter(backend, init)(init);
@@ -92,8 +93,8 @@ export interface VerifyConversionInit {
 }
 
 /**
- * True when the proxy with this index did what the grant's commitments say, for this request (SCHEME 5): a point of
- * 32 and a proof of 64 bytes. Never throws.
+ * Whether the proxy with this index converted correctly for this request, according to the grant's
+ * commitments (SCHEME 5). The point has 32 bytes and the proof has 64. Never throws.
  */
 export function verifyConversion(backend: Backend, init: VerifyConversionInit): boolean {
   return conversionVerifier(backend, init.rekey)(init);
@@ -112,7 +113,7 @@ export function conversionVerifier(
     try {
       const image = images.get(index) ?? sharePublic(backend, commitments, index);
       images.set(index, image);
-      // A capsule or point that is no element is refused by the sums of the proof.
+      // The sums in the proof's verification reject a capsule or point that is not a group element.
       const claim = { pairs: [{ image }, { base: E, image: point }] };
       return verifyProof(backend, proofContext(context, index), [claim], proof);
     } catch {
@@ -122,14 +123,15 @@ export function conversionVerifier(
 }
 
 export interface CombineInit extends DelegateRekeyInit {
-  /** Exactly t, of different proxies. */
+  /** Exactly t conversions, from different proxies. */
   readonly conversions: readonly Conversion[];
 }
 
 /**
- * Y = (d_j / D) * sum of num_i * E_i, 32 bytes: the element that the owner computes as a*E (SCHEME 5). Small integer
- * numerators and one full multiplication. The proofs are not looked at: a reader opens first and asks who lied when
- * that fails. Throws CryptoError('conversion-invalid') for a wrong number, an index twice or a bad point, and
+ * Y = (d_j / D) * sum of num_i * E_i, 32 bytes: the element that the owner computes as a*E (SCHEME 5). It
+ * needs small integer numerators and one full multiplication. It does not verify the proofs, so that a reader
+ * can try to open first and look for a faulty proxy only if that fails. Throws
+ * CryptoError('conversion-invalid') for a wrong count, a repeated index or a bad point, and
  * CryptoError('point-invalid') for a bad X.
  */
 export function combine(backend: Backend, init: CombineInit): Uint8Array {
@@ -149,8 +151,8 @@ export function combiner(
 }
 
 /**
- * `combine` for the polynomial of a sharing (SCHEME 7), with its mask of 32 bytes in the place of d: m*f(0)*E out of
- * exactly `threshold` conversions. Throws CryptoError('conversion-invalid').
+ * `combine` for the polynomial of a sharing (SCHEME 7), with its 32-byte mask in place of d. It computes
+ * m*f(0)*E from exactly `threshold` conversions. Throws CryptoError('conversion-invalid').
  */
 export function combineMasked(
   backend: Backend,

@@ -13,7 +13,10 @@ import { commit, evaluate, randomPolynomial } from './polynomial.ts';
 import { checkHolders, type ShareHolder } from './share-box.ts';
 import { sealTerms } from './terms.ts';
 
-/** Fewest rekeys of a grant unless `padTo` says otherwise: one or four compartments look alike. */
+/**
+ * The minimum number of rekeys in a grant, unless `padTo` is given. Grants of one to four compartments look
+ * alike.
+ */
 const REKEYS_MIN = 4;
 
 export interface CreateGrantInit {
@@ -23,7 +26,7 @@ export interface CreateGrantInit {
   readonly delegate: PublicKeys;
   /** 1 to 64, all different. */
   readonly compartments: readonly Compartment[];
-  /** t, at most the number of nodes. No node is twice among them. */
+  /** t, at most the number of nodes. The nodes must be distinct. */
   readonly threshold: number;
   readonly nodes: readonly ShareHolder[];
   readonly terms: {
@@ -45,7 +48,7 @@ export interface GrantDraft {
   readonly nodeShares: readonly {
     readonly node: Uint8Array;
     readonly index: number;
-    /** X-Wing box to that node: its share of every rekey. */
+    /** An X-Wing box to that node, with its share of every rekey. */
     readonly box: Uint8Array;
   }[];
   /** X-Wing box to the delegate. */
@@ -87,8 +90,8 @@ function randomOrder(backend: Backend, count: number): number[] {
 }
 
 /**
- * x of one rekey: out of the issuer's root, so that the issuer can make it again, and out of everything the rekey
- * depends on, so that no two rekeys share it.
+ * The ephemeral scalar x of one rekey. It is derived from the issuer's root, so that the issuer can recompute
+ * it, and from everything that the rekey depends on, so that no two rekeys share it.
  */
 function ephemeralScalar(
   issuer: PersonKeys,
@@ -118,17 +121,20 @@ function makeRekey(
   return { rekey: { X, commitments: commit(backend, polynomial) }, shares };
 }
 
-/** A dummy is a rekey for a compartment that exists nowhere: made by the same code, so it cannot look different. */
+/**
+ * A dummy is a rekey for a nonexistent compartment. The same code makes it, so it is indistinguishable from a
+ * real one.
+ */
 function dummyCompartment(backend: Backend): { a: Uint8Array; A: Uint8Array } {
   const a = hashToScalar(DOMAIN.open, backend.random(32));
   return { a, A: backend.group.multiplyBase(a) };
 }
 
 /**
- * Conditional, hidden, threshold re-encryption keys (SCHEME 5): for every compartment j a polynomial with f(0) = a_j
- * / d_j, one share of 32 bytes a node, Feldman's commitments, and the terms sealed to the delegate. Sizes depend on
- * the padded number of rekeys (at most 64), the threshold and the number of nodes only. Throws
- * CryptoError('input-invalid' | 'key-invalid' | 'too-large').
+ * Creates conditional, hidden, threshold re-encryption keys (SCHEME 5). Each compartment j gets a polynomial
+ * with f(0) = a_j / d_j, a 32-byte share for each node, and Feldman commitments. The terms are sealed to the
+ * delegate. Sizes depend only on the padded number of rekeys (at most 64), the threshold and the number of
+ * nodes. Throws CryptoError('input-invalid' | 'key-invalid' | 'too-large').
  */
 export function createGrant(backend: Backend, init: CreateGrantInit): GrantDraft {
   const count = init.padTo ?? nextPowerOfTwo(Math.max(REKEYS_MIN, init.compartments.length));

@@ -41,8 +41,8 @@ export function delegateScalar(backend: Backend, init: DelegateRekeyInit): Uint8
 }
 
 /**
- * The delegate's check at receipt (SCHEME 5): d_j * C_0 = A_j (32 bytes), so the rekey is one for this compartment.
- * Never throws.
+ * The delegate's check on receiving a grant (SCHEME 5): d_j * C_0 = A_j (32 bytes) shows that the rekey is
+ * for this compartment. Never throws.
  */
 export function checkRekey(backend: Backend, init: DelegateRekeyInit & { readonly A: Uint8Array }): boolean {
   const [constant] = init.rekey.commitments;

@@ -41,8 +41,8 @@ export interface OpenSharesInit {
 }
 
 /**
- * A node's shares of a grant, one a rekey, 32 bytes each, every one checked against its commitments
- * (f(i)*G = sum of i^k * C_k; SCHEME 5). Throws CryptoError('share-invalid').
+ * Opens a node's shares of a grant, 32 bytes for each rekey, and checks each against its commitments (f(i)*G
+ * = sum of i^k * C_k; SCHEME 5). Throws CryptoError('share-invalid').
  */
 export function openShares(backend: Backend, init: OpenSharesInit): Uint8Array[] {
   const { node, issuer, grantId, index, rekeys, box } = init;

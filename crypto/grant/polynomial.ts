@@ -11,10 +11,10 @@ import {
 } from '../scalar.ts';
 import { uint32 } from '../bytes.ts';
 
-/** Largest share index: node counts of a consortium, with room. Small powers keep the checks cheap. */
+/** The largest share index, ample for the nodes of a consortium. Small powers keep the checks cheap. */
 export const SHARE_INDEX_MAX = 255;
 
-/** Refuses indices that are not different integers in 1..255. Throws CryptoError('input-invalid'). */
+/** Requires distinct integers in 1..255. Throws CryptoError('input-invalid'). */
 export function checkIndices(indices: readonly number[]): void {
   const outside = indices.some((i) => !Number.isInteger(i) || i < 1 || i > SHARE_INDEX_MAX);
   if (indices.length === 0 || outside || new Set(indices).size !== indices.length) {
@@ -26,8 +26,8 @@ export function checkIndices(indices: readonly number[]): void {
 export type Polynomial = readonly bigint[];
 
 /**
- * A polynomial of degree t-1 with f(0) = `constant` and f(i) != 0 for every i in use. The coefficients are hedged:
- * random bytes and the constant itself.
+ * A polynomial of degree t-1 with f(0) = `constant` and f(i) != 0 for every i in use. The coefficients are
+ * hedged: they are derived from random bytes and the constant itself.
  */
 export function randomPolynomial(
   backend: Backend,
@@ -75,8 +75,9 @@ export function sharePublic(backend: Backend, commitments: readonly Uint8Array[]
 }
 
 /**
- * Lagrange at zero with integers: lambda_i = numerators_i / denominator. Small numerators make the combination of
- * points cheap; the one division is done on a scalar. Throws CryptoError('input-invalid') for an index twice.
+ * Integer Lagrange coefficients at zero: lambda_i = numerators_i / denominator. Small numerators make
+ * combining points cheap, and the single division is done on a scalar. Throws CryptoError('input-invalid')
+ * for a repeated index.
  */
 export function lagrangeAtZero(indices: readonly number[]): { numerators: bigint[]; denominator: bigint } {
   if (new Set(indices).size !== indices.length || indices.some((i) => i < 1 || i > SHARE_INDEX_MAX)) {
@@ -96,14 +97,17 @@ export function lagrangeAtZero(indices: readonly number[]): { numerators: bigint
   return { numerators: fractions.map(({ top, bottom }) => (top * denominator) / bottom), denominator };
 }
 
-/** Of a positive `a`. */
+/** `a` must be positive. */
 function greatestCommonDivisor(a: bigint, b: bigint): bigint {
   let [x, y] = [a, b < 0n ? -b : b];
   while (y !== 0n) [x, y] = [y, x % y];
   return x;
 }
 
-/** f(0), 32 bytes, out of as many shares as f has coefficients. Throws CryptoError('share-invalid'). */
+/**
+ * Interpolates f(0), 32 bytes, from as many shares as f has coefficients. Throws
+ * CryptoError('share-invalid').
+ */
 export function interpolateShares(
   shares: readonly { readonly index: number; readonly share: Uint8Array }[],
 ): Uint8Array {

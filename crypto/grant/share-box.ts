@@ -18,8 +18,8 @@ export interface ShareHolder {
 }
 
 /**
- * Refuses holders that are not different institutions with different indices in 1..255: one of them under two indices
- * would count twice. Throws CryptoError('input-invalid').
+ * Requires distinct institutions with distinct indices in 1..255, because one with two indices would count
+ * twice. Throws CryptoError('input-invalid').
  */
 export function checkHolders(holders: readonly ShareHolder[]): void {
   checkIndices(holders.map(({ index }) => index));
@@ -28,20 +28,20 @@ export function checkHolders(holders: readonly ShareHolder[]): void {
     throw new CryptoError('input-invalid', 'ids of holders');
 }
 
-/** What a holder has of a grant or of a sharing. */
+/** One holder's part of a grant or a sharing. */
 export interface HeldPart {
-  /** 32 bytes each, one a scalar. */
+  /** One 32-byte share for each scalar. */
   readonly shares: readonly Uint8Array[];
   /** z of a sharing, 32 bytes, the same for every holder; empty for a grant. */
   readonly lock: Uint8Array;
 }
 
-/** What the ledger has of z: H(sharing id, z). */
+/** The ledger's commitment to z: H(sharing id, z). */
 export function lockCommitmentOf(owner: Hash, lock: Uint8Array): Hash {
   return hash(DOMAIN.sharingLockCommitment, owner, lock);
 }
 
-/** All that one holder gets, joined in one box for it (SCHEME 2). */
+/** Seals one holder's whole part in a single box (SCHEME 2). */
 export function sealShareBox(
   backend: Backend,
   init: {
@@ -66,16 +66,16 @@ export interface OpenShareBoxInit {
   readonly index: number;
   /** How many scalars are shared. */
   readonly count: number;
-  /** What every share is checked against, one list a scalar. */
+  /** The commitments against which the shares are checked, one list for each scalar. */
   readonly commitments?: CommitmentLists | undefined;
-  /** Of a sharing: its id, and the hash of z that the ledger has. */
+  /** For a sharing: its id, and the ledger's commitment to z. */
   readonly lock?: { readonly owner: Hash; readonly commitment: Hash } | undefined;
   readonly box: Uint8Array;
 }
 
 /**
- * What one holder was given: z against its hash, and every share of 32 bytes against its commitments if they are given
- * (f(i)*G = sum of i^k * C_k). Throws CryptoError('share-invalid') whatever is wrong.
+ * Opens one holder's part. It checks z against its commitment, and each 32-byte share against its commitments
+ * if they are given (f(i)*G = sum of i^k * C_k). Throws CryptoError('share-invalid') for any fault.
  */
 export function openShareBox(backend: Backend, init: OpenShareBoxInit): HeldPart {
   const { sender, recipient, context, index, count, commitments, lock: known, box } = init;

@@ -14,10 +14,16 @@ export const GRANT_PURPOSE_BYTES_MAX = 512;
 export const GRANT_KEYWORDS_MAX = 16;
 const GRANT_KEYWORD_BYTES_MAX = 256;
 
-/** Room for purpose, keywords and the frame, and for one compartment: fixed, so that sizes tell nothing. */
+/**
+ * The space for the purpose, keywords and framing, and for each compartment. It is fixed, so that sizes
+ * reveal nothing.
+ */
 const TERMS_FIXED_BYTES = 6 * 1024;
 const TERMS_COMPARTMENT_BYTES = 320;
-/** What the limits always leave: a CBOR string of 256 to 65,535 bytes has 2 bytes of length more than an empty one. */
+/**
+ * The padding that the limits always leave. A CBOR string of 256 to 65,535 bytes has a head 2 bytes longer
+ * than an empty one.
+ */
 const TERMS_PADDING_BYTES_MIN = 512;
 const TERMS_BYTES_MAX = TERMS_FIXED_BYTES + GRANT_REKEYS_MAX * TERMS_COMPARTMENT_BYTES;
 
@@ -69,7 +75,10 @@ function expectShortText(value: unknown, bytesMax: number, field: string): strin
   return text;
 }
 
-/** Exactly the one form that `encodeTerms` gives: the length says how many rekeys there are, the padding nothing. */
+/**
+ * Accepts only the exact form that `encodeTerms` produces. The length gives the number of rekeys, and the
+ * padding must be zeros.
+ */
 function decodeTerms(bytes: Uint8Array): GrantTerms {
   const rekeyCount = (bytes.length - TERMS_FIXED_BYTES) / TERMS_COMPARTMENT_BYTES;
   if (!Number.isInteger(rekeyCount) || rekeyCount < 1) throw new CryptoError('encoding', 'terms length');
@@ -140,7 +149,10 @@ export interface SealTermsInit {
   readonly rekeyCount: number;
 }
 
-/** The terms as a box for the delegate and a commitment for the ledger (hiding: the terms hold 32 random bytes). */
+/**
+ * Returns the terms as a box for the delegate and a commitment for the ledger. 32 random bytes in the terms
+ * make it hiding.
+ */
 export function sealTerms(backend: Backend, init: SealTermsInit): { box: Uint8Array; commitment: Hash } {
   const { issuer, delegate, grantId, terms, rekeyCount } = init;
   if (utf8(terms.purpose).length > GRANT_PURPOSE_BYTES_MAX) throw new CryptoError('too-large', 'purpose');

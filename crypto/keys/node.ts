@@ -14,7 +14,10 @@ export interface NodeKeys {
   readonly peerSeed: Uint8Array;
 }
 
-/** All keys of an institution's node out of one 32-byte root (SCHEME 2). Throws CryptoError('key-invalid'). */
+/**
+ * Derives all keys of an institution's node from one 32-byte root (SCHEME 2). Throws
+ * CryptoError('key-invalid').
+ */
 export function deriveNodeKeys(backend: Backend, root: Uint8Array): NodeKeys {
   if (root.length !== ROOT_BYTES) throw new CryptoError('key-invalid', 'a root has 32 bytes');
   const validator = backend.signatures.keyPair(kdf(DOMAIN.nodeValidator, root, [], 32));

@@ -8,7 +8,7 @@ import { frame, hash, hashToScalar, kdf } from '../hash.ts';
 import { prove, verifyProof } from '../schnorr.ts';
 import { isSealPublicKey } from './key-shape.ts';
 
-/** What a person or a device shows the ledger. */
+/** The public keys that a person or device registers on the ledger. */
 export interface PublicKeys {
   /** Ed25519, 32 bytes. */
   readonly sign: Uint8Array;
@@ -58,7 +58,7 @@ export function derivePersonKeys(backend: Backend, root: Uint8Array): PersonKeys
   return { id: personIdOf(publicKeys), sign, seal, delegate, publicKeys, root: Uint8Array.from(root) };
 }
 
-/** X-Wing keys out of a 32-byte seed. */
+/** Derives X-Wing keys from a 32-byte seed. */
 export function deriveSealKeys(seed: Uint8Array): SealKeyPair {
   const { publicKey, secretKey } = xWing.keygen(seed);
   return { publicKey, secretKey };
@@ -73,8 +73,9 @@ export function personIdOf(keys: PublicKeys): Uint8Array {
 }
 
 /**
- * True when all keys can be used (Ed25519 32, X-Wing 1216, element 32 bytes) and the proof of 64 bytes shows that
- * their owner knows b (SCHEME 2): nobody can register a delegation key made out of another's. Never throws.
+ * Whether all keys are usable (Ed25519 32, X-Wing 1216, element 32 bytes) and the 64-byte proof shows that
+ * their owner knows b (SCHEME 2). The proof prevents registering a delegation key that is derived from
+ * somebody else's. Never throws.
  */
 export function verifyPublicKeys(backend: Backend, keys: PublicKeys): boolean {
   return (

@@ -9,15 +9,15 @@ import { ROOT_BYTES } from '../bounds.ts';
 import { expectBytes, expectBytesUpTo, expectInteger, expectMap } from '../shape.ts';
 import { loadKdf, passphraseBytes } from './keystore.ts';
 
-/** An account box with the root and the id of its person, or with a label: small on purpose. */
+/** The size limit for an account box. It holds only a root and a person's id, or a label. */
 export const ACCOUNT_BOX_BYTES_MAX = 1024;
 const PLAINTEXT_BYTES_MAX = 512;
 const PRF_BYTES = 32;
 const NAME_BYTES_MAX = 256;
 
 /**
- * What one way to unlock an account gives: the id under which the node keeps the wrapped root, and the key that opens
- * it. Neither says anything about the other, and without the secret nobody can name the id.
+ * The secrets derived from one credential: the id under which the node stores the wrapped root, and the key
+ * that opens it. Neither reveals the other, and the id cannot be computed without the credential.
  */
 export interface AccountSecrets {
   /** 32 bytes. */
@@ -26,7 +26,7 @@ export interface AccountSecrets {
   readonly key: Uint8Array;
 }
 
-/** The root and the id it belongs to: after a change of keys the id is not the one of the root any more. */
+/** A root and its account's id, which cannot be derived from the root after a key change. */
 export interface AccountRoot {
   /** 32 bytes. */
   readonly root: Uint8Array;
@@ -34,7 +34,10 @@ export interface AccountRoot {
   readonly person: Uint8Array;
 }
 
-/** Which node of which network: the same passphrase gives other secrets at another node. 32 bytes each. */
+/**
+ * The network and node of an account, 32 bytes each. The same passphrase gives different secrets at another
+ * node.
+ */
 export interface AccountPlace {
   readonly chainId: Uint8Array;
   readonly nodeId: Uint8Array;
@@ -46,9 +49,12 @@ function secretsOf(secret: Uint8Array, way: string): AccountSecrets {
 }
 
 /**
- * Account name and passphrase, stretched once by Argon2id (as a keystore) with a salt of chain, node and name. The name
- * keeps people with the same passphrase apart, so there must be one: 1 to 256 bytes after NFKC, without case and outer white
- * space. Passphrase of 1 to 1024 bytes (SCHEME 7). @throws CryptoError `input-invalid` for other lengths
+ * Derives the secrets from an account name and passphrase (SCHEME 7). The passphrase, of 1 to 1024 bytes, is
+ * stretched once with Argon2id, as for a keystore, and salted with the chain, node and name. The name is
+ * required, because it separates people who have the same passphrase. It has 1 to 256 bytes after NFKC,
+ * lower-casing and trimming.
+ *
+ * @throws CryptoError `input-invalid` for other lengths
  */
 export async function secretsFromPassphrase(
   init: AccountPlace & { readonly name: string; readonly passphrase: string },
@@ -65,21 +71,26 @@ export async function secretsFromPassphrase(
 }
 
 /**
- * The salt that a passkey's PRF (WebAuthn level 3, `prf` extension) is asked with: the same for everybody at a node.
- * 32 bytes (SCHEME 7). Never throws.
+ * The 32-byte salt for a passkey's PRF (WebAuthn level 3, `prf` extension). It is the same for everybody at a
+ * node (SCHEME 7). Never throws.
  */
 export function passkeySalt({ chainId, nodeId }: AccountPlace): Uint8Array {
   return hash(DOMAIN.account, utf8('passkey-salt'), chainId, nodeId);
 }
 
-/** Out of the 32 bytes that a passkey's PRF gives for `passkeySalt` (SCHEME 7). @throws CryptoError `key-invalid` */
+/**
+ * Derives the secrets from the 32-byte output of a passkey's PRF for `passkeySalt` (SCHEME 7). @throws
+ * CryptoError `key-invalid`
+ */
 export function secretsFromPasskey(output: Uint8Array): AccountSecrets {
   if (output.length !== PRF_BYTES) throw new CryptoError('key-invalid', 'a PRF output has 32 bytes');
   return secretsOf(output, 'passkey');
 }
 
 /**
- * For who has written down the root, 32 bytes: the box then only says which id the root belongs to (SCHEME 7).
+ * Derives the secrets from the 32-byte root in a recovery code. Their box only adds the account's id (SCHEME
+ * 7).
+ *
  * @throws CryptoError `key-invalid`
  */
 export function secretsFromRoot(root: Uint8Array): AccountSecrets {
@@ -87,16 +98,20 @@ export function secretsFromRoot(root: Uint8Array): AccountSecrets {
   return secretsOf(root, 'recovery-code');
 }
 
-/** For the wrap that holds a person's former roots, from her present root of 32 bytes (SCHEME 7). Never throws. */
+/**
+ * The secrets of the box with a person's former roots, derived from her present 32-byte root (SCHEME 7).
+ * Never throws.
+ */
 export const secretsOfFormerRoots = (root: Uint8Array): AccountSecrets => secretsOf(root, 'former-roots');
 
-/** Of what a page said last, by its name: out of a root of 32 bytes (SCHEME 7). Never throws. */
+/** The secrets of a page's cached view, derived from its name and a 32-byte root (SCHEME 7). Never throws. */
 export const secretsOfView = (root: Uint8Array, name: string): AccountSecrets =>
   secretsOf(root, `view/${name}`);
 
 /**
- * Seals at most 512 bytes, or `bytesMax`, under the key of the secrets: XChaCha20-Poly1305 with a random nonce and a key commitment;
- * the lookup id is authenticated with it, so that a node cannot serve one box under another id (SCHEME 7).
+ * Seals at most 512 bytes, or `bytesMax`, with XChaCha20-Poly1305, a random nonce and a key commitment
+ * (SCHEME 7). The lookup id is authenticated too, so that a node cannot serve a box under another id.
+ *
  * @throws CryptoError `too-large`
  */
 export function sealAccountBox(
@@ -140,7 +155,10 @@ function boxKeys(secrets: AccountSecrets, nonce: Uint8Array): { key: Uint8Array;
   return { key: output.subarray(0, 32), commitment: output.subarray(32) };
 }
 
-/** Root and person id of an account, 32 bytes each, wrapped (SCHEME 7). @throws CryptoError `encoding` for other lengths */
+/**
+ * Wraps an account's root and person id, 32 bytes each (SCHEME 7). @throws CryptoError `encoding` for other
+ * lengths
+ */
 export function wrapAccount(secrets: AccountSecrets, { root, person }: AccountRoot): Uint8Array {
   const plaintext = concatBytes(
     expectBytes(root, ROOT_BYTES, 'root'),
@@ -151,7 +169,7 @@ export function wrapAccount(secrets: AccountSecrets, { root, person }: AccountRo
   return box;
 }
 
-/** Root and person id again, 32 bytes each (SCHEME 7). @throws CryptoError `open-failed` */
+/** Unwraps an account's root and person id, 32 bytes each (SCHEME 7). @throws CryptoError `open-failed` */
 export function unwrapAccount(secrets: AccountSecrets, box: Uint8Array): AccountRoot {
   const plaintext = openAccountBox(secrets, box);
   if (plaintext.length !== 2 * ROOT_BYTES) throw new CryptoError('open-failed');

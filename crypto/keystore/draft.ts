@@ -5,30 +5,33 @@ import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { kdf, prf } from '../hash.ts';
 
-/** What somebody typed and has not sent yet: a note is the longest. */
+/** The size limit for a draft, which is input that has not been submitted yet. A note is the longest kind. */
 export const DRAFT_BYTES_MAX = 256 * 1024;
 const SALT_BYTES = 32;
 const COMMITMENT_BYTES = 32;
 const LENGTH_BYTES = 4;
 const TAG_BYTES = 16;
-/** Drafts are as long as the next multiple of this: the length of a text says little. */
+/** Drafts are padded to a multiple of this, so that their size reveals little. */
 const PADDED_BYTES = 1024;
 
-/** Where one person's drafts lie on a device, and what opens them. */
+/** The keys that locate and decrypt one person's drafts on a device. */
 export interface DraftKeys {
-  /** 32 bytes: names her drafts together, says nothing of who she is, and is not derived back to anything. */
+  /** A 32-byte pseudonym that groups her drafts. It reveals neither her identity nor her keys. */
   readonly owner: Uint8Array;
   /** 32 bytes. */
   readonly secret: Uint8Array;
 }
 
-/** Out of the 32-byte root and the person's id (SCHEME 7). Never throws. */
+/** Derives the draft keys from the 32-byte root and the person's id (SCHEME 7). Never throws. */
 export function draftKeys(root: Uint8Array, person: Uint8Array): DraftKeys {
   const output = kdf(DOMAIN.draft, root, [utf8('place'), person], 64);
   return { owner: output.slice(0, 32), secret: output.slice(32) };
 }
 
-/** Under which name a form's draft is kept, 32 bytes: the name does not tell which form it is (SCHEME 7). Never throws. */
+/**
+ * The 32-byte name under which a form's draft is stored. It does not reveal the form (SCHEME 7). Never
+ * throws.
+ */
 export function draftSlot({ secret }: DraftKeys, form: string): Uint8Array {
   return prf(DOMAIN.draft, secret, utf8(form));
 }

@@ -13,13 +13,15 @@ export type PassphraseKdf = 'argon2id' | 'scrypt';
 const KEYSTORE_BYTES_MAX = 512;
 const PASSPHRASE_BYTES_MAX = 1024;
 
-/** Fixed: a file can neither ask for a weaker function nor for all the memory of the machine. */
+/** The parameters are fixed, so a file can neither weaken the function nor exhaust the machine's memory. */
 const ARGON2ID = { m: 19 * 1024, t: 2, p: 1, dkLen: 32 } as const;
 const SCRYPT = { N: 2 ** 17, r: 8, p: 1, dkLen: 32 } as const;
 
 type Stretch = (password: Uint8Array, salt: Uint8Array) => Promise<Uint8Array>;
 
-/** Loaded when a passphrase is asked for: a worker that opens records never needs them. */
+/**
+ * Loaded on demand, because only passphrases need these functions and a worker that opens records does not.
+ */
 export async function loadKdf(name: PassphraseKdf): Promise<Stretch> {
   if (name === 'argon2id') {
     const { argon2idAsync } = await import('@noble/hashes/argon2.js');
@@ -59,9 +61,9 @@ export interface WrapRootInit {
 }
 
 /**
- * A root of 32 bytes under a passphrase (SCHEME 7): Argon2id (19 MiB, t=2, p=1; RFC 9106) or scrypt (N=2^17, r=8, p=1),
- * then XChaCha20-Poly1305 with a key commitment. Takes about a second of one core. At most 512 bytes. Throws
- * CryptoError('key-invalid' | 'input-invalid').
+ * Wraps a 32-byte root under a passphrase (SCHEME 7): Argon2id (19 MiB, t=2, p=1; RFC 9106) or scrypt
+ * (N=2^17, r=8, p=1), then XChaCha20-Poly1305 with a key commitment. It takes about a second of one core, and
+ * the result has at most 512 bytes. Throws CryptoError('key-invalid' | 'input-invalid').
  */
 export async function wrapRoot(init: WrapRootInit): Promise<Uint8Array> {
   if (init.root.length !== ROOT_BYTES) throw new CryptoError('key-invalid', 'a root has 32 bytes');
@@ -94,7 +96,7 @@ function decodeKeystore(wrapped: Uint8Array): Keystore {
   };
 }
 
-/** What goes wrong with the content is 'open-failed' and says no more. */
+/** Reports every failure as 'open-failed', without details. */
 async function uniformly<T>(work: () => T | Promise<T>): Promise<T> {
   try {
     return await work();

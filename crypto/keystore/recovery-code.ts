@@ -14,8 +14,8 @@ function checksum(root: Uint8Array): Uint8Array {
 }
 
 /**
- * A root of 32 bytes to write down (SCHEME 7): 14 groups of 4 letters, 24 bits of checksum at the end. Throws
- * CryptoError('key-invalid').
+ * Encodes a 32-byte root as a recovery code (SCHEME 7): 14 groups of 4 characters, ending with a 24-bit
+ * checksum. Throws CryptoError('key-invalid').
  */
 export function recoveryCodeOf(root: Uint8Array): string {
   if (root.length !== ROOT_BYTES) throw new CryptoError('key-invalid', 'a root has 32 bytes');

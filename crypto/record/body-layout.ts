@@ -1,6 +1,7 @@
 /**
- * The lengths of a sealed body. A body is a row of chunks of 65,536 bytes (the last one 1 to 65,536), each with a
- * 16-byte tag; up to 15 chunks make a block of at most 983,280 bytes, which stays below the 1 MiB of a block.
+ * The layout of a sealed body. A body is a sequence of 65,536-byte chunks (the last has 1 to 65,536), each
+ * with a 16-byte tag. Up to 15 chunks make a block of at most 983,280 bytes, which stays below the 1 MiB
+ * block limit.
  */
 export const CHUNK_BYTES = 64 * 1024;
 export const CHUNK_TAG_BYTES = 16;
@@ -15,8 +16,8 @@ export const BODY_BYTES_MAX = 1024 ** 3;
 export const PADDED_BYTES_MIN = 512;
 
 /**
- * Padme (Nikitin et al., PETS 2019, section 4): the smallest allowed length that is not below `length`. At most
- * 12 % longer, and lengths up to L fall into O(log log L) bits of information.
+ * Padmé (Nikitin et al., PETS 2019, section 4): the smallest allowed length that is not below `length`. It
+ * adds at most 12 %, and a length up to L then leaks O(log log L) bits.
  */
 export function padmeLength(length: number): number {
   if (length <= PADDED_BYTES_MIN) return PADDED_BYTES_MIN;

@@ -36,8 +36,8 @@ const ZEROS = new Uint8Array(CHUNK_BYTES);
 /** How a body is streamed. */
 export interface BodyOptions {
   /**
-   * True: the bytes of a sealed block are good until `put` resolves, those of an opened piece until the next one is
-   * asked for; then their memory serves again, and a body of any size leaves no garbage. Default false.
+   * If true, memory is reused, so that a body of any size produces no garbage. A sealed block is then valid
+   * only until `put` resolves, and an opened piece until the next one is requested. Default: false.
    */
   readonly reuse?: boolean;
 }
@@ -60,8 +60,8 @@ async function* paddedPieces(source: AsyncIterable<Uint8Array>): AsyncGenerator<
 }
 
 /**
- * Pieces of any size to chunks of 64 KiB, each with whether it is the last one. A chunk is good until the next is
- * asked for: a cipher takes its bytes, or a copy of them, when it is called.
+ * Regroups pieces of any size into 64 KiB chunks, and flags the last. A chunk is valid only until the next is
+ * requested, which is safe because a cipher consumes or copies it during the call.
  */
 async function* chunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<[Uint8Array, boolean]> {
   const chunk = new Uint8Array(CHUNK_BYTES);
@@ -86,7 +86,7 @@ async function* chunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<[Uint8
   }
 }
 
-/** Memory for blocks: a new one every time, or two that take turns. */
+/** Allocates memory for blocks: a new array each time, or with `reuse` two arrays in alternation. */
 function blockMemory(reuse: boolean): (isLastChunk: boolean, length: number) => Uint8Array {
   const two: Uint8Array[] = [];
   let turn = 0;
@@ -99,10 +99,10 @@ function blockMemory(reuse: boolean): (isLastChunk: boolean, length: number) => 
 }
 
 /**
- * Seals a body piece by piece; every block is handed to `put` as soon as it is full and the one before is taken, so
- * that memory stays bounded (two blocks). One block is the body itself (raw); more become a dag-cbor list of raw
- * links. A piece of the source is used before the next is asked for. Throws CryptoError('too-large') above 1 GiB, and
- * whatever `put` throws.
+ * Seals a body as a stream. Each block goes to `put` once it is full and the previous one has been accepted,
+ * so at most two blocks are in memory. A single block is the body itself (raw); several become a dag-cbor
+ * list of raw links. Each piece of the source is consumed before the next is requested. Throws
+ * CryptoError('too-large') above 1 GiB, and whatever `put` throws.
  */
 export async function sealBody(
   dek: Uint8Array,
@@ -116,7 +116,7 @@ export async function sealBody(
   const leaves: CID[] = [];
   let block: Uint8Array = new Uint8Array(0);
   let [filled, bodyLength, index] = [0, 0, 0];
-  // The chunks of a block are sealed at the same time: WebCrypto works outside this thread.
+  // The chunks of a block are sealed concurrently, because Web Crypto works on other threads.
   let sealing: Promise<unknown>[] = [];
   // One block is hashed and handed over while the next one is sealed.
   let handing: Promise<void> = Promise.resolve();
@@ -126,7 +126,7 @@ export async function sealBody(
     sealed: readonly Promise<unknown>[],
   ): Promise<void> => {
     await Promise.all(sealed);
-    // Who keeps blocks shall not keep the unused end of the last one with it.
+    // Copy a short last block, so that a caller who keeps it does not retain the unused memory too.
     const bytes = reuse ? full.subarray(0, length) : length === full.length ? full : full.slice(0, length);
     const cid = linkOfDigest('raw', await bodies.sha256(bytes));
     leaves.push(cid);
@@ -151,7 +151,7 @@ export async function sealBody(
     }
     await handing;
   } finally {
-    // Whatever failed: nothing is under way any more when the caller hears of it.
+    // After any failure, wait for the pending work to end before the error reaches the caller.
     await Promise.allSettled([...sealing, handing]);
   }
   const [only, second] = leaves;
@@ -197,7 +197,10 @@ async function* sealedBlocks(
   }
 }
 
-/** The chunks of a block that starts with chunk `first` of those up to `last`. */
+/**
+ * Opens the chunks of a block. `first` is the index of its first chunk, and `last` that of the body's last
+ * chunk.
+ */
 function* openChunks(
   cipher: ChunkCipher,
   block: Uint8Array,
@@ -210,8 +213,8 @@ function* openChunks(
 }
 
 /**
- * All chunks in order. A cipher of this thread opens one when it is asked for; one that works outside has all of a
- * block at the same time, and goes on with the next block while the chunks of this one are used.
+ * Yields all chunks in order. A synchronous cipher opens each on demand. An asynchronous one opens a whole
+ * block concurrently, and starts on the next block while this one's chunks are consumed.
  */
 async function* openedChunks(
   cipher: ChunkCipher,
@@ -229,7 +232,7 @@ async function* openedChunks(
     }
     const ready = opening;
     opening = Promise.all(outside);
-    // Whoever stops before that block is done has not asked how it ends.
+    // Avoids an unhandled rejection if the consumer stops before this block is done.
     opening.catch(() => undefined);
     yield* await ready;
   }
@@ -237,10 +240,10 @@ async function* openedChunks(
 }
 
 /**
- * Opens a body chunk by chunk; every piece that is given out was authenticated at its place, and the end is only
- * reached through the authenticated last chunk. What `fetch` throws is passed on; all else is 'open-failed' at
- * the caller. The padding never leaves: zeros are counted, not kept. The cipher has taken a block before the next
- * is fetched.
+ * Opens a body chunk by chunk. Every yielded piece is authenticated at its position, and the stream ends only
+ * after the authenticated last chunk. Errors from `fetch` are passed on; the caller reports all others as
+ * 'open-failed'. Padding is never yielded: zeros are counted instead of buffered. The cipher consumes each
+ * block before the next is fetched.
  */
 export async function* openBody(
   dek: Uint8Array,
@@ -260,7 +263,7 @@ export async function* openBody(
   unpad.end();
 }
 
-/** Holds back what may be padding: a marker and the zeros after it, as two numbers. */
+/** Strips the padding. It holds back a possible marker and the zeros after it, as a flag and a count. */
 function createUnpadder() {
   let marked = false;
   let zeros = 0;

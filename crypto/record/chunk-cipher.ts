@@ -2,9 +2,9 @@ import type { Bodies, ChunkCipher } from '../backend/backend.ts';
 import { plainBuffer, release, uint32 } from '../bytes.ts';
 
 /**
- * STREAM (Hoang, Reyhanitabar, Rogaway, Vizar, CRYPTO 2015) over AES-256-GCM: the nonce is 7 zero bytes, the
- * chunk's number (4 bytes big-endian) and 1 for the last chunk. The key belongs to one record, so a counter is
- * safe; a chunk moved, dropped or made last does not open.
+ * STREAM (Hoang, Reyhanitabar, Rogaway, Vizar, CRYPTO 2015) over AES-256-GCM. The nonce is 7 zero bytes, the
+ * chunk's number (4 bytes big-endian), and a byte that is 1 for the last chunk. The key belongs to one
+ * record, so a counter is safe. Reordering, dropping or truncating chunks makes decryption fail.
  */
 export function chunkNonce(index: number, isLast: boolean): Uint8Array<ArrayBuffer> {
   const nonce = new Uint8Array(12);
@@ -34,7 +34,7 @@ export async function createChunkCipher(dek: Uint8Array): Promise<ChunkCipher> {
   };
 }
 
-/** Web Crypto: works outside the thread that asks, in Node and in browsers. */
+/** Web Crypto, which works off the calling thread in Node and in browsers. */
 export const webBodies: Bodies = {
   chunkCipher: createChunkCipher,
   sha256: async (bytes) =>

@@ -19,7 +19,7 @@ export interface RecordIdentity {
   readonly writer: Uint8Array;
 }
 
-/** ctx0 of SCHEME 4: everything that says which record this is. */
+/** ctx0 of SCHEME 4: a hash of everything that identifies the record. */
 export function recordContext(record: RecordIdentity): Hash {
   return hash(
     DOMAIN.recordContext,
@@ -38,12 +38,16 @@ export function slotContext(context: Hash, A: Uint8Array): Hash {
   return hash(DOMAIN.slotContext, context, A);
 }
 
-/** r_s: the capsule's scalar, out of sigma, so that who opens can check how the capsule was made. */
+/**
+ * r_s, the capsule's scalar. It is derived from sigma, so that a reader can check how the capsule was made.
+ */
 export function capsuleScalar(slot: Hash, sigma: Uint8Array): Uint8Array {
   return hashToScalar(DOMAIN.fo, slot, sigma);
 }
 
-/** What hides sigma in a slot: one key of both locks, Y (proxies) and kappa (grant). 32 bytes. */
+/**
+ * The 32-byte mask that hides sigma in a slot. It is derived from both locks: Y (proxies) and kappa (grant).
+ */
 export function slotMask(Y: Uint8Array, kappaLane: Uint8Array, slot: Hash, E: Uint8Array): Uint8Array {
   return kdf(DOMAIN.slotLock, concatBytes(Y, kappaLane), [slot, E], SIGMA_BYTES);
 }
@@ -54,7 +58,7 @@ export function bodyKey(sigma: Uint8Array, context: Hash): { dek: Uint8Array; co
   return { dek: output.slice(0, 32), commitment: output.slice(32) };
 }
 
-/** Lets a reader of the compartment find its slot; random to everybody else. 4 bytes. */
+/** A 4-byte hint by which a reader of the compartment finds its slot. It looks random to everybody else. */
 export function slotHint(ixLane: Uint8Array, E: Uint8Array): Uint8Array {
   return prf(DOMAIN.slotHint, ixLane, E).slice(0, SLOT_HINT_BYTES);
 }

@@ -24,7 +24,10 @@ export interface RecordSlot {
   readonly box: Uint8Array;
 }
 
-/** What opening one slot gives: the scalar r of its capsule, found to be that of E, and the body key; 32 bytes each. */
+/**
+ * The result of opening one slot: the scalar r, verified against the capsule E, and the body key. Each has 32
+ * bytes.
+ */
 export interface OpenedSlot {
   readonly index: number;
   readonly scalar: Uint8Array;
@@ -50,9 +53,9 @@ export interface RecordStatement {
   readonly writer: Uint8Array;
 }
 
-/** Shape-checked; `verifyRecordHeader` says whether it is true. */
+/** A well-formed header. `verifyRecordHeader` checks its signature and proof. */
 export interface RecordHeader extends RecordStatement {
-  /** Schnorr proof of knowledge of every r_s: 32 bytes of challenge, 32 a slot. */
+  /** A Schnorr proof of knowledge of every r_s: 32 bytes of challenge, and 32 for each slot. */
   readonly proof: Uint8Array;
   /** Ed25519 over everything else, 64 bytes. */
   readonly signature: Uint8Array;
@@ -92,7 +95,7 @@ export function signHeader(
 }
 
 /**
- * Bytes of a header that was decoded: the same bytes again, at most 4096 (SCHEME 4). Throws CryptoError('encoding').
+ * Re-encodes a decoded header to its original bytes, at most 4096 (SCHEME 4). Throws CryptoError('encoding').
  */
 export function encodeRecordHeader(header: RecordHeader): Uint8Array {
   return encode({ ...statementMap(header), proof: header.proof, signature: header.signature });
@@ -115,8 +118,9 @@ const HEADER_KEYS = [
 ] as const;
 
 /**
- * Bytes (at most 4096) to an unverified header (SCHEME 4): size, canonical form, field sizes, known suite, no slot
- * twice, a body linked as its length says. Throws CryptoError('encoding').
+ * Decodes a header of at most 4096 bytes without verifying it (SCHEME 4). It checks the canonical form, the
+ * field sizes, the suite, that no slot is repeated, and that the body's link matches its length. Throws
+ * CryptoError('encoding').
  */
 export function decodeRecordHeader(bytes: Uint8Array): RecordHeader {
   const map = expectMap(decode(bytes, RECORD_HEADER_BYTES_MAX), HEADER_KEYS, 'header');
@@ -150,7 +154,9 @@ export function decodeRecordHeader(bytes: Uint8Array): RecordHeader {
   };
 }
 
-/** The writer's signature of 64 bytes and the hash that it signs: for who verifies many together (SCHEME 4). Never throws. */
+/**
+ * The writer's 64-byte signature and the hash that it signs, for bulk verification (SCHEME 4). Never throws.
+ */
 export function headerSignature(header: RecordHeader): { signature: Uint8Array; message: Uint8Array } {
   const { signature, proof } = header;
   const unsigned = encode({ ...statementMap(header), proof });
@@ -158,9 +164,11 @@ export function headerSignature(header: RecordHeader): { signature: Uint8Array; 
 }
 
 /**
- * True when the writer (Ed25519 key of 32 bytes) signed the header and knows the scalar of every capsule. The second
- * is what keeps an accomplice from anchoring junk on top of a capsule of somebody else (SCHEME 4). `opened`: by who has
- * opened a slot of it already, for whom that is less work. Never throws.
+ * Whether the writer (a 32-byte Ed25519 key) signed the header and knows the scalar of every capsule. The
+ * second check keeps an accomplice from anchoring a bogus record with somebody else's capsule (SCHEME 4).
+ * Never throws.
+ *
+ * @param opened a slot that the caller has already opened, which makes the check cheaper
  */
 export function verifyRecordHeader(
   backend: Backend,
@@ -179,8 +187,8 @@ export function verifyRecordHeader(
 }
 
 /**
- * Indices of the slots whose hint of 4 bytes fits this compartment (SCHEME 4): candidates, the opening decides. Never
- * throws.
+ * The indices of the slots whose 4-byte hint matches this compartment (SCHEME 4). Only opening confirms a
+ * match. Never throws.
  */
 export function slotCandidates(
   header: RecordHeader,

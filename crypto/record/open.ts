@@ -8,7 +8,7 @@ import { paddedLength } from './body-layout.ts';
 import { bodyKey, capsuleScalar, recordContext, slotContext, slotMask } from './context.ts';
 import { slotCandidates, type OpenedSlot, type RecordHeader } from './header.ts';
 
-/** What a reader has: the opening scalar, or the group element that the proxies' conversions combine to. */
+/** A reader's key: the opening scalar, or the group element that the proxies' conversions combine to. */
 export type OpeningKey =
   | { readonly kind: 'owner'; readonly compartment: Compartment }
   | { readonly kind: 'converted'; readonly compartment: DelegateCompartment; readonly Y: Uint8Array };
@@ -20,10 +20,10 @@ export interface OpenRecordInit {
   readonly key: OpeningKey | OpenedSlot;
 }
 
-/** A shorter plaintext is copied out of the memory that it was opened into, which is up to 12 % longer. */
+/** A plaintext shorter than this is copied out of its decryption buffer, which is up to 12 % longer. */
 const KEPT_BYTES_MIN = 1024 * 1024;
 
-/** What `fetch` threw: passed on as it was, since it says nothing about keys or content. */
+/** Wraps an error from `fetch`. It is passed on unchanged, since it reveals nothing about keys or content. */
 class FetchFailure extends Error {}
 
 /**
@@ -51,18 +51,18 @@ function openOneSlot(
 }
 
 /**
- * True when this key (scalar or element of 32 bytes) opens a slot of the header, without its body. The optimistic
- * reader's check: false after a combination means that a conversion was false (SCHEME 5). Throws only what a failing
- * machine throws, never a CryptoError.
+ * Whether this key (a 32-byte scalar or element) opens a slot of the header, without reading the body. This
+ * is the optimistic reader's check: false after combining means that a conversion was false (SCHEME 5).
+ * Throws only on a platform failure, never a CryptoError.
  */
 export function canOpen(backend: Backend, header: RecordHeader, key: OpeningKey): boolean {
   return openSlot(backend, header, key) !== undefined;
 }
 
 /**
- * The slot of the header that this key (scalar or element of 32 bytes) opens, or undefined (SCHEME 4): the body key in it
- * counts for nothing before `verifyRecordHeader` accepts the header. Throws only what a failing machine throws, never a
- * CryptoError.
+ * The slot of the header that this key (a 32-byte scalar or element) opens, or undefined (SCHEME 4). Do not
+ * trust its body key before `verifyRecordHeader` accepts the header. Throws only on a platform failure, never
+ * a CryptoError.
  */
 export function openSlot(backend: Backend, header: RecordHeader, key: OpeningKey): OpenedSlot | undefined {
   try {
@@ -77,10 +77,10 @@ export function openSlot(backend: Backend, header: RecordHeader, key: OpeningKey
 }
 
 /**
- * Opens a record piece by piece, each of at most 65,536 bytes (SCHEME 4), with the memory of pieces used again
- * on demand. Every piece was authenticated at its place; a record that turns out false in the middle throws, so a
- * caller uses the pieces only after the end or shows them as not yet complete. Throws CryptoError('open-failed'), or
- * what `fetch` threw.
+ * Opens a record as a stream of pieces of at most 65,536 bytes (SCHEME 4), optionally reusing their memory.
+ * Each piece is authenticated at its position, but the stream can still throw in the middle. Use the pieces
+ * only after it has ended, or show them as incomplete. Throws CryptoError('open-failed'), or what `fetch`
+ * threw.
  */
 export async function* openRecordStream(
   backend: Backend,
@@ -105,15 +105,15 @@ export async function* openRecordStream(
 }
 
 /**
- * The whole plaintext, below 1 GiB (2^30 bytes), or nothing (SCHEME 4). Throws CryptoError('open-failed'), or what
- * `fetch` threw.
+ * Opens a record's whole plaintext, below 1 GiB (2^30 bytes), and never returns part of it (SCHEME 4). Throws
+ * CryptoError('open-failed'), or what `fetch` threw.
  */
 export async function openRecord(backend: Backend, init: OpenRecordInit): Promise<Uint8Array> {
-  // One array for all of it, and the memory of chunks serves again: fresh memory costs more than the cipher.
+  // Use one array for the result and reuse the chunks' memory, because allocation costs more than decryption.
   let plaintext: Uint8Array = new Uint8Array(0);
   let length = 0;
   for await (const piece of openRecordStream(backend, { ...init, reuse: true })) {
-    // A stream that gives a piece has shown that its first block is as long as the header says.
+    // Allocate only now: the first piece shows that the first block is as long as the header says.
     if (length === 0) plaintext = new Uint8Array(paddedLength(init.header.bodyLength));
     plaintext.set(piece, length);
     length += piece.length;

@@ -64,7 +64,9 @@ function checkInit(init: RecordInit): void {
   }
 }
 
-/** sigma of SCHEME 4: random bytes and the writer's secret together, so that a weak generator is forgiven. */
+/**
+ * sigma of SCHEME 4, derived from random bytes and the writer's secret key to hedge against a weak generator.
+ */
 function freshSigma(backend: Backend, init: RecordInit): Uint8Array {
   const random = backend.random(32);
   const sigma = kdf(DOMAIN.sigma, concatBytes(random, init.writer.secretKey), [init.recordId], 32);

@@ -20,7 +20,7 @@ import { invertScalar, nonzeroScalarFromBytes, reduceScalar, scalarToBytes } fro
 
 export const SHARING_NONCE_BYTES = 16;
 export const SHARED_BYTES_MAX = 1024;
-/** Commitment and tag: what `sealed` has more than the bytes in it. */
+/** The bytes that `sealed` adds to the secret: a key commitment and an AEAD tag. */
 export const SEALED_OVERHEAD_BYTES = 48;
 const SHARING_HOLDERS_MAX = 64;
 const SHARING_THRESHOLD_MIN = 2;
@@ -33,16 +33,25 @@ export interface SharedSecret {
   readonly bytes: Uint8Array;
 }
 
-/** What the ledger has of a sharing: it names neither the compartment nor anything else of the secret. */
+/**
+ * The public part of a sharing on the ledger. It reveals neither the compartment nor anything else about the
+ * secret.
+ */
 export interface PublicSharing {
   readonly id: Hash;
-  /** Of r, which opens `sealed` together with z; then of b = a / m, when a scalar is shared. */
+  /**
+   * The commitments for r, which opens `sealed` together with z, and then for b = a / m if a scalar is
+   * shared.
+   */
   readonly commitments: CommitmentLists;
   /** H(sharing id, z). */
   readonly lock: Hash;
 }
 
-/** r and z, 32 bytes each: what opens a sharing. z alone is no secret from holders; r is from fewer than t of them. */
+/**
+ * r and z, 32 bytes each, which open a sharing. Every holder knows z, but fewer than t holders learn nothing
+ * about r.
+ */
 export interface Opening {
   readonly r: Uint8Array;
   readonly z: Uint8Array;
@@ -53,9 +62,9 @@ export interface CreateSharingInit {
   /** Whose secret it is, 32 bytes. */
   readonly patient: Uint8Array;
   readonly secret: SharedSecret;
-  /** At least 2: no holder opens alone. */
+  /** At least 2, so that no holder can open it alone. */
   readonly threshold: number;
-  /** At most 64, none twice. */
+  /** At most 64 distinct holders. */
   readonly holders: readonly ShareHolder[];
   /** 16 bytes; random when absent. */
   readonly nonce?: Uint8Array;
@@ -66,7 +75,7 @@ export interface Sharing {
   readonly nonce: Uint8Array;
   readonly commitments: CommitmentLists;
   readonly lock: Hash;
-  /** The bytes of the secret under r and z: 48 bytes more. */
+  /** The secret's bytes encrypted under r and z, which adds 48 bytes. */
   readonly sealed: Uint8Array;
   readonly boxes: readonly { readonly id: Uint8Array; readonly index: number; readonly box: Uint8Array }[];
 }
@@ -91,12 +100,15 @@ function sealingKeys(sharingId: Hash, { r, z }: Opening) {
   return { key: output.subarray(0, 32), nonce: output.subarray(32, 56), commitment: output.subarray(56) };
 }
 
-/** m, 32 bytes: what b is to be multiplied with. Only who has r and z has it. */
+/** The 32-byte mask m, by which b is multiplied. Computing it needs both r and z. */
 export function maskOf(sharingId: Hash, { r, z }: Opening): Uint8Array {
   return hashToScalar(DOMAIN.sharingMask, sharingId, r, z);
 }
 
-/** The 1 to 1024 bytes under r and z. Throws CryptoError('share-invalid') when the issuer sealed something else. */
+/**
+ * Decrypts the 1 to 1024 bytes sealed under r and z. Throws CryptoError('share-invalid') if the issuer sealed
+ * something else.
+ */
 export function unseal(sharingId: Hash, opening: Opening, sealed: Uint8Array): Uint8Array {
   const { key, nonce, commitment } = sealingKeys(sharingId, opening);
   const length = sealed.length - SEALED_OVERHEAD_BYTES;
@@ -118,7 +130,7 @@ function partContext(
   return hash(DOMAIN.sharingPart, id, holder, uint32(index), frame(...publicParts));
 }
 
-/** Refuses what is no t-of-n of a sharing: 2 <= t <= n <= 64 different holders. Throws CryptoError('input-invalid'). */
+/** Requires 2 <= t <= n <= 64, with n distinct holders. Throws CryptoError('input-invalid'). */
 export function checkSharingHolders(threshold: number, holders: readonly ShareHolder[]): void {
   checkHolders(holders);
   const isThreshold = Number.isInteger(threshold) && threshold >= SHARING_THRESHOLD_MIN;
@@ -126,7 +138,10 @@ export function checkSharingHolders(threshold: number, holders: readonly ShareHo
     throw new CryptoError('input-invalid', 'threshold or holders');
 }
 
-/** Refuses all but one or two lists of one length, at least 2. Throws CryptoError('share-invalid'). */
+/**
+ * Requires one or two lists of the same length, which must be at least 2. Throws
+ * CryptoError('share-invalid').
+ */
 export function checkSharingLists(lists: CommitmentLists): void {
   const [first = []] = lists;
   const isSound = first.length >= SHARING_THRESHOLD_MIN && lists.length <= 2;
@@ -141,11 +156,12 @@ function checkSecret({ scalar, bytes: { length } }: SharedSecret): void {
 }
 
 /**
- * Shares a secret t-of-n among institutions (SCHEME 7): its bytes under a random scalar r and 32 bytes z, r by the
- * polynomials of a grant with Feldman's commitments, z as it is in every holder's box, so that logarithms alone open
- * nothing; a scalar as b = a / m with m out of r and z, so that no commitment is A. All
- * commitments can be public, and holders share r and b again as they do the rekeys of a grant. Throws
- * CryptoError('input-invalid' | 'key-invalid' | 'scalar-invalid').
+ * Shares a secret t-of-n among institutions (SCHEME 7). Its bytes are encrypted under a random scalar r and
+ * 32 bytes z. r is shared like a grant's rekeys, with Feldman commitments. z goes unshared into every
+ * holder's box, so that computing discrete logarithms is not enough to open it. A scalar a is shared as b = a
+ * / m, with m derived from r and z, so that no commitment equals A. All commitments can be public, and
+ * holders re-share r and b as they do a grant's rekeys. Throws CryptoError('input-invalid' | 'key-invalid' |
+ * 'scalar-invalid').
  */
 export function createSharing(backend: Backend, init: CreateSharingInit): Sharing {
   const { issuer, patient, secret, threshold, holders } = init;
@@ -158,7 +174,7 @@ export function createSharing(backend: Backend, init: CreateSharingInit): Sharin
   const { scalar = new Uint8Array(0), bytes } = secret;
   const isEmergency = secret.scalar !== undefined;
   const a = isEmergency ? nonzeroScalarFromBytes(scalar) : 0n;
-  // Hedged: with a weak generator both still come out of the secret.
+  // Hedged: r and z also depend on the secret, in case the generator is weak.
   const random = backend.random(32);
   const source = concatBytes(random, scalar, bytes);
   const opening = {
@@ -199,8 +215,8 @@ export interface OpenPartInit {
 }
 
 /**
- * A holder's shares of r and, for an emergency, of b, and z, 32 bytes each, checked against what the ledger has of them
- * (SCHEME 7). Throws CryptoError('share-invalid') whatever is wrong.
+ * Opens a holder's part: its share of r, for an emergency its share of b, and z, 32 bytes each. It checks
+ * them against the ledger's commitments (SCHEME 7). Throws CryptoError('share-invalid') for any fault.
  */
 export function openPart(backend: Backend, init: OpenPartInit): HeldPart {
   const { holder, index, issuer, sharing, box } = init;

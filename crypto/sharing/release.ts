@@ -52,7 +52,7 @@ export interface ReleaseCapsule {
 
 export interface SealReleaseInit {
   readonly holder: { readonly id: Uint8Array; readonly index: number; readonly secretKey: Uint8Array };
-  /** What the holder has: shares of r and, for an emergency, of b, and z. */
+  /** The holder's part: its share of r, for an emergency its share of b, and z. */
   readonly part: HeldPart;
   /** The block that r and z open. */
   readonly sealed: Uint8Array;
@@ -66,7 +66,10 @@ export interface SealReleaseInit {
 /** A holder's release, opened and checked. */
 export interface Release {
   readonly index: number;
-  /** What it was checked against, in canonical bytes: request, capsules in their order, deposit. Only equals join. */
+  /**
+   * The canonical bytes of the request, capsules and deposit that it was checked against. Only releases with
+   * equal bases combine.
+   */
   readonly basis: Uint8Array;
   readonly sharing: PublicSharing;
   /** f(index) of r. */
@@ -94,10 +97,11 @@ function boxContext(context: ReleaseContext, holder: Uint8Array, index: number):
 }
 
 /**
- * What a holder gives out after the ledger committed the request (SCHEME 7): its share of r, z, the block that both
- * open, and partial decryptions with their proofs, at most 64 KiB, sealed to the requester (X-Wing, 1216 bytes), so that no
- * other holder and no listener gets any of it. The share of b stays. Throws CryptoError('input-invalid' |
- * 'scalar-invalid' | 'point-invalid' | 'key-invalid').
+ * Seals a holder's release once the ledger has committed the request (SCHEME 7). It contains the holder's
+ * share of r, z, the block that r and z open, and partial decryptions with their proofs, at most 64 KiB in
+ * all. It is sealed to the requester (X-Wing, 1216 bytes), so that no other holder or eavesdropper can read
+ * it. The share of b is not released. Throws CryptoError('input-invalid' | 'scalar-invalid' | 'point-invalid'
+ * | 'key-invalid').
  */
 export function sealRelease(backend: Backend, init: SealReleaseInit): Uint8Array {
   const { holder, part, sealed, context, capsules } = init;
@@ -133,7 +137,7 @@ export interface OpenReleaseInit {
     readonly signPublicKey: Uint8Array;
   };
   readonly context: ReleaseContext;
-  /** As the ledger has it, with the link of the sealed block. */
+  /** The sharing as the ledger has it, with the link of the sealed block. */
   readonly sharing: PublicSharing & { readonly sealed: CID };
   readonly capsules: readonly ReleaseCapsule[];
   readonly box: Uint8Array;
@@ -147,9 +151,9 @@ function basisOf({ context, sharing, capsules }: OpenReleaseInit): Uint8Array {
 }
 
 /**
- * Opens one holder's release (at most 65,536 bytes; SCHEME 7) and checks all of it against the ledger: the share of r
- * (32 bytes) and every conversion's proof against the commitments, the sealed block against its link. Throws
- * CryptoError('share-invalid'): this holder's release is not to be used, whoever holds the others.
+ * Opens one holder's release (at most 65,536 bytes; SCHEME 7) and checks it against the ledger: the 32-byte
+ * share of r and every conversion's proof against the commitments, and the sealed block against its link.
+ * Throws CryptoError('share-invalid') if this holder's release must not be used, regardless of the others.
  */
 export function openRelease(backend: Backend, init: OpenReleaseInit): Release {
   const { holder, context, sharing, capsules } = init;
@@ -203,21 +207,25 @@ export function openRelease(backend: Backend, init: OpenReleaseInit): Release {
   }
 }
 
-/** r and z, and the first of exactly t releases of one basis. Throws CryptoError('share-invalid'). */
+/**
+ * Recovers r and z from exactly t releases with the same basis, and returns the first release. Throws
+ * CryptoError('share-invalid').
+ */
 function openingOf(releases: readonly Release[]): { first: Release; opening: Opening } {
   const [first] = releases;
   if (first === undefined || releases.length !== first.sharing.commitments[0]?.length) {
     throw new CryptoError('share-invalid', 'exactly t releases');
   }
-  // Proofs fit each release alone: elements of other requests, or in another order, would join to a wrong Y.
+  // Each proof covers only its own release. Elements from other requests, or in another order, would combine
+  // to a wrong Y.
   if (releases.some(({ basis }) => !equalBytes(basis, first.basis)))
     throw new CryptoError('share-invalid', 'releases of one request');
   return { first, opening: { r: interpolateShares(releases), z: first.lock } };
 }
 
 /**
- * The bytes of a recovery, 1 to 1024, out of exactly t releases of one request (SCHEME 7). Throws
- * CryptoError('share-invalid').
+ * Recovers the 1 to 1024 bytes of a recovery deposit from exactly t releases of one request (SCHEME 7).
+ * Throws CryptoError('share-invalid').
  */
 export function joinReleases(releases: readonly Release[]): Uint8Array {
   const { first, opening } = openingOf(releases);
@@ -226,9 +234,9 @@ export function joinReleases(releases: readonly Release[]): Uint8Array {
 }
 
 /**
- * What an emergency doctor opens records with (SCHEME 7): the compartment without its scalar, and Y = a*E of 32 bytes
- * for every capsule. The record must still open under it (`canOpen`). Throws CryptoError('share-invalid' |
- * 'conversion-invalid').
+ * Combines releases into an emergency doctor's keys (SCHEME 7): the compartment without its scalar, and a
+ * 32-byte Y = a*E for every capsule. The caller must still check that the record opens (`canOpen`). Throws
+ * CryptoError('share-invalid' | 'conversion-invalid').
  */
 export function combineReleases(
   backend: Backend,

@@ -27,9 +27,9 @@ import { checkSharingHolders, checkSharingLists } from './deposit.ts';
 
 /** What the boxes of one re-sharing are bound to. */
 export interface SubDealingContext {
-  /** 32 bytes that name what is shared: the id of a grant, or of a sharing. */
+  /** The 32-byte id of the grant or sharing that is re-shared. */
   readonly owner: Uint8Array;
-  /** The epoch of the holders to whom it goes. */
+  /** The epoch of the new holders. */
   readonly epoch: number;
 }
 
@@ -41,11 +41,11 @@ export interface Dealer {
 
 export interface DealSubSharesInit extends SubDealingContext {
   readonly dealer: Dealer & { readonly secretKey: Uint8Array };
-  /** The old holder's shares, 32 bytes each, one a scalar. */
+  /** The old holder's shares, 32 bytes for each scalar. */
   readonly shares: readonly Uint8Array[];
   /** z of a sharing, 32 bytes, which is passed on as it is; empty or absent for a grant. */
   readonly lock?: Uint8Array;
-  /** Of the new holders: at least 1, and 2 for a sharing, none of whose holders opens alone. */
+  /** The new threshold: at least 1, or 2 for a sharing, which no holder may open alone. */
   readonly threshold: number;
   readonly holders: readonly ShareHolder[];
 }
@@ -72,9 +72,9 @@ function requireSound({ owner, dealer, shares, lock, threshold, holders }: DealS
 }
 
 /**
- * An old holder's part of a re-sharing (SCHEME 7; Desmedt and Jajodia 1997): every share of 32 bytes shared again
- * under a fresh polynomial, for another set of holders or another threshold, the sub-shares of each new holder in one
- * X-Wing box. Throws CryptoError('input-invalid' | 'scalar-invalid' | 'key-invalid').
+ * An old holder's part of a re-sharing (SCHEME 7; Desmedt and Jajodia 1997). Each 32-byte share is shared
+ * again under a fresh polynomial, for another set of holders or another threshold. Each new holder gets its
+ * sub-shares in one X-Wing box. Throws CryptoError('input-invalid' | 'scalar-invalid' | 'key-invalid').
  */
 export function dealSubShares(backend: Backend, init: DealSubSharesInit): SubDealing {
   const { dealer, holders, threshold } = init;
@@ -98,9 +98,9 @@ export function dealSubShares(backend: Backend, init: DealSubSharesInit): SubDea
 }
 
 /**
- * True when a sub-dealing shares what its dealer holds: as many polynomials as `old`, of `threshold` commitments of 32
- * bytes each, and every constant the public image of the dealer's old share (SCHEME 7). Everybody can check it; whether
- * the boxes fit, each receiver for itself. Never throws.
+ * Whether a sub-dealing re-shares what its dealer holds (SCHEME 7). It must have as many polynomials as
+ * `old`, each with `threshold` 32-byte commitments, and each constant must be the public image of the
+ * dealer's old share. Anybody can check this, but only each receiver can check its own box. Never throws.
  */
 export function isSubDealingOf(
   backend: Backend,
@@ -125,7 +125,10 @@ export interface OpenSubSharesInit extends SubDealingContext {
   readonly holder: Dealer & { readonly seal: SealKeyPair };
   /** How many scalars are shared. */
   readonly count: number;
-  /** The dealer's own, one list a scalar: given while it is to be judged, not when what joins is checked anyway. */
+  /**
+   * The dealer's commitments, one list for each scalar. Omit them if the joined shares will be checked
+   * anyway.
+   */
   readonly commitments?: CommitmentLists;
   /** H(owner, z) as the ledger has it, when the owner is a sharing. */
   readonly lock?: Hash | undefined;
@@ -133,8 +136,9 @@ export interface OpenSubSharesInit extends SubDealingContext {
 }
 
 /**
- * The sub-shares of a new holder, 32 bytes each, every one checked against the dealer's commitments if they are given,
- * and z of a sharing, checked against its hash (SCHEME 7). Throws CryptoError('share-invalid') whatever is wrong: this dealer is not to be used.
+ * Opens a new holder's sub-shares, 32 bytes each, and a sharing's z (SCHEME 7). It checks the sub-shares
+ * against the dealer's commitments if they are given, and z against its hash. Throws
+ * CryptoError('share-invalid') for any fault, which means that this dealer must not be used.
  */
 export function openSubShares(backend: Backend, init: OpenSubSharesInit): HeldPart {
   const { owner, dealer, holder, count, commitments, lock, box } = init;
@@ -152,8 +156,9 @@ export function openSubShares(backend: Backend, init: OpenSubSharesInit): HeldPa
 }
 
 /**
- * The commitments that follow from those of exactly the old threshold of dealers (SCHEME 7), one list of 32-byte elements a
- * scalar: what the new shares are checked against. The constants stay what they were. Throws CryptoError('share-invalid').
+ * Combines the commitments of exactly the old threshold of dealers (SCHEME 7) into those against which the
+ * new shares are checked: one list of 32-byte elements for each scalar. The constant terms do not change.
+ * Throws CryptoError('share-invalid').
  */
 export function joinCommitments(
   backend: Backend,
@@ -186,15 +191,15 @@ export function joinCommitments(
 
 export interface JoinDealtInit {
   readonly index: number;
-  /** As `joinCommitments` gave them. */
+  /** The result of `joinCommitments`. */
   readonly commitments: CommitmentLists;
-  /** Of exactly the old threshold of dealers. */
+  /** The sub-shares from exactly the old threshold of dealers. */
   readonly dealt: readonly { readonly from: number; readonly shares: readonly Uint8Array[] }[];
 }
 
 /**
- * A new holder's shares, 32 bytes each, out of the sub-shares that the dealers sent it, checked against the joined
- * commitments (SCHEME 7). Throws CryptoError('share-invalid').
+ * Combines the dealers' sub-shares into a new holder's shares, 32 bytes each, and checks them against the
+ * joined commitments (SCHEME 7). Throws CryptoError('share-invalid').
  */
 export function joinDealtShares(
   backend: Backend,

@@ -7,9 +7,9 @@ import { createLibsodiumGroup } from '../libsodium-group.ts';
 import { sodiumSignatures } from './sodium-signatures.ts';
 
 /**
- * For Node only (SCHEME 1, the same bytes as `nobleBackend`): libsodium for the group (WebAssembly) and for
- * signatures (native addon), OpenSSL for bodies. For the whole process, OpenSSL also computes every SHA-256.
- * Throws when a module does not load.
+ * The backend for Node, which gives the same bytes as `nobleBackend` (SCHEME 1). It uses libsodium for the
+ * group (WebAssembly) and for signatures (native addon), and OpenSSL for bodies. It also installs OpenSSL's
+ * SHA-256 for the whole process. Throws if a module does not load.
  */
 export async function createNativeBackend(): Promise<Backend> {
   const group = await createLibsodiumGroup();

@@ -12,14 +12,14 @@ function openChunk(key: KeyObject, sealed: Uint8Array, index: number, isLast: bo
   const decipher = createDecipheriv('aes-256-gcm', key, chunkNonce(index, isLast));
   decipher.setAuthTag(sealed.subarray(end));
   const chunk = decipher.update(sealed.subarray(0, end));
-  // Throws when the tag does not fit: nothing leaves before.
+  // Throws if the tag is wrong, before any plaintext is returned.
   decipher.final();
   return new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length);
 }
 
 /**
- * OpenSSL in this thread: a chunk takes tens of microseconds, less than handing it to another thread and back. The
- * same bytes as Web Crypto gives.
+ * Synchronous OpenSSL, with the same output as Web Crypto. A chunk takes tens of microseconds, which is less
+ * than handing it to another thread and back.
  */
 export const nodeBodies: Bodies = {
   chunkCipher(dek): ChunkCipher {

@@ -3,8 +3,8 @@ import { hash } from 'node:crypto';
 const DIGEST_BYTES = 32;
 
 /**
- * SHA-256 of OpenSSL. The answer comes as a text with one character a byte, the form that costs least: a Buffer for each
- * hash would take longer than hashing 200 bytes.
+ * OpenSSL's SHA-256. The digest is requested as a binary string, because allocating a Buffer for each hash
+ * would take longer than hashing 200 bytes.
  */
 export function nodeSha256(bytes: Uint8Array): Uint8Array {
   const text = hash('sha256', bytes, 'binary');

@@ -20,13 +20,19 @@ function expand(seed: Uint8Array): { publicKey: Buffer; expanded: Buffer } {
   return { publicKey, expanded };
 }
 
-/** Of a seed that has signed: deriving its public key takes as long as signing. Nothing in here is secret. */
+/**
+ * Caches the public key of each seed that has signed, because deriving it takes as long as signing. It holds
+ * no secrets.
+ */
 const publicKeys = new WeakMap<
   Uint8Array,
   { readonly seedHash: Uint8Array; readonly publicKey: Uint8Array }
 >();
 
-/** The seed is compared each time, as its array may have been filled anew: signing with the key of another gives it away. */
+/**
+ * Compares the seed each time, since its array may have been overwritten. Signing with a wrong public key
+ * leaks the secret key.
+ */
 function publicKeyOf(seed: Uint8Array): Uint8Array {
   const seedHash = nodeSha256(seed);
   const known = publicKeys.get(seed);
@@ -37,7 +43,10 @@ function publicKeyOf(seed: Uint8Array): Uint8Array {
   return publicKey;
 }
 
-/** What the binding is given: a small array has no memory of its own until somebody asks for it, which costs more than a copy. */
+/**
+ * Reused buffers for the binding. A small typed array has no backing store until one is requested, which
+ * costs more than a copy.
+ */
 const given = {
   signature: Buffer.alloc(64),
   hash: Buffer.alloc(32),
