@@ -20,7 +20,7 @@ const faultOf = (shape: wire.Shape<unknown>, value: unknown): unknown => {
   return result.success ? undefined : [result.fault.path.join('.'), result.fault.problem];
 };
 
-it('refuses a name that the shape does not have in a request, and leaves it out of an answer, however deep', () => {
+it('rejects an unknown field in a request, and drops it from a response, at any depth', () => {
   const shape = object({ head: object({ height: int() }), peers: list(object({ id: int() })) });
   const later = { head: { height: 1, depth: 2 }, peers: [{ id: 1, name: 'x' }], more: null };
   expect(shape.safeParse(later).success).toBe(false);
@@ -31,8 +31,8 @@ it('refuses a name that the shape does not have in a request, and leaves it out 
   expect(shape.safeParseAnswer({ ...later, head: { depth: 2 } }).success).toBe(false);
 });
 
-describe('a shape of the wire', () => {
-  it('takes over the names that it has, and an optional one only where it is', () => {
+describe('a wire shape', () => {
+  it('copies its known fields, and an optional one only if it is present', () => {
     expect(person.parse(good)).toEqual(good);
     const { age: _, ...young } = good;
     expect(person.parse(young)).toEqual(young);
@@ -59,19 +59,19 @@ describe('a shape of the wire', () => {
     [[good], '', 'invalid_type'],
     [null, '', 'invalid_type'],
     ['{}', '', 'invalid_type'],
-  ])('refuses %j and says where and why', (value, path, problem) => {
+  ])('rejects %j with the path and the reason', (value, path, problem) => {
     expect(faultOf(person, value)).toEqual([path, problem]);
   });
 
-  it('does not take what every object has for a field of this one', () => {
+  it('does not mistake a property of Object.prototype for a field', () => {
     const named = object({ constructor: optional(text()), toString: optional(bool()) });
     expect(named.parse({})).toEqual({});
     expect(faultOf(object({ valueOf: bytes() }), {})).toEqual(['valueOf', 'invalid_type']);
-    // Nor what it inherits from somebody.
+    // Nor any other inherited property.
     expect(faultOf(person, Object.create(good) as unknown)).toEqual(['id', 'invalid_type']);
   });
 
-  it('knows what is one of some values, what may be null, and bytes', () => {
+  it('validates choices, nullable values, integers and bytes', () => {
     expect(faultOf(choice(['a', 1]), '1')).toEqual(['', 'invalid_value']);
     expect(choice(['a', 1]).parse(1)).toBe(1);
     expect(nullable(int()).parse(null)).toBeNull();
@@ -80,14 +80,14 @@ describe('a shape of the wire', () => {
     expect(faultOf(bytes(), [1, 2])).toEqual(['', 'invalid_type']);
   });
 
-  it('takes facts by any name, without making one of them the prototype of the others', () => {
+  it('accepts facts with any name except __proto__', () => {
     expect(facts().parse({ a: 1, b: null, c: 'x', d: false })).toEqual({ a: 1, b: null, c: 'x', d: false });
     expect(faultOf(facts(), JSON.parse('{"__proto__":1}'))).toEqual(['', 'unrecognized_keys']);
     expect(faultOf(facts(), { a: {} })).toEqual(['a', 'invalid_union']);
     expect(faultOf(facts(), { a: Number.NaN })).toEqual(['a', 'invalid_union']);
   });
 
-  it('throws a code without anything of the value', () => {
+  it('throws an error that does not contain the value', () => {
     let thrown: unknown;
     try {
       person.parse({ ...good, id: 'secret' });
@@ -99,7 +99,7 @@ describe('a shape of the wire', () => {
     expect(JSON.stringify([thrown, String(thrown)])).not.toContain('secret');
   });
 
-  it('never throws anything else, whatever comes over the wire', () => {
+  it('never throws from safeParse, whatever the JSON input', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         expect(statusSchema.safeParse(value).success).toBe(false);

@@ -15,13 +15,13 @@ import {
 
 const HOUR_MS = 3_600_000;
 
-describe('a patient, her doctor and what they do', () => {
+describe('a journey of a patient and her doctor', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
   });
 
-  it('keeps an applicant powerless until the institution approves, and a refused one for good', async () => {
+  it('gives an applicant no rights until she is approved, and a refused one none at all', async () => {
     const { network, administrators } = clinic;
     const eve = network.client(network.person('eve'));
     const home = network.nodes[0]!.id;
@@ -37,7 +37,7 @@ describe('a patient, her doctor and what they do', () => {
     expect(await failureCode(eve.care.assign(clinic.maria.keys.id, eve.keys.id))).toBe('sender-not-active');
   });
 
-  it('gives the doctor exactly what the patient put in', async () => {
+  it('gives the doctor exactly what the patient uploaded', async () => {
     const { maria, alice } = clinic;
     const records = wearableReadings(8);
     const uploaded = await maria.records.upload({ patient: maria.keys.id, records });
@@ -54,7 +54,7 @@ describe('a patient, her doctor and what they do', () => {
     expect(await alice.records.pendingReports()).toBe(0);
   });
 
-  it('finds nothing where the patient has written nothing yet, and does not call it forbidden', async () => {
+  it('returns an empty result instead of an error for a patient without records', async () => {
     const { network, maria } = clinic;
     const tom = await registerAndApprove(network, 'tom', 'patient');
     const wanted = { patient: tom.keys.id, categories: ['immunization'], keywords: '*' };
@@ -62,7 +62,7 @@ describe('a patient, her doctor and what they do', () => {
     expect(await failureCode(maria.records.search(wanted))).toBe('no-access');
   });
 
-  it('takes what the doctor writes into her own lane, and shows it to the patient', async () => {
+  it('stores the doctor’s records in her own lane, and shows them to the patient', async () => {
     const { maria, alice } = clinic;
     const note = new TextEncoder().encode('{"resourceType":"Observation","note":"by Alice"}');
     const record = { resource: note, category: 'document', month: NOVEMBER, keywords: ['Anamnese'] };
@@ -73,7 +73,7 @@ describe('a patient, her doctor and what they do', () => {
     expect((await maria.records.open(hits[0]!)).resource).toEqual(note);
   });
 
-  it('finds by all of several words, by code and by flag, and nothing for a word that is nowhere', async () => {
+  it('searches by several words, by code and by flag, and finds nothing for an unknown word', async () => {
     const { maria } = clinic;
     const find = async (keywords: string | string[]): Promise<number> =>
       (await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords })).hits.length;
@@ -85,7 +85,7 @@ describe('a patient, her doctor and what they do', () => {
     expect(await failureCode(find('...'))).toBe('input-invalid');
   });
 
-  it('says when it stopped at a limit instead of at proven misses', async () => {
+  it('reports a search that stopped at its limit as incomplete', async () => {
     const { maria } = clinic;
     const limited = await maria.records.search({
       ...selectAllRecords(maria.keys.id),
@@ -119,7 +119,7 @@ describe('a patient, her doctor and what they do', () => {
     expect(opened.map(({ resource }) => resource)).toEqual([text(1), text(2)]);
   });
 
-  it('lets a device write into its months and neither search nor open nor write elsewhere', async () => {
+  it('lets a device write only to its own months, and neither search nor open', async () => {
     const { network, maria, alice } = clinic;
     const keys = derivePersonKeys(network.backend, new Uint8Array(32).fill(77));
     const plan = { categories: ['vital-signs'], months: [NOVEMBER] };
@@ -145,7 +145,7 @@ describe('a patient, her doctor and what they do', () => {
     expect((await maria.care.devices(patient)).map(({ id }) => toHex(id))).toEqual([toHex(device)]);
   });
 
-  it('gives everything back to a patient who has nothing left but her root key', async () => {
+  it('restores the whole record for a patient who has only her root key', async () => {
     const { network, maria } = clinic;
     const anew = network.client(network.person('maria'), { node: 3 });
     const selection = { ...selectAllRecords(maria.keys.id), keywords: '*' };
@@ -211,7 +211,7 @@ describe('a patient, her doctor and what they do', () => {
     expect(await failureCode(bob.sharing.openShared({ grant, hits: stretched }))).toBe('no-access');
   });
 
-  it('ends a grant at once and puts what comes later into a new generation', async () => {
+  it('revokes a grant at once, and writes later records under a new generation', async () => {
     const { maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const [grant] = await bob.sharing.received();
@@ -240,7 +240,7 @@ describe('a patient, her doctor and what they do', () => {
     expect(byAlice.hits).toHaveLength(own.hits.length);
   });
 
-  it('renews the kits of a device with the generation, whoever started it', async () => {
+  it('renews a device’s kits with each generation, whoever started it', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     const gateway = network.client(derivePersonKeys(network.backend, new Uint8Array(32).fill(77)), {
@@ -286,7 +286,7 @@ describe('a patient, her doctor and what they do', () => {
     ).toHaveLength(1);
   });
 
-  it('announces a delegate’s searches once for all of an hour, before the first, and not under a grant that is over', async () => {
+  it('announces a delegate’s searches once an hour, before the first, and refuses them after the grant has ended', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const terms = {

@@ -86,7 +86,7 @@ describe('a node that lies', () => {
     expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
-  it('cannot hide a writer and with her a whole lane', async () => {
+  it('cannot hide a writer and her whole lane', async () => {
     const { network, maria } = clinic;
     const without = network.state.with([[stateKeys.writers(maria.keys.id), null]]);
     network.tampering.state = (answer, keys) => ({ ...answer, proof: without.prove(keys) });
@@ -137,7 +137,7 @@ describe('a node that lies', () => {
     expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
-  it('cannot put another state root under a good certificate', async () => {
+  it('cannot pair another state root with a valid certificate', async () => {
     const { network } = clinic;
     network.tampering.state = (answer) => {
       const forged = network.headerFor(network.height, network.timeMs, sha256(new Uint8Array()), []);
@@ -146,7 +146,7 @@ describe('a node that lies', () => {
     expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
-  it('is found out when a dishonest quorum certifies two blocks of one height', async () => {
+  it('is detected when a dishonest quorum certifies two blocks at one height', async () => {
     const { network } = clinic;
     const maria = newcomer();
     await maria.people.myself();
@@ -154,7 +154,7 @@ describe('a node that lies', () => {
     const certificate = encodeCertificate(network.certify(other, network.nodes.slice(1)));
     network.tampering.state = (answer) => ({ ...answer, header: encodeHeader(other), certificate });
     expect(await failureCode(maria.people.myself())).toBe('ledger-forked');
-    // Honest answers do not help any more: this client has seen that the network can not be relied on.
+    // Honest responses no longer help, because this client has seen that the network cannot be trusted.
     network.tampering = {};
     expect(await failureCode(maria.people.myself())).toBe('ledger-forked');
     const [alarm] = maria.evidence;
@@ -168,7 +168,7 @@ describe('a node that lies', () => {
     );
   });
 
-  it('is told of by the status of a node that saw it, and only with proof', async () => {
+  it('can report a fork in its status only with valid proof', async () => {
     const { network } = clinic;
     const heads = [0, 7].map((later) => {
       const header = network.headerFor(network.height, network.timeMs + later, network.state.root, []);
@@ -189,7 +189,7 @@ describe('a node that lies', () => {
     network.alarm = undefined;
   });
 
-  it('cannot swap the bytes of a block, be it header or body', async () => {
+  it('cannot alter the bytes of a header or body block', async () => {
     const { network, maria } = clinic;
     for (const isTarget of [(cid: string) => cid === hits[0]!.header.toString(), () => true]) {
       network.tampering.block = (bytes, cid) =>
@@ -213,7 +213,7 @@ describe('a node that lies', () => {
   it.each([
     ['of the same session', true],
     ['of a session before', false],
-  ])('cannot put something %s that it kept back into the place of what came after', async (_what, isSame) => {
+  ])('cannot commit something %s that it withheld in place of a later transaction', async (_what, isSame) => {
     const { network, maria, bob } = await openClinic();
     const [what, untilMs] = [{ categories: ['vital-signs'], months: [NOVEMBER] }, network.timeMs + 3_600_000];
     const share = { patient: maria.keys.id, delegate: bob.keys.id, expiresAtMs: untilMs, purpose: 'TREAT' };
@@ -259,7 +259,7 @@ describe('a node that lies', () => {
     expect(await failureCode(maria.records.report(maria.keys.id, [], 'export'))).toBe('proof-invalid');
   });
 
-  it('cannot make a newcomer believe that there was no block yet once she has seen one', async () => {
+  it('cannot claim that there is no block yet to a new client that has seen one', async () => {
     const { network } = clinic;
     const client = newcomer();
     await client.people.myself();
@@ -269,7 +269,7 @@ describe('a node that lies', () => {
     heads.push(...kept);
   });
 
-  it('cannot leave a line out of an exported audit or add one', async () => {
+  it('cannot omit or add a line in an exported audit', async () => {
     const { network, maria } = clinic;
     const file = await maria.audit.export(maria.keys.id);
     const { lines } = verifyAudit(network.backend, network.genesisBytes, file);
@@ -283,7 +283,7 @@ describe('a node that lies', () => {
     }
   });
 
-  it('cannot make a shorter audit out of honest proofs, nor skip or repeat a stretch', async () => {
+  it('cannot assemble a shorter audit from honest proofs, or skip or repeat a segment', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     const file = decode(await maria.audit.export(patient), 1 << 24) as {
@@ -328,7 +328,7 @@ describe('a node that lies', () => {
       point: clinic.network.backend.group.multiplyBase(new Uint8Array(32).fill(3)),
     });
 
-    it('is found, dropped and named, with evidence that others can check', async () => {
+    it('is detected, excluded and named, with evidence that others can verify', async () => {
       const { network, bob } = clinic;
       lie(otherPoint, 1);
       const shared = await bob.sharing.openShared({ grant, hits });
@@ -341,7 +341,7 @@ describe('a node that lies', () => {
       expect(bob.evidence).toContain(liar!.evidence);
     });
 
-    it('cannot blame another node: an answer without that node’s signature counts for nothing', async () => {
+    it('cannot blame another node, because an answer without that node’s signature is ignored', async () => {
       const { network, bob } = clinic;
       const [victim] = nodesOf(network.genesis);
       network.tampering.answer = (bytes, keys) => {
@@ -364,7 +364,7 @@ describe('a node that lies', () => {
       });
     });
 
-    it('stops the opening when too few honest ones are left, and says how many lied', async () => {
+    it('makes the opening fail when too few honest proxies remain, and the error says how many lied', async () => {
       lie(otherPoint, 2);
       const opening = clinic.bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
       await expect(opening).rejects.toMatchObject({
@@ -376,7 +376,7 @@ describe('a node that lies', () => {
     it.each([
       ['another capsule', (item: ProxyAnswerItem) => ({ ...item, E: item.point })],
       ['another item', (item: ProxyAnswerItem) => ({ ...item, item: item.item + 1 })],
-    ])('is passed over when it answers for %s', async (_, change) => {
+    ])('is ignored when it answers for %s', async (_, change) => {
       lie(change, 1);
       const shared = await clinic.bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
       expect(shared.records).toHaveLength(1);
@@ -400,7 +400,7 @@ describe('a node that lies', () => {
     });
   });
 
-  it('is an honest one after all: the same calls succeed without tampering', async () => {
+  it('control: the same calls succeed without tampering', async () => {
     const { network, maria } = clinic;
     expect(resourceTexts(await maria.records.openAll(hits))).toHaveLength(4);
     for (const { recordId, writer } of hits) {

@@ -26,7 +26,7 @@ beforeEach(async () => {
   await administrators[0]!.people.approve(pia.keys.id, { identifiers });
 });
 
-/** One step of `phr move` as a person whose client is there; its JSON. */
+/** Runs one step of `phr move` with an existing client, and returns its JSON output. */
 async function step(
   run: typeof runMoveRequest,
   client: PhrClient,
@@ -44,7 +44,7 @@ async function step(
 }
 
 describe('a patient who moves', () => {
-  test('is read and checked by the new home before it receives her, and found there afterwards', async () => {
+  test('has her profile checked by the new institution before it accepts her, and is found there afterwards', async () => {
     const [, east, south] = administrators as [PhrClient, PhrClient, PhrClient];
     const profile = { ...emptyProfile, family: 'Sørensen', given: 'Pia', birthDate: '1961-03-09' };
     await pia.people.move({ home: network.nodes[2]!.id, profile });
@@ -68,7 +68,7 @@ describe('a patient who moves', () => {
     expect(identityInputs(PIA)).toHaveLength(1);
   });
 
-  test('asks, is listed and is received by phr move', async () => {
+  test('can request, be listed and be accepted with phr move', async () => {
     const [, , south] = administrators as [PhrClient, PhrClient, PhrClient];
     const nameOf = (node: number): string =>
       network.genesis.institutions.find(({ id }) => toHex(id) === toHex(network.nodes[node]!.id))!.name;

@@ -6,7 +6,7 @@ import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 
 interface Role {
   readonly name: string;
-  /** The ledger takes no recovery deposit from a team's member. */
+  /** The ledger accepts no recovery deposit from a team's member. */
   readonly isInTeam?: boolean;
   readonly setUp?: (world: World) => Promise<unknown>;
   /** What remains for somebody who has her former keys, and for somebody who has lost them. */

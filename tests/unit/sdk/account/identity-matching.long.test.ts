@@ -40,7 +40,7 @@ beforeEach(async () => {
 });
 
 describe('one person, several institutions', () => {
-  test('a second registration at another institution is found, however the name is written', async () => {
+  test('finds a second registration at another institution, however the name is spelt', async () => {
     const pia = await approveChecked('pia', 0, PIA);
     const again = await apply('pia in the east', 1);
     const written: Identity = { familyName: 'MUELLER SORENSEN', givenNames: 'pia', birthDate: '1961-03-09' };
@@ -52,7 +52,7 @@ describe('one person, several institutions', () => {
     expect(await administrators[1]!.identities.check(other, stranger)).toMatchObject({ matches: [] });
   });
 
-  test('a number for life finds who has changed her name; at home the ledger itself refuses', async () => {
+  test('finds a patient by her lifelong number after a name change, and the ledger refuses a duplicate at her own institution', async () => {
     const pia = await approveChecked('pia', 0, { ...PIA, number: NUMBER });
     const married = { familyName: 'Meier', givenNames: 'Pia', birthDate: '1961-03-09' };
     const number = { country: 'ch', value: '7561234567897' };
@@ -65,7 +65,7 @@ describe('one person, several institutions', () => {
     expect(await failureCode(approval)).toBe('identifier-taken');
   });
 
-  test('an institution that is away, has no key or uses another one is named, never taken for no match', async () => {
+  test('reports an institution that is unreachable or has a missing or wrong key, instead of counting it as no match', async () => {
     await approveChecked('pia', 0, PIA);
     const again = await apply('pia in the east', 1);
     const check = async () => await administrators[1]!.identities.check(again, PIA);
@@ -88,13 +88,13 @@ describe('one person, several institutions', () => {
   });
 
   test.each(['doctor', 'auditor'] as const)(
-    'one %s finds a patient by name and birth date, a few times a day, and a patient does not',
+    'a %s can find a patient by name and birth date a few times a day, and a patient cannot',
     async (role) => {
       const pia = await approveChecked('pia', 0, PIA);
       const doctor = network.client(network.person('doctor'), { node: 1 });
       await doctor.people.register({ role, home: network.nodes[1]!.id });
       expect(await failureCode(doctor.identities.find(PIA))).toBe('forbidden');
-      // A doctor needs two of them.
+      // A doctor needs two approvals.
       for (const keys of network.administrators[1]!) {
         const { remaining } = await network.client(keys, { node: 1 }).people.approve(doctor.keys.id);
         if (remaining === 0) break;
@@ -113,14 +113,14 @@ describe('one person, several institutions', () => {
     },
   );
 
-  test('an institution publishes one key for good, and only its own', async () => {
+  test('an institution can publish only its own key, and only once', async () => {
     expect(await failureCode(administrators[0]!.identities.publishKey())).toBe('identity-key-exists');
     const fresh = new FakeNetwork(backend);
     const east = fresh.client(fresh.administrators[1]![0]!, { node: 0 });
     expect(await failureCode(east.identities.publishKey())).toBe('identity-key-invalid');
   });
 
-  test('whoever looks first publishes the key of the institution, and nobody a second time', async () => {
+  test('ensureKey publishes the institution’s key only if it is missing', async () => {
     const fresh = new FakeNetwork(backend);
     const north = fresh.client(fresh.administrators[0]![0]!);
     await north.identities.ensureKey();
@@ -130,7 +130,7 @@ describe('one person, several institutions', () => {
     expect(await failureCode(north.identities.publishKey())).toBe('identity-key-exists');
   });
 
-  test('nothing personal goes over the wire or onto the ledger, and two checks have nothing in common', async () => {
+  test('no personal data is sent or put on the ledger, and two checks are unlinkable', async () => {
     await approveChecked('pia', 0, { ...PIA, number: NUMBER });
     const again = await apply('pia in the east', 1);
     await administrators[1]!.identities.check(again, { ...PIA, number: NUMBER });
@@ -156,7 +156,7 @@ describe('one person, several institutions', () => {
   });
 });
 
-/** What one institution makes of an identity with its own key, as often as it likes. */
+/** The tags that one institution can compute for any identity with its own key. */
 function tagsWith(index: number, identity: Identity): Uint8Array[] {
   const keys = network.identity.keysOf(index);
   const items = identityInputs(identity).map(({ input }) => blindIdentity(backend, input));
@@ -181,7 +181,7 @@ describe('the tags of an identity', () => {
   const identity: Identity = { ...PIA, number: NUMBER };
   const ALL = [0, 1, 2, 3];
 
-  test('match nothing on the whole ledger for who has one institution’s key, the home’s included', async () => {
+  test('match nothing on the ledger with only one institution’s key, even the home institution’s', async () => {
     await approveChecked('pia', 0, identity);
     const everything = ledger();
     for (const index of ALL) {
@@ -199,7 +199,7 @@ describe('the tags of an identity', () => {
     }
   });
 
-  test('match for who has the keys of the home and of a witness, and for no other pair: the drill can fail', async () => {
+  test('control: match with the keys of the home institution and a witness, and with no other pair', async () => {
     await approveChecked('pia', 0, identity);
     const everything = ledger();
     const tags = ALL.map((index) => tagsWith(index, identity));
@@ -211,7 +211,7 @@ describe('the tags of an identity', () => {
     expect(pairs).toEqual([0, 0]);
   });
 
-  test('leave the state with an erasure: she is found no more, and may come again', async () => {
+  test('are removed from the state by an erasure, so that she is not found and can register again', async () => {
     const pia = await approveChecked('pia', 0, identity);
     const approval = network.chain.map(({ block }) => block).at(-1)!;
     const { identifiers } = await administrators[0]!.identities.check(await apply('pia again', 0), identity);
@@ -226,7 +226,8 @@ describe('the tags of an identity', () => {
     for (const identifier of identifiers) {
       expect(isIn(state, identifier)).toBe(false);
       expect(isIn(state, stateKeys.identifier(network.nodes[0]!.id, identifier))).toBe(false);
-      // The block that approved her keeps them, for the keys of her home and a witness together.
+      // The block with her approval still has them, and the keys of her institution and a witness together
+      // can match them.
       expect(isIn([Buffer.from(approval)], identifier)).toBe(true);
     }
     const after = await administrators[1]!.identities.check(await apply('pia once more', 1), identity);
@@ -236,7 +237,7 @@ describe('the tags of an identity', () => {
 });
 
 describe('guessing', () => {
-  test('takes a registration on the ledger for every few guesses, each institution counting for itself', async () => {
+  test('needs a new registration on the ledger for every few guesses, with a separate count at each institution', async () => {
     const applicant = await apply('made up', 1);
     const guess = async (day: number): Promise<string[]> => {
       const birthDate = `1961-03-0${day}`;
@@ -251,7 +252,7 @@ describe('guessing', () => {
     expect(registered.filter((kind) => kind === 'person.register')).toHaveLength(1);
   });
 
-  test('is not to be had with the applications of another institution, nor does it use them up', async () => {
+  test('can neither use nor exhaust the allowance of another institution’s applications', async () => {
     const applicant = await apply('pia', 1);
     const { backend, nodes, identity } = network;
     const oracle = new IdentityOracle({
@@ -277,7 +278,7 @@ describe('guessing', () => {
     expect(ask(0)).toEqual({ refused: 'applicant-unknown' });
   });
 
-  test('is for administrators of the institution, about its applicants and active patients', async () => {
+  test('is limited to an institution’s administrators, and to its applicants and active patients', async () => {
     const applicant = await apply('pia', 1);
     const patient = network.client(network.person('pia'), { node: 1 });
     expect(await failureCode(patient.identities.check(applicant, PIA))).toBe('forbidden');
@@ -302,13 +303,13 @@ describe('names', () => {
     [['Şahin', 'SAHIN', 'şahin']],
     [['Nguyễn', 'NGUYEN', 'Nguye\u0302\u0303n']],
     [['St. John', 'ST JOHN']],
-  ])('%j are one name', (names) => {
+  ])('%j normalise to the same name', (names) => {
     const forms = names.map((name) => nameWords(name).join(''));
     expect(new Set(forms).size).toBe(1);
     expect(forms[0]).not.toBe('');
   });
 
-  test('different names stay apart, and letters of every script count', () => {
+  test('keeps different names apart, in every script', () => {
     const names = ['Meier', 'Maier', 'Meyer', 'Иванов', 'Петров', '王', '李', 'محمد'];
     expect(new Set(names.map((name) => nameWords(name).join(''))).size).toBe(names.length);
   });

@@ -272,7 +272,7 @@ describe('replacing keys', () => {
     expect(await client.care.readers(keys.id)).toContainEqual({ id: keys.id, hasKeys: true });
   });
 
-  it('believes no node that only says that the keys have changed', async () => {
+  it('does not trust a node’s unproven claim that the keys have changed', async () => {
     const { network, node, maria, recoveryCode } = await open();
     const old = await node.connect(maria.keys);
     await old.account.addPasskey({ ...passkey('phone'), label: 'Phone' });

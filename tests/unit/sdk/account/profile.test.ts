@@ -47,12 +47,12 @@ const asSeenBy = async (reader: PhrClient, who: PhrClient): Promise<Profile | un
 };
 
 describe('the profile of a registration', () => {
-  it('is read by the administrators who decide and by the patient herself', async () => {
+  it('can be read by the patient and by her institution’s administrators', async () => {
     expect(await asSeenBy(administrator, maria)).toEqual(MARIA);
     expect(await asSeenBy(maria, maria)).toEqual(MARIA);
   });
 
-  it('shows nothing of a patient to anybody else, not even an administrator of another institution', async () => {
+  it('hides a patient’s details from everybody else, including another institution’s administrators', async () => {
     expect(await asSeenBy(elsewhere, maria)).toBeUndefined();
     expect(await asSeenBy(alice, maria)).toBeUndefined();
     for (const block of network.blocks.values()) {
@@ -61,18 +61,18 @@ describe('the profile of a registration', () => {
     }
   });
 
-  it('shows the name, number and speciality of a professional to every member, and the rest to those who decide', async () => {
+  it('shows a professional’s name, number and speciality to every member, and the rest only to her administrators', async () => {
     const shown = { ...ALICE, contact: '', message: '' };
     expect(await asSeenBy(elsewhere, alice)).toEqual(shown);
     expect(await asSeenBy(maria, alice)).toEqual(shown);
     expect(await asSeenBy(administrator, alice)).toEqual(ALICE);
   });
 
-  it('is absent where none was given', async () => {
+  it('is undefined if none was given', async () => {
     expect(await asSeenBy(maria, administrator)).toBeUndefined();
   });
 
-  it('is not taken from another person’s registration', async () => {
+  it('is rejected if it comes from another person’s registration', async () => {
     const [person, other] = await Promise.all([
       administrator.people.find(maria.keys.id),
       administrator.people.find(alice.keys.id),
@@ -86,7 +86,7 @@ describe('the profile of a registration', () => {
     { ...MARIA, family: '' },
     { ...MARIA, birthDate: '1971-13-09' },
     { ...MARIA, message: 'x'.repeat(1001) },
-  ])('is refused before anything is sent when it does not fit', async (profile) => {
+  ])('is refused before anything is sent if it is invalid', async (profile) => {
     const nobody = network.client(network.person('nobody'));
     const before = network.requests.length;
     await expect(nobody.people.register({ role: 'patient', home, profile })).rejects.toMatchObject({

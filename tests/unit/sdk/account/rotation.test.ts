@@ -12,13 +12,13 @@ import {
   type Clinic,
 } from '../support/clinic.ts';
 
-describe('new keys under an old id', () => {
+describe('replaced keys', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
   });
 
-  it('let a doctor go on, and what she signed and sealed before stays readable', async () => {
+  it('let a doctor keep working, and what she signed and sealed before stays readable', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     await alice.records.upload({ patient, records: wearableReadings(2) });
@@ -28,7 +28,7 @@ describe('new keys under an old id', () => {
     await alice.care.startGeneration(patient);
     const { keys } = await alice.rotation.rotate(next);
     expect(keys.id).toEqual(alice.keys.id);
-    // Maria's entry was sealed with the key that Alice has no more.
+    // Maria's keyring entry was sealed with Alice's former key.
     await maria.care.fetchKeys(patient);
     await maria.care.startGeneration(patient);
     const again = network.client(keys);
@@ -43,7 +43,7 @@ describe('new keys under an old id', () => {
     expect(await failureCode(alice.submit('access.report', report))).toBe('signature-invalid');
   });
 
-  it('leave a delegate’s receipts good: those written before, and one that is put together afterwards', async () => {
+  it('keep a delegate’s receipts valid, whether they were built before or after the change', async () => {
     const { network, maria, bob } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(1) });
@@ -65,14 +65,14 @@ describe('new keys under an old id', () => {
     const purpose = network.backend.random(32);
     const access = await bob.submit('access.request', { grant, items, purpose });
     const { keys } = await bob.rotation.rotate(derivePersonKeys(network.backend, sha256(utf8('bob 2'))));
-    // Who kept the old root opens what was asked for before; the request is judged by the key of its block.
+    // The old root can still complete an earlier request, which is verified against the key of its own block.
     const after = await bob.sharing.openShared({ grant, hits, access });
     for (const receipt of [...before.receipts, ...after.receipts]) {
       const shown = verifyReceipt(network.backend, network.genesisBytes, receipt);
       expect(shown.delegate).toEqual(keys.id);
     }
     expect(after.receipts).toHaveLength(1);
-    // The former key signs nothing any more, so it makes no receipt for a new access.
+    // The former key can no longer sign, so it cannot request a new access.
     const late = bob.submit('access.request', { grant, items, purpose });
     expect(await failureCode(late)).toBe('signature-invalid');
   });
@@ -99,7 +99,7 @@ describe('new keys under an old id', () => {
     expect(await failureCode(before.sharing.open(grant))).toBe('record-invalid');
   });
 
-  it('come back by two administrators after the window, unless somebody objects', async () => {
+  it('are installed by two administrators after the waiting period, unless somebody vetoes', async () => {
     const { network, maria, administrators } = clinic;
     const next = derivePersonKeys(network.backend, sha256(utf8('maria 2')));
     const { id } = maria.keys;

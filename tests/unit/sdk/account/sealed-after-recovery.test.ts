@@ -13,7 +13,7 @@ import {
   type Clinic,
 } from '../support/clinic.ts';
 
-/** New keys for somebody who lost everything, without a deposit: two administrators and seven days. */
+/** Recovers an account without a deposit, which takes two administrators and seven days. */
 async function recover({ network, administrators }: Clinic, lost: PhrClient): Promise<PhrClient> {
   const { id } = lost.keys;
   const next = derivePersonKeys(network.backend, network.backend.random(32));
@@ -47,13 +47,13 @@ it('lets a recovered doctor open a share that is given afterwards', async () => 
   expect((await carol.searchResources({ grant })).resources).toHaveLength(2);
 });
 
-describe('a record that is sealed to keys that went', () => {
+describe('a record that is sealed to lost keys', () => {
   let clinic: Clinic;
   beforeEach(async () => {
     clinic = await openClinic();
   });
 
-  it('is found to be so, and a doctor in charge seals it to the new keys', async () => {
+  it('is reported as outdated, and a doctor in charge seals it to the new keys', async () => {
     const { maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -63,7 +63,8 @@ describe('a record that is sealed to keys that went', () => {
     expect(await failureCode(opened(again, patient))).toBe('record-invalid');
     expect(await again.recoveries.outdated(pair)).toEqual([true]);
     expect(await again.recoveries.helpers(patient)).toEqual([alice.keys.id]);
-    // Nobody takes the keys of the doctor's patient away by starting anew, and nobody else can help.
+    // Starting a new record is refused while her doctor has the keys, and a doctor who is not in charge
+    // cannot help.
     expect(await failureCode(again.recoveries.startAnew())).toBe('contended');
     expect(await failureCode(bob.care.giveKeys(patient, patient))).toBe('no-access');
     await alice.care.startGeneration(patient);
@@ -75,7 +76,7 @@ describe('a record that is sealed to keys that went', () => {
     expect(await opened(alice, patient)).toHaveLength(3);
   });
 
-  it('opens with the root from before, and with no other', async () => {
+  it('opens with the former root, and with no other', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -88,7 +89,7 @@ describe('a record that is sealed to keys that went', () => {
     expect(await again.recoveries.outdated([{ patient, holder: patient }])).toEqual([false]);
   });
 
-  it('of which nobody has the keys is left behind, and a new one begins', async () => {
+  it('can be replaced by a new record if nobody has its keys', async () => {
     const { network, maria } = clinic;
     const tom = await registerAndApprove(network, 'tom', 'patient');
     const patient = tom.keys.id;
@@ -105,7 +106,7 @@ describe('a record that is sealed to keys that went', () => {
     );
   });
 
-  it('is told apart from that of a doctor whose own keys changed', async () => {
+  it('is reported for the doctor and not the patient when only the doctor’s keys changed', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     const { keys } = await alice.rotation.rotate(derivePersonKeys(network.backend, sha256(utf8('alice 2'))));

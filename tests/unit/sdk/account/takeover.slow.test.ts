@@ -54,7 +54,7 @@ it('lets a guardian whom only administrators chose neither read nor erase, until
   expect(await opened(straw, patient)).toBe(5);
 });
 
-it('hears a suspended patient against a recovery, and gives the new keys nothing until her doctor does', async () => {
+it('accepts a suspended patient’s veto of a recovery, and gives the new keys no access until her doctor does', async () => {
   const { network, maria, alice, administrators } = await openClinic();
   const { backend, chainId } = network;
   const [one, two] = administrators as [PhrClient, PhrClient];

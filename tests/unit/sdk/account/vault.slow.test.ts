@@ -21,8 +21,8 @@ const vault: Vault = {
   grants: [{ grant: id(2), patient: id(1), categories: ['laboratory'], months: ['2026-10'] }],
 };
 
-describe('a vault at rest', () => {
-  it('opens to the same keys and contents with the passphrase, through JSON', async () => {
+describe('a sealed vault', () => {
+  it('restores the same keys and contents with the passphrase, after a JSON round trip', async () => {
     const sealed = await sealVault(nobleBackend, { keys, vault, passphrase: 'correct horse' });
     const opened = await openVault(nobleBackend, {
       sealed: JSON.parse(JSON.stringify(sealed)),
@@ -33,7 +33,7 @@ describe('a vault at rest', () => {
     expect(toHex(opened.keys.root)).toBe(toHex(keys.root));
   });
 
-  it('shows neither root nor seeds nor categories', async () => {
+  it('reveals neither the root, the seeds nor the categories', async () => {
     const sealed = JSON.stringify(
       await sealVault(nobleBackend, { keys, vault, passphrase: 'correct horse' }),
     );
@@ -44,7 +44,7 @@ describe('a vault at rest', () => {
     expect(sealed).not.toMatch(/vital|laboratory|correct/);
   });
 
-  it('stays shut with another passphrase, for another person, and after any change', async () => {
+  it('does not open with another passphrase, for another person, or after any change', async () => {
     const sealed = await sealVault(nobleBackend, { keys, vault, passphrase: 'correct horse' });
     const open = (changed: unknown, passphrase = 'correct horse') =>
       openVault(nobleBackend, { sealed: changed, passphrase });

@@ -33,10 +33,10 @@ import {
 import { FakeNetwork } from '../support/fake-network.ts';
 import { byTier } from '../../../tier.ts';
 
-/** The long tier changes every byte, `npm run test:slow` a sample of them. */
+/** The long tier changes every byte, and `npm run test:slow` a sample of them. */
 const BYTE_STEP = byTier(7, 1);
 
-/** The parts of a proof file, to be put together differently. */
+/** The parts of a proof file, for reassembling it with changes. */
 interface Parts {
   format: string;
   version: number;
@@ -61,7 +61,7 @@ describe('a receipt', () => {
 
   const verify = (file: Uint8Array) =>
     verifyReceipt(clinic.network.backend, clinic.network.genesisBytes, file);
-  /** The receipt with another proof under the same words. */
+  /** The receipt with a changed proof and unchanged facts. */
   const remade = (change: (proof: ReceiptProof) => ReceiptProof): Uint8Array => {
     const parts = partsOf(receipt);
     const proof = decode(fromBase64Url(parts.proof), 1 << 23) as ReceiptProof;
@@ -89,7 +89,7 @@ describe('a receipt', () => {
     clinic.network.tampering = {};
   });
 
-  it('says offline who saw what, under which grant, in which block, and which proxies converted', () => {
+  it('proves offline who saw what, under which grant, in which block, and which proxies converted', () => {
     const { network, maria, bob } = clinic;
     const shown = verifyReceipt(nobleBackend, network.genesisBytes, receipt);
     expect(toHex(shown.access)).toBe(toHex(shared.accesses[0]!));
@@ -103,7 +103,7 @@ describe('a receipt', () => {
     expect(text(receipt)).toContain(toHex(maria.keys.id));
   });
 
-  it('is refused with any one bit changed, in every byte', () => {
+  it('is rejected if one bit is flipped in any byte', () => {
     for (let i = 0; i < receipt.length; i += BYTE_STEP) {
       const changed = receipt.slice();
       changed[i]! ^= 1 << (i % 8);
@@ -111,7 +111,7 @@ describe('a receipt', () => {
     }
   });
 
-  it('is refused with a bit of its proof changed and the file written down anew', () => {
+  it('is rejected if a bit of its proof is flipped and the file is re-encoded', () => {
     const parts = partsOf(receipt);
     const proof = fromBase64Url(parts.proof);
     for (let i = 0; i < proof.length; i += 5) {
@@ -123,7 +123,7 @@ describe('a receipt', () => {
     }
   });
 
-  it('is refused cut short, lengthened, with other words, or for another network', async () => {
+  it('is rejected if it is truncated, extended, has altered facts, or is for another network', async () => {
     const parts = partsOf(receipt);
     for (const wrong of [
       receipt.subarray(0, -1),
@@ -140,11 +140,11 @@ describe('a receipt', () => {
     expect(() => verifyReceipt(other.backend, other.genesisBytes, receipt)).toThrow(ClientError);
   });
 
-  it('needs the answers of as many proxies as the grant demands, each once and for this access', async () => {
+  it('needs a threshold of distinct proxy answers, all for this access', async () => {
     const again = await clinic.bob.sharing.openShared({ grant, hits: hits.slice(1, 2) });
     const others = decode(fromBase64Url(partsOf(again.receipts[0]!).proof), 1 << 23) as ReceiptProof;
     expect(() => verify(remade((proof) => proof))).not.toThrow();
-    // Under words that say the same as the answers: only the answers themselves are wrong.
+    // The facts match the answers, so that only the answers themselves are wrong.
     const { proxies } = partsOf(receipt).facts as { proxies: string[] };
     const parts = (which: readonly number[]): Uint8Array => {
       const file = partsOf(
@@ -171,7 +171,7 @@ describe('a receipt', () => {
     );
   });
 
-  it('is made before anything is opened: a node that hides the block of the access gets nothing opened', async () => {
+  it('is built before anything is opened, so nothing opens if the node withholds the access’s block', async () => {
     const { network, bob } = clinic;
     network.tampering.ledger = () => network.chain[2]!;
     expect(await failureCode(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe(
@@ -195,7 +195,7 @@ describe('a receipt', () => {
     expect(shown.records.map(toHex)).toEqual(hits.map(({ recordId }) => toHex(recordId)));
   });
 
-  describe('against a lying proxy', () => {
+  describe('with a lying proxy', () => {
     const lie = (item: ProxyAnswerItem): ProxyAnswerItem => ({
       ...item,
       point: clinic.network.backend.group.multiplyBase(new Uint8Array(32).fill(3)),
@@ -211,7 +211,7 @@ describe('a receipt', () => {
       };
     };
 
-    it('names the honest ones that replaced it, even one that was late the first time', async () => {
+    it('names the honest proxies that replaced it, including one that was late at first', async () => {
       const { network, bob } = clinic;
       tell(0);
       network.tampering.isLate = (keys, round) => keys === network.nodes[3] && round === 0;
@@ -226,7 +226,7 @@ describe('a receipt', () => {
           .toSorted(),
       );
       expect(opened.liars).toHaveLength(1);
-      // The lie is on the ledger, where everybody sees whose it is; a second one costs nobody a transaction.
+      // The false conversion is reported on the ledger. A second one causes no further transaction.
       const get = (key: Uint8Array) => network.state.get(key);
       expect(readCount(get, 'evidence-of', network.nodes[0]!.id)).toBe(1);
       await bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
@@ -237,7 +237,7 @@ describe('a receipt', () => {
       ['a wrong point', lie],
       ['another capsule', (item: ProxyAnswerItem) => ({ ...item, E: item.point })],
       ['a proof that is none', (item: ProxyAnswerItem) => ({ ...item, proof: new Uint8Array(64) })],
-    ])('stays as evidence of %s, refused with a bit changed', async (_, change) => {
+    ])('keeps evidence of %s, which is rejected if a bit is flipped', async (_, change) => {
       const { network, bob } = clinic;
       tell(1, change);
       const opened = await bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
@@ -251,7 +251,7 @@ describe('a receipt', () => {
       }
     });
 
-    it('cannot be turned against an honest proxy', async () => {
+    it('cannot be altered to blame an honest proxy', async () => {
       const { network, bob } = clinic;
       tell(1);
       const opened = await bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
@@ -265,7 +265,7 @@ describe('a receipt', () => {
       expect(() => verifyFalseConversion(network.backend, network.genesisBytes, blamed)).toThrow(ClientError);
     });
 
-    it('is kept although the opening fails', async () => {
+    it('keeps the evidence even if the opening fails', async () => {
       const { network, bob } = clinic;
       tell(0);
       network.tampering.isLate = (keys) => keys === network.nodes[3];
@@ -277,7 +277,7 @@ describe('a receipt', () => {
     });
   });
 
-  it('of two certificates for one height is refused with any one bit changed, and for one block twice', async () => {
+  it('rejects evidence of two certificates if a bit is flipped or it has the same block twice', async () => {
     const { network } = clinic;
     const witness = network.client(network.person('maria'));
     await witness.people.myself();

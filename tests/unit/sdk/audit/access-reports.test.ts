@@ -40,7 +40,7 @@ describe('audit lines of concurrent callers', () => {
     expect(batches.map(({ patients }) => patients)).toEqual([[1, 2], [9], [3, 4]]);
   });
 
-  it('are not given up because one of the callers is', async () => {
+  it('are still sent when one of the callers aborts', async () => {
     const { batches, commit, sent, commitNext } = senderOf();
     const [leaving, staying] = [new AbortController(), new AbortController()];
     const [left, stayed] = [commit(1, { signal: leaving.signal }), commit(2, { signal: staying.signal })];
@@ -53,7 +53,10 @@ describe('audit lines of concurrent callers', () => {
   });
 });
 
-/** As a node: what comes early waits for the nonce before it, and one block takes all that are in a row. */
+/**
+ * A mempool like a node's: a transaction waits for the preceding nonce, and one block takes all consecutive
+ * ones.
+ */
 class Pool {
   readonly blocks: string[][] = [];
   readonly #waiting = new Map<number, { body: string; end: (code?: string) => void }>();
@@ -94,7 +97,7 @@ class Pool {
   }
 }
 
-describe('transactions that need no order', () => {
+describe('a batch of independent transactions', () => {
   const run = async (...bodies: string[]) => {
     const pool = new Pool();
     const submit = () => Promise.reject(new Error('nothing was out of turn'));
@@ -103,11 +106,11 @@ describe('transactions that need no order', () => {
     return { blocks: pool.blocks, done: done.map(({ status }) => status === 'fulfilled') };
   };
 
-  it('are in one block', async () => {
+  it('is committed in one block', async () => {
     expect(await run('a', 'b', 'c')).toEqual({ blocks: [['a', 'b', 'c']], done: [true, true, true] });
   });
 
-  it('are all there although some are refused', async () => {
+  it('commits all the valid ones even if some are refused', async () => {
     const { blocks, done } = await run('a', 'bad 1', 'bad 2', 'b', 'c', 'bad 3');
     expect(done).toEqual([true, false, false, true, true, false]);
     expect([...new Set(blocks.flat())]).toEqual(['a', 'b', 'c']);

@@ -30,7 +30,7 @@ describe('an exported audit', () => {
     file = await maria.audit.export(maria.keys.id);
   });
 
-  it('proves every grant with it, revoked ones too', () => {
+  it('proves every grant, including revoked ones', () => {
     const { grants, lines, height, grantsHeight } = verify(file);
     expect(grants.map(({ revokedHeight }) => revokedHeight !== null)).toEqual([true, false]);
     const created = lines
@@ -40,7 +40,7 @@ describe('an exported audit', () => {
     expect(grantsHeight).toBeGreaterThanOrEqual(height);
   });
 
-  it('is refused with any one bit changed, in every byte', () => {
+  it('is rejected if one bit is flipped in any byte', () => {
     for (let i = 0; i < file.length; i += BYTE_STEP) {
       const changed = file.slice();
       changed[i]! ^= 1 << (i % 8);
@@ -48,7 +48,7 @@ describe('an exported audit', () => {
     }
   });
 
-  it('cannot leave a grant out, swap two, or show those of another patient', async () => {
+  it('cannot omit a grant, swap two, or show another patient’s', async () => {
     const { network, bob } = clinic;
     const parts = decode(file, 1 << 24) as { grants: { ids: Uint8Array[] }[] };
     const [segment] = parts.grants;

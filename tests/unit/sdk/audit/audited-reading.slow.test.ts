@@ -140,7 +140,7 @@ describe('reading without a quorum', () => {
     expect(await maria.records.openAll(hits)).toHaveLength(3);
   });
 
-  it('is refused under earlier rules, which might never take the line', async () => {
+  it('is refused under earlier rules, which might never accept the line', async () => {
     const { network, patient, doctor, hits } = await scene(3);
     const late = { patient, records: [], action: 'open' as const, accessedAtMs: network.timeMs };
     expect(await failureCode(doctor.submit('access.report', late))).toBe('rules-not-in-force');
@@ -163,7 +163,7 @@ describe('reading without a quorum', () => {
     expect([(await lines('print')).length, await doctor.records.pendingReports()]).toEqual([1, 1]);
   });
 
-  it('gives up a line only when its patient is erased', async () => {
+  it('drops a line only when its patient is erased', async () => {
     const { network, maria, patient, doctor, hits } = await scene();
     network.tampering = { isStopped: true };
     await doctor.records.openAll(hits);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { admitFifthNode, FakeResharing, fifthNode, removeFirstNode } from '../support/membership-changes.ts';
 import { NOVEMBER, openClinic } from '../support/clinic.ts';
 
-it('counts what a departure would cost people: what is still on its way, and what needs every institution', async () => {
+it('counts the grants and deposits that a departure would lose: those awaiting re-sharing, and those that need every institution', async () => {
   // Later rules keep a member until its shares have moved.
   const clinic = await openClinic(1);
   const { maria, network } = clinic;
@@ -19,7 +19,7 @@ it('counts what a departure would cost people: what is still on its way, and wha
 
   await admitFifthNode(clinic, fifthNode(clinic));
   await removeFirstNode(clinic);
-  // Of the four who held the deposit three belong; the grant that needed all of them is lost already.
+  // Three of the deposit's four holders are still members. The grant that needed all four is already lost.
   expect(await costOf(second!.id)).toEqual({ waiting: 1, needingAll: 0 });
   await new FakeResharing(network).settle();
   expect(await costOf(second!.id)).toEqual({ waiting: 0, needingAll: 0 });

@@ -50,7 +50,7 @@ const removeFirst = async (): Promise<void> => {
 };
 
 describe('a client whose consortium changes', () => {
-  it('sees who belongs, who is to, and what was proposed, all proven', async () => {
+  it('sees the proven current members, pending change and proposals', async () => {
     const { network } = clinic;
     const before = await clinic.maria.consortium.view();
     expect(before.members.map(({ name }) => name).toSorted()).toEqual(
@@ -72,7 +72,7 @@ describe('a client whose consortium changes', () => {
     expect((await clinic.maria.consortium.proposals()).map(({ status }) => status)).toEqual(['decided']);
   });
 
-  it('names every institution without a session, and seals a profile to a joined one’s administrators', async () => {
+  it('lists every institution without a session, and seals a profile to a new member’s administrators', async () => {
     const { network } = clinic;
     const stranger = () => network.client(network.person('pia'), { node: 1 });
     expect((await stranger().consortium.roster()).map(({ isMember }) => isMember)).toEqual([
@@ -92,7 +92,7 @@ describe('a client whose consortium changes', () => {
     );
     const administrators = [1, 2].map((k) => network.person(`administrator ${k} of fifth`));
     expect(roster.at(-1)).toMatchObject({ name: 'fifth', id: fifth.id });
-    // Not the proofs of possession: they are made anew each time.
+    // Compare ids, because the proofs of possession are random.
     expect(roster.at(-1)!.administrators.map((keys) => toHex(personIdOf(keys)))).toEqual(
       administrators.map(({ id }) => toHex(id)),
     );
@@ -111,7 +111,7 @@ describe('a client whose consortium changes', () => {
     expect(await elsewhere.profiles.of(person)).toBeUndefined();
   });
 
-  it('believes no list of institutions that leaves one out, adds one, or gives another’s administrators', async () => {
+  it('rejects a list of institutions that omits one, adds one, or has the wrong administrators', async () => {
     const { network } = clinic;
     await admitFifth();
     const roster = async () =>
@@ -133,12 +133,12 @@ describe('a client whose consortium changes', () => {
     expect(await roster()).toBe('proof-invalid');
   });
 
-  it('goes on over a join and a leave: uploads, grants to the new set, conversions, receipts, audit', async () => {
+  it('keeps uploading, granting, converting, issuing receipts and auditing after a join and a departure', async () => {
     const { network, maria, alice, bob } = clinic;
     await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(2) });
     await admitFifth();
     await removeFirst();
-    // her own institution left: she goes on through another node
+    // Her own institution has left, so she continues through another node.
     const mariaNow = network.client(maria.keys, { node: 1, vault: maria.vault });
     await mariaNow.records.upload({
       patient: maria.keys.id,
@@ -163,7 +163,7 @@ describe('a client whose consortium changes', () => {
     expect(await failureCode(late)).toBe('institution-not-member');
   });
 
-  it('a receipt names the newcomer, and is nothing without the changes or with one byte of them altered', async () => {
+  it('gets a receipt that names the new member, and is invalid if its membership changes are missing or altered', async () => {
     const { network, maria, bob } = clinic;
     await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
     await admitFifth();
@@ -179,7 +179,7 @@ describe('a client whose consortium changes', () => {
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
     const [receipt] = (await bob.sharing.openShared({ grant, hits })).receipts;
     const shown = verifyReceipt(nobleBackend, network.genesisBytes, receipt!);
-    // By name, which the genesis does not know: the file proves it.
+    // The genesis does not have this name, so the file must prove it.
     expect(shown.proxyNames[shown.proxies.map(toHex).indexOf(toHex(fifth.id))]).toBe('fifth');
     expect(new TextDecoder().decode(receipt)).toContain('"fifth"');
     const { proof } = readProofFile(receipt!);
@@ -198,7 +198,9 @@ describe('a client whose consortium changes', () => {
 });
 
 describe('a client that was away while members changed', () => {
-  /** A head by a quorum of the genesis, of whom one has left, above everything that is true. */
+  /**
+   * A forged head above the real chain, certified by a quorum of the founding members, one of whom has left.
+   */
   function forgedHead(): { header: Uint8Array; certificate: Uint8Array } {
     const { network } = clinic;
     const set = validatorsOf(network.genesis);
@@ -212,7 +214,7 @@ describe('a client that was away while members changed', () => {
     return { header: encodeHeader(header), certificate: encodeCertificate(certificate) };
   }
 
-  it('catches up over several changes, and then is fooled by no removed validators', async () => {
+  it('catches up over several changes, and then rejects heads from removed validators', async () => {
     const { network, maria } = clinic;
     await admitFifth();
     await removeFirst();
@@ -223,7 +225,7 @@ describe('a client that was away while members changed', () => {
     expect(await failureCode(maria.head())).toBe('proof-invalid');
   });
 
-  it('remembers the members in its vault: a forged chain is refused by the next session as well', async () => {
+  it('stores the members in its vault, so that the next session also rejects a forged chain', async () => {
     const { network, maria } = clinic;
     await admitFifth();
     await removeFirst();
@@ -243,7 +245,7 @@ describe('a client that was away while members changed', () => {
     expect((await again().head()).height).toBe(network.height);
   });
 
-  it('asks a person to compare the fingerprint when it was away for more than a month, and takes no other', async () => {
+  it('requires the correct fingerprint after more than a month away', async () => {
     const { network, maria } = clinic;
     const vault = structuredClone(maria.vault);
     const now = (): number => NETWORK_START_MS + MEMBERS_TRUST_MS + DAY_MS;
@@ -260,7 +262,7 @@ describe('a client that was away while members changed', () => {
     expect(await failureCode(wrong.head())).toBe('members-unconfirmed');
     const told = network.client(maria.keys, { vault: structuredClone(vault), now, members: fingerprint });
     expect((await told.head()).height).toBe(network.height);
-    // from then on it knows
+    // From then on the vault remembers the members.
     const later = network.client(maria.keys, {
       vault: structuredClone(told.vault),
       now: () => now() + 90 * DAY_MS,
@@ -268,7 +270,7 @@ describe('a client that was away while members changed', () => {
     expect((await later.head()).height).toBe(network.height);
   });
 
-  it('is not asked when nobody joined or left, however long it was away', async () => {
+  it('needs no fingerprint if nobody joined or left, however long it was away', async () => {
     const { network, maria } = clinic;
     const years = network.client(maria.keys, { now: () => NETWORK_START_MS + 1000 * DAY_MS });
     expect((await years.head()).height).toBe(network.height);

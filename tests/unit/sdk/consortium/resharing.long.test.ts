@@ -39,10 +39,10 @@ const note = (text: string) => ({
 let clinic: Clinic;
 let fifth: NodeKeys;
 let resharing: FakeResharing;
-/** What happens on the wire of the client under test, once each, in this order. */
+/** Events to inject around the tested client's requests, each once and in this order. */
 let moments: Moment[];
 
-/** Before or after the first request from now on that fits. */
+/** An event that runs before or after the next matching request. */
 interface Moment {
   readonly when: 'before' | 'after';
   readonly path: string;
@@ -57,7 +57,7 @@ beforeEach(async () => {
   moments = [];
 });
 
-/** A client of these keys over a wire on which things happen. */
+/** A client with the same keys, whose requests trigger `moments`. */
 function watched(client: PhrClient, node: number): PhrClient {
   const wire = clinic.network.fetchOf(node);
   const fits = ({ path, body = '' }: Moment, url: string, sent: unknown): boolean =>
@@ -81,7 +81,7 @@ const settle = async (): Promise<void> => {
 };
 const get = (key: Uint8Array): Uint8Array | undefined => clinic.network.state.get(key);
 
-describe('a doctor who opens in an emergency', () => {
+describe('a doctor who opens an emergency', () => {
   let bob: PhrClient;
   let emergency: Uint8Array;
 
@@ -100,11 +100,14 @@ describe('a doctor who opens in an emergency', () => {
     await network.client(network.administrators[1]![0], { node: 1 }).emergencies.countersign(emergency);
   });
 
-  /** Where the request's block is asked for, after who holds the deposit was read. */
+  /** The path of the request's block, which is fetched after the deposit's holders were read. */
   const provenAt = (): string => `/ledger/${readEmergency(get, emergency)!.height}`;
   const heldBy = () => readSharing(get, clinic.maria.keys.id)!;
 
-  /** Everything is open, no node is blamed, and every receipt verifies; how many released for each. */
+  /**
+   * Checks that every record opened, no node is blamed and every receipt verifies. Returns each receipt's
+   * number of releases.
+   */
   function checked({ records, receipts, liars }: EmergencyOpening): number[] {
     expect(resourceTexts(records)).toEqual(resourceTexts(CARD.map(note)));
     expect(liars).toEqual([]);
@@ -114,14 +117,14 @@ describe('a doctor who opens in an emergency', () => {
     );
   }
 
-  it('does so through the new holders when they took over after the request', async () => {
+  it('uses the new holders if they took over after the request', async () => {
     await admitFifthNode(clinic, fifth);
     await settle();
     expect(heldBy()).toMatchObject({ threshold: 4, epoch: 1 });
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
-  it('asks the new holders when the deposit moved after he had read who holds it', async () => {
+  it('asks the new holders if the deposit is re-shared after he read its holders', async () => {
     await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: '/releases', run: settle }];
     const opening = await bob.emergencies.open(emergency);
@@ -130,29 +133,29 @@ describe('a doctor who opens in an emergency', () => {
     expect(shown.nodeNames.every((name) => !/^[0-9a-f]{64}$/.test(name))).toBe(true);
   });
 
-  it('puts no parts of two times together when the deposit moves between two answers', async () => {
+  it('does not combine old and new shares if the deposit is re-shared between two answers', async () => {
     await admitFifthNode(clinic, fifth);
     const { network } = clinic;
     const late = new Set(network.nodes.slice(2));
     network.tampering = { isLate: (node, round) => round === 0 && late.has(node) };
-    // Two of three are there, then the others are asked.
+    // Two of the three answers have arrived when the other holders are asked.
     moments = [{ when: 'before', path: '/releases', body: 'without', run: settle }];
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
-  it('has a receipt from the holders of before for the index, and of now for the records', async () => {
+  it('gets the index’s receipt from the old holders and the records’ receipt from the new ones', async () => {
     await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: '/releases', body: '"items":[{', run: settle }];
     expect(checked(await bob.emergencies.open(emergency))).toEqual([3, 4]);
   });
 
-  it('has all in order when the deposit moves while what proves his emergency is gathered', async () => {
+  it('succeeds if the deposit is re-shared while the emergency’s proof is fetched', async () => {
     await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: provenAt(), run: settle }];
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
-  it('has all in order when that happens and the nodes that answer are behind', async () => {
+  it('succeeds if the deposit is re-shared and the answering nodes are behind', async () => {
     await admitFifthNode(clinic, fifth);
     const { network } = clinic;
     const behind = network.view();
@@ -181,7 +184,7 @@ describe('a doctor who opens in an emergency', () => {
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 3]);
   });
 
-  it('gets nothing out of a new deposit that the patient makes meanwhile, and is told why', async () => {
+  it('cannot open a new deposit that the patient makes meanwhile, and is told why', async () => {
     await admitFifthNode(clinic, fifth);
     const { maria } = clinic;
     moments = [
@@ -200,7 +203,7 @@ describe('a doctor who opens in an emergency', () => {
     });
   });
 
-  it('gets nothing after its end, whoever holds it', async () => {
+  it('opens nothing after the emergency has ended, whoever holds the deposit', async () => {
     await admitFifthNode(clinic, fifth);
     moments = [
       {
@@ -218,7 +221,7 @@ describe('a doctor who opens in an emergency', () => {
     });
   });
 
-  it('does not wait for ever when too few of the new holders answer', async () => {
+  it('fails instead of hanging when too few of the new holders answer', async () => {
     await admitFifthNode(clinic, fifth);
     const { network } = clinic;
     const [first, second] = network.nodes;
@@ -228,7 +231,7 @@ describe('a doctor who opens in an emergency', () => {
   });
 });
 
-describe('a delegate who opens under a grant', () => {
+describe('a delegate who opens records under a grant', () => {
   let bob: PhrClient;
   let grant: Uint8Array;
 
@@ -254,7 +257,10 @@ describe('a delegate who opens under a grant', () => {
     return await bob.sharing.openShared({ grant, hits });
   }
 
-  /** Access lines in Maria's list, and how many proxies the receipt has; nobody is accused of anything. */
+  /**
+   * Returns the number of access lines in Maria's log and of proxies in the receipt, after checking that
+   * nobody is accused.
+   */
   async function checked({ records, receipts, liars }: SharedOpening): Promise<[number, number]> {
     const { maria, network } = clinic;
     expect(records).toHaveLength(2);
@@ -267,19 +273,19 @@ describe('a delegate who opens under a grant', () => {
 
   const thresholdNow = (): number => readGrant(get, grant)!.threshold;
 
-  it('asks again when the holders changed before they were asked: two lines, one receipt', async () => {
+  it('requests again if the holders changed before they were asked, giving two audit lines and one receipt', async () => {
     moments = [{ when: 'before', path: '/conversions', run: settle }];
     expect(await checked(await open())).toEqual([2, 4]);
   });
 
-  it('does so before anybody is asked when the holders changed since his request', async () => {
+  it('requests again before asking any proxy if the holders changed after his request', async () => {
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
     moments = [{ when: 'after', path: '/transactions', run: settle }];
     expect(await checked(await bob.sharing.openShared({ grant, hits }))).toEqual([2, 4]);
     expect(clinic.network.requests.filter(({ path }) => path === '/conversions')).toHaveLength(1);
   });
 
-  it('keeps what was converted when the holders change after that: one line', async () => {
+  it('keeps the conversions if the holders change afterwards, with one audit line', async () => {
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
     const opening = await bob.sharing.openShared({ grant, hits });
     expect(await checked(opening)).toEqual([1, 3]);
@@ -288,10 +294,10 @@ describe('a delegate who opens under a grant', () => {
     expect(() => verifyReceipt(nobleBackend, clinic.network.genesisBytes, receipt!)).not.toThrow();
   });
 
-  it('asks again when they were changed between the conversions and what proves the request', async () => {
+  it('requests again if the holders changed between the conversions and the request’s proof', async () => {
     const { network } = clinic;
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
-    // The state that the receipt is proven by is of after the change, the proxies that answer are not that far.
+    // The receipt's state is from after the change, while the answering proxies are still behind it.
     moments = [
       {
         when: 'after',
@@ -329,7 +335,7 @@ describe('a delegate who opens under a grant', () => {
     expect(await checked(await open())).toEqual([3, 3]);
   });
 
-  it('is told when too few of the new holders answer, and nobody is accused', async () => {
+  it('gets an error when too few of the new holders answer, and accuses nobody', async () => {
     const { network } = clinic;
     const [first, second] = network.nodes;
     network.tampering = { isLate: (node) => node === first || node === second };
@@ -341,7 +347,7 @@ describe('a delegate who opens under a grant', () => {
 });
 
 describe('a patient who recovers', () => {
-  it('gets her root from the new holders when they took over while she asked', async () => {
+  it('gets her root from the new holders if they took over during her request', async () => {
     const { maria, network, administrators } = clinic;
     const { id } = maria.keys;
     await maria.recoveries.deposit({ passphrase: null });
@@ -358,7 +364,7 @@ describe('a patient who recovers', () => {
     const { former, liars } = await again.recoveries.regain(null);
     expect([former.root, liars, moments]).toEqual([maria.keys.root, [], []]);
     expect(readRecoverySharing(get, id)!.threshold).toBe(4);
-    // and does not go on for ever where too few answer
+    // The call fails instead of hanging when too few answer.
     const [first, second] = network.nodes;
     network.tampering = { isLate: (node) => node === first || node === second };
     expect(await failureCode(again.recoveries.regain(null))).toBe('not-enough-conversions');

@@ -13,13 +13,13 @@ import {
 
 const HOUR_MS = 3_600_000;
 
-describe('emergencies and erasure by clients', () => {
+describe('emergencies and erasure', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
   });
 
-  it('go from opting in to review, each step where it is read', async () => {
+  it('runs an emergency from opt-in to review, with each step visible to those concerned', async () => {
     const { network, maria, bob, administrators } = clinic;
     const patient = maria.keys.id;
     const request = { patient, reason: 'ETREAT', text: 'found unconscious', lifetimeMs: HOUR_MS } as const;
@@ -28,7 +28,7 @@ describe('emergencies and erasure by clients', () => {
     expect(await maria.emergencies.deposit(patient)).toMatchObject({ threshold: 3, endedHeight: null });
     const auditor = await registerAndApprove(network, 'ada', 'auditor');
     const { emergency } = await bob.emergencies.request({ ...request, readers: [auditor.keys.id] });
-    // Who was asked for, who asked, who is in charge and who judges it read why; somebody else does not.
+    // The patient, the requester, the doctor in charge and the reviewers can read the reason. Others cannot.
     const readers = [maria, bob, clinic.alice, administrators[0]!, auditor];
     for (const reader of readers)
       expect(await reader.emergencies.reason(emergency)).toEqual({ kind: 'text', text: 'found unconscious' });
@@ -53,7 +53,7 @@ describe('emergencies and erasure by clients', () => {
     expect(await maria.emergencies.of(patient)).toEqual([emergency]);
   });
 
-  it('an erased record is found as one that is gone, and nobody opens it', async () => {
+  it('reports an erased record as not found when it is opened', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -64,7 +64,7 @@ describe('emergencies and erasure by clients', () => {
     await alice.records.open(kept!);
   });
 
-  it('of a patient who left for good nobody opens anything, though no record was erased by itself', async () => {
+  it('opens no record of an erased patient, although none was erased individually', async () => {
     const { network, alice, administrators } = clinic;
     const tom = await registerAndApprove(network, 'tom', 'patient');
     const patient = tom.keys.id;
@@ -75,12 +75,12 @@ describe('emergencies and erasure by clients', () => {
     const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await alice.records.open(hits[0]!);
     await tom.erasure.erasePerson(patient);
-    // The block is still in this network's one store: what the ledger says is enough.
+    // The block is still in the test network's shared store, so the ledger's state alone causes the refusal.
     expect(network.blocks.has(hits[0]!.header.toString())).toBe(true);
     expect(await failureCode(alice.records.open(hits[0]!))).toBe('not-found');
   });
 
-  it('concern, block by block, whom a node may tell of them', () => {
+  it('determines for each block whom a node may notify', () => {
     const { network } = clinic;
     const names = new Map(
       ['maria', 'alice', 'bob', 'tom'].map((name) => [toHex(network.person(name).id), name]),
@@ -96,7 +96,8 @@ describe('emergencies and erasure by clients', () => {
     // An administrator of the doctor's institution has to agree.
     expect(toldAt(0)).toContain('emergency: maria,alice');
     expect(toldAt(1)).toContain('emergency: maria,alice,office');
-    // Applications, proposed doctors, what a patient wrote, and who left; nobody hears of what they did themselves.
+    // Applications, proposed doctors, new records and erased accounts. Nobody is notified of their own
+    // actions.
     const kinds = ['request: office', 'request: maria', 'news: alice', 'gone: tom'];
     expect(toldAt(0)).toEqual(expect.arrayContaining(kinds));
     expect(toldAt(0).filter((line) => line.includes('bob'))).toEqual([]);

@@ -50,7 +50,7 @@ describe('an emergency', () => {
     lifetimeMs: HOUR_MS,
   });
 
-  /** Why it does not open: the reasons of the institutions. */
+  /** Returns the institutions' refusal codes, or 'opened'. */
   async function reasons(client: PhrClient, id: Uint8Array): Promise<string> {
     try {
       await client.emergencies.open(id);
@@ -77,7 +77,7 @@ describe('an emergency', () => {
     ({ emergency } = await bob.emergencies.request(request()));
   });
 
-  it('opens nothing before somebody else of the institution has vouched', async () => {
+  it('opens nothing until an administrator of the institution has countersigned', async () => {
     expect(await reasons(clinic.bob, emergency)).toBe('no-access');
     expect((await vouching.emergencies.notices())[0]).toMatchObject({ duty: 'countersign' });
     await vouching.emergencies.countersign(emergency);
@@ -88,7 +88,7 @@ describe('an emergency', () => {
     const before = requests.length;
     opening = await clinic.bob.emergencies.open(emergency);
     expect(resourceTexts(opening.records)).toEqual(resourceTexts(CARD.map(note)));
-    // Nobody waits in an emergency until the log of a long life is read.
+    // An emergency must not wait for the whole record log.
     expect(requests.slice(before).map(({ path }) => path)).not.toContain('/log');
     expect(opening.liars).toEqual([]);
     const shown = verifyEmergencyReceipt(nobleBackend, clinic.network.genesisBytes, opening.receipts[1]!);
@@ -99,7 +99,7 @@ describe('an emergency', () => {
     expect(shown.nodes).toHaveLength(3);
   });
 
-  it('yields receipts of which no byte can be changed', () => {
+  it('yields receipts that are rejected if a byte is changed', () => {
     const [file] = opening.receipts;
     for (let at = 0; at < file!.length; at += Math.ceil(file!.length / 60)) {
       const forged = file!.slice();
@@ -109,13 +109,13 @@ describe('an emergency', () => {
     }
   });
 
-  it('yields no receipt with the answers of fewer institutions than the deposit demands, or of one twice', () => {
+  it('has no valid receipt with fewer answers than the threshold, or with one answer twice', () => {
     const file = JSON.parse(new TextDecoder().decode(opening.receipts[0]!)) as {
       facts: { institutions: string[] };
       proof: string;
     };
     const proof = decode(fromBase64Url(file.proof), 1 << 23) as { answers: unknown[] };
-    // Under words that say the same as the answers.
+    // The facts match the answers.
     const verify = (which: readonly number[]) => (): unknown => {
       const answers = which.map((i) => proof.answers[i]);
       const facts = { ...file.facts, institutions: which.map((i) => file.facts.institutions[i]) };
@@ -128,7 +128,7 @@ describe('an emergency', () => {
     expect(verify([0, 1, 1])).toThrow('order of the answers');
   });
 
-  it('opens for nobody else: neither the colleague who asks for it nor who reads the answers', async () => {
+  it('opens neither for a colleague who asks for it nor for somebody who intercepts the answers', async () => {
     const { network, alice } = clinic;
     expect(await failureCode(alice.emergencies.open(emergency))).toBe('not-found');
     let seen: Uint8Array | undefined;
@@ -167,7 +167,7 @@ describe('an emergency', () => {
   }
 
   it.each(['scalar', 'opening', 'lock', 'sealed'] as const)(
-    'names a node that lies about its %s, and does without it',
+    'names a node that lies about its %s, and succeeds without it',
     async (about) => {
       const { network, bob, maria } = clinic;
       const [liar] = network.nodes;
@@ -202,7 +202,7 @@ describe('an emergency', () => {
     },
   );
 
-  it('works with one institution away and not with two', async () => {
+  it('works with one institution unreachable, but not with two', async () => {
     const { network, bob } = clinic;
     const [first, second] = network.nodes;
     network.tampering = { isLate: (node) => node === first };
@@ -227,7 +227,7 @@ describe('an emergency', () => {
     expect(await reasons(bob, emergency)).toBe('emergency-over');
   });
 
-  it('opens nothing when its time in blocks is over', async () => {
+  it('opens nothing once it has expired by block time', async () => {
     const { bob, network } = clinic;
     const id = await begun();
     expect(await reasons(bob, id)).toBe('opened');
@@ -236,7 +236,7 @@ describe('an emergency', () => {
     expect(await reasons(bob, id)).toBe('emergency-over');
   });
 
-  it('opens nothing after the patient has opted out, and nothing under a deposit that was replaced', async () => {
+  it('opens nothing after the patient has opted out, or under a deposit that was replaced', async () => {
     const { bob, maria } = clinic;
     const patient = maria.keys.id;
     const replaced = await begun();
@@ -271,7 +271,7 @@ describe('an emergency', () => {
     await bob.emergencies.end(id);
   });
 
-  it('is followed by a new generation: the last doctor sees nothing new, the next one sees all', async () => {
+  it('is followed by a new generation, so the last doctor sees nothing new and the next one sees everything', async () => {
     const { bob, maria, network, alice } = clinic;
     const patient = maria.keys.id;
     const old = await begun();
@@ -291,7 +291,7 @@ describe('an emergency', () => {
     expect(hits.some(({ compartment }) => compartment.generation === 0)).toBe(true);
   });
 
-  it('still opens after the doctor and who vouched have changed their keys', async () => {
+  it('still opens after the doctor and the countersigner have changed their keys', async () => {
     const { bob, network } = clinic;
     const id = await begun();
     const before = await bob.emergencies.open(id);

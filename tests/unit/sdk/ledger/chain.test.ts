@@ -6,14 +6,14 @@ import type { CertifiedBlock } from '../../../../client/sdk/ledger/certified-blo
 import type { ReplayReport } from '../../../../client/sdk/ledger/chain-replay.ts';
 import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
-/** Lets one block of the chain be another one. */
+/** Replaces the block at one height. */
 const at =
   (height: number, change: (found: Found) => Found) =>
   (found: Found): Found =>
     decodeBlock(found.block).header.height === height ? change(found) : found;
 type Found = { block: Uint8Array; certificate: Uint8Array };
 
-/** The same block with other contents, certified anew by these many validators. */
+/** The same block with changed contents, certified again by this many validators. */
 function recertified(clinic: Clinic, bytes: Uint8Array, change: (block: Block) => Block, signers: number) {
   const { network } = clinic;
   const block = change(decodeBlock(bytes));
@@ -27,7 +27,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return list;
 }
 
-/** What of the proof does not hold. */
+/** Returns which part of the proof failed. */
 async function failureOf(run: Promise<unknown>): Promise<unknown> {
   const error = await run.catch((caught: unknown) => caught);
   return error instanceof ClientError && error.code === 'proof-invalid' ? error.facts['what'] : error;
@@ -47,14 +47,14 @@ describe('the ledger read block by block', () => {
   const walk = async (from = 1): Promise<CertifiedBlock[]> => await all(clinic.bob.chain.blocks({ from }));
   const replay = (): Promise<ReplayReport> => new ChainReplay(clinic.bob).catchUp();
 
-  it('gives every block in order with who signed it', async () => {
+  it('yields every block in order, with its signers', async () => {
     const blocks = await walk();
     expect(blocks.map(({ header }) => header.height)).toEqual(clinic.network.chain.map((_, i) => i + 1));
     expect(blocks.every(({ signers }) => signers.length === 3)).toBe(true);
     expect((await walk(4))[0]?.header.height).toBe(4);
   });
 
-  it('executes everything anew to the same state, and names what happened', async () => {
+  it('replays the chain to the same state, and lists its events', async () => {
     const own = new ChainReplay(clinic.bob);
     const report = await own.catchUp();
     expect(report.height).toBe(clinic.network.height);
@@ -71,7 +71,7 @@ describe('the ledger read block by block', () => {
     expect(own.events.find(({ kind }) => kind === 'person.register')?.code).toBe('patient');
   });
 
-  it('goes on where it ended, without asking for a block twice', async () => {
+  it('resumes a replay without fetching a block twice', async () => {
     const own = new ChainReplay(clinic.bob);
     const before = await own.catchUp();
     const events = own.events.length;
@@ -87,7 +87,7 @@ describe('the ledger read block by block', () => {
     expect(asked).toHaveLength(1);
   });
 
-  it('refuses a block from which a transaction was taken', async () => {
+  it('rejects a block from which a transaction was removed', async () => {
     clinic.network.tampering.ledger = ({ block, certificate }) => ({
       block: encodeBlock({ ...decodeBlock(block), transactions: [] }),
       certificate,
@@ -95,18 +95,18 @@ describe('the ledger read block by block', () => {
     expect(await failureCode(walk())).toBe('proof-invalid');
   });
 
-  it('refuses a block that fewer than a quorum certified', async () => {
+  it('rejects a block that fewer than a quorum certified', async () => {
     clinic.network.tampering.ledger = ({ block }) => recertified(clinic, block, (same) => same, 2);
     expect(await failureCode(walk())).toBe('proof-invalid');
   });
 
-  it('refuses another height than the one that was asked for', async () => {
+  it('rejects a block of another height than the requested one', async () => {
     const [, second] = clinic.network.chain;
     clinic.network.tampering.ledger = () => second!;
     expect(await failureCode(clinic.bob.chain.block(1))).toBe('proof-invalid');
   });
 
-  it('refuses what a whole quorum signed against the rules: a state root that does not follow', async () => {
+  it('rejects a wrong state root even if a quorum signed it', async () => {
     const fresh = clinic.network.client(clinic.bob.keys, { node: 1 });
     clinic.network.tampering.ledger = at(1, ({ block }) =>
       recertified(
@@ -119,7 +119,7 @@ describe('the ledger read block by block', () => {
     expect(await failureOf(new ChainReplay(fresh).catchUp())).toBe('state root');
   });
 
-  it('refuses a certified block that holds a transaction twice', async () => {
+  it('rejects a certified block that contains a transaction twice', async () => {
     const fresh = clinic.network.client(clinic.bob.keys, { node: 1 });
     clinic.network.tampering.ledger = at(1, ({ block }) =>
       recertified(
@@ -135,7 +135,7 @@ describe('the ledger read block by block', () => {
     expect(await failureOf(new ChainReplay(fresh).catchUp())).toMatch(/^transaction: /);
   });
 
-  it('refuses a chain whose blocks do not follow each other', async () => {
+  it('rejects a chain whose parent links are broken', async () => {
     const fresh = clinic.network.client(clinic.bob.keys, { node: 1 });
     clinic.network.tampering.ledger = at(2, ({ block }) =>
       recertified(
@@ -148,7 +148,7 @@ describe('the ledger read block by block', () => {
     expect(await failureOf(all(fresh.chain.blocks({ from: 1 })))).toBe('parent');
   });
 
-  it('stands behind what an honest node shows', async () => {
+  it('accepts the chain of an honest node', async () => {
     expect((await replay()).blocks).toBe(clinic.network.height);
   });
 });

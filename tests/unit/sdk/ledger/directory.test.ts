@@ -10,7 +10,7 @@ import type { Tampering } from '../support/fake-responses.ts';
 let clinic: Clinic;
 let homes: Uint8Array[];
 
-/** Of whom a fresh client hears, newest first, and how it asked. */
+/** The people that a fresh client lists, newest first, and the requests that it made. */
 async function heard(
   tampering: Tampering = {},
 ): Promise<{ ids: string[]; kinds: string[]; paths: string[] }> {
@@ -40,7 +40,7 @@ beforeAll(async () => {
 describe('the directory', () => {
   const idsOf = (...clients: PhrClient[]): string[] => clients.map(({ keys }) => toHex(keys.id));
 
-  it('names everybody of some institutions and all that was decided, newest first, without a block', async () => {
+  it('lists the people of some institutions and the decisions about them, newest first, without fetching a block', async () => {
     const { maria, alice, bob } = clinic;
     const { ids, kinds, paths } = await heard();
     expect(ids).toEqual(idsOf(bob, alice, maria));
@@ -57,7 +57,7 @@ describe('the directory', () => {
   it.each([
     ['of an older release', { isWithoutDirectory: true }],
     ['that no quorum confirms', { isAlone: true }],
-  ])('says the same out of all blocks at a node %s', async (_, tampering) => {
+  ])('builds the same lists from all blocks at a node %s', async (_, tampering) => {
     const { ids, kinds } = await heard();
     clinic.network.commit([]);
     const { paths, ...said } = await heard(tampering);
@@ -101,11 +101,11 @@ describe('the directory', () => {
       'shows lists with another root',
       ({ ends, lists }) => ({ lists, ...(ends && { ends: { ...ends, root: new Uint8Array(32).fill(1) } }) }),
     ],
-  ])('is not believed when a node %s', async (_, directory) => {
+  ])('is rejected when a node %s', async (_, directory) => {
     expect(await failureCode(heard({ directory }))).toBe('proof-invalid');
   });
 
-  it('is not believed when a node shows lists of before', async () => {
+  it('is rejected when a node returns outdated lists', async () => {
     const { network } = clinic;
     let before: DirectoryResult | undefined;
     await heard({
@@ -123,7 +123,7 @@ describe('the directory', () => {
     network.tampering = {};
   });
 
-  it('gives as many as are asked for and says how many there are; the rest comes by pages', async () => {
+  it('returns the requested number of entries with a count of the rest, and pages through all of them', async () => {
     const { network } = clinic;
     const client = network.client(network.administrators[0]![0]);
     const all = await client.people.listed(homes, ['patient', 'doctor']);
@@ -136,7 +136,7 @@ describe('the directory', () => {
     network.tampering = {};
   });
 
-  it('is the same at a node that starts again, on its own rows or without any', async () => {
+  it('is the same after a node restarts, with or without its stored rows', async () => {
     const { network } = clinic;
     const rows = new MemoryRows(network.chain);
     const rootOf = (lists: DirectoryLists): string => {

@@ -4,7 +4,7 @@ import { ChainReplay, type EventRange, type LedgerEventSummary } from '#client/s
 import type { ReplayedEvent } from '../../../../client/sdk/ledger/event-details.ts';
 import { failureCode, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
-/** More blocks with events than a stretch has; and in all more than the newest that the directory names at once. */
+/** More blocks with events than fit in one page, and in total more than the directory returns at once. */
 const BUSY_BLOCKS = 2_200;
 
 let clinic: Clinic;
@@ -39,39 +39,39 @@ beforeAll(async () => {
   all = replay.events.toReversed();
 });
 
-describe('events by stretches', () => {
-  it('are those of the whole ledger executed anew, each once', async () => {
+describe('pages of events', () => {
+  it('contain each event of a full replay exactly once', async () => {
     const stretches = await stretchesOf({});
     expect(stretches.length).toBeGreaterThan(2);
     expect(namesOf(stretches.flat())).toEqual(namesOf(all));
   });
 
-  it.each([3, 1_000, BUSY_BLOCKS - 20])(
-    'of a time %i events ago are found with few requests',
-    async (ago) => {
-      const [fromMs, toMs] = [all[ago + 5]!.timeMs, all[ago]!.timeMs];
-      clinic.network.requests.length = 0;
-      expect((await stretchesOf({ fromMs, toMs })).map(namesOf)).toEqual([
-        namesOf(all.slice(ago + 1, ago + 6)),
-      ]);
-      expect(clinic.network.requests.length).toBeLessThan(60);
+  it.each([3, 1_000, BUSY_BLOCKS - 20])('need few requests for a time %i events ago', async (ago) => {
+    const [fromMs, toMs] = [all[ago + 5]!.timeMs, all[ago]!.timeMs];
+    clinic.network.requests.length = 0;
+    expect((await stretchesOf({ fromMs, toMs })).map(namesOf)).toEqual([
+      namesOf(all.slice(ago + 1, ago + 6)),
+    ]);
+    expect(clinic.network.requests.length).toBeLessThan(60);
+  });
+
+  it.each([Number.POSITIVE_INFINITY, 1_000])(
+    'return one patient’s events in a single page, however far apart they are',
+    async (count) => {
+      const patient = clinic.maria.keys.id;
+      const toMs = all.slice(-count)[0]!.timeMs + 1;
+      const hers = all.filter(
+        (event) =>
+          toHex(event.patient ?? event.sender) === toHex(patient) &&
+          event.kind !== 'record.anchor' &&
+          event.timeMs < toMs,
+      );
+      expect(hers.length).toBeGreaterThan(3);
+      expect((await stretchesOf({ patient, toMs })).map(namesOf)).toEqual([namesOf(hers)]);
     },
   );
 
-  it.each([Number.POSITIVE_INFINITY, 1_000])('of a patient come in one, however far apart', async (count) => {
-    const patient = clinic.maria.keys.id;
-    const toMs = all.slice(-count)[0]!.timeMs + 1;
-    const hers = all.filter(
-      (event) =>
-        toHex(event.patient ?? event.sender) === toHex(patient) &&
-        event.kind !== 'record.anchor' &&
-        event.timeMs < toMs,
-    );
-    expect(hers.length).toBeGreaterThan(3);
-    expect((await stretchesOf({ patient, toMs })).map(namesOf)).toEqual([namesOf(hers)]);
-  });
-
-  it('are refused when a node shows another block', async () => {
+  it('are rejected when a node returns an altered block', async () => {
     clinic.network.tampering.ledger = ({ block, certificate }) => ({
       block: block.map((byte, i) => (i === block.length - 5 ? byte ^ 1 : byte)),
       certificate,

@@ -44,7 +44,7 @@ const changes = () => {
   const { chain, height } = clinic.network;
   return readValidatorSetChanges({ blockAt: (at) => chain[at - 1] }, get, height);
 };
-/** All but the first institution, the fifth among them. */
+/** All institutions except the first, including the fifth. */
 const signers = (): NodeKeys[] => clinic.network.nodes.slice(1);
 
 function twin(changed: Partial<Header> = {}): { header: Header; bytes: ForkHeads[number] } {
@@ -59,7 +59,7 @@ function twin(changed: Partial<Header> = {}): { header: Header; bytes: ForkHeads
 
 const heads = (): ForkHeads => [twin().bytes, twin({ time: clinic.network.timeMs + 8 }).bytes];
 
-/** The fifth's entry, as a node proves it, with the bytes changed if asked. */
+/** A node's proof of an institution's entry, by default the fifth's. */
 function names(of: Uint8Array = fifth.id): StateEvidence {
   const { network } = clinic;
   const { header, certificate } = network.heads.at(-1)!;
@@ -73,11 +73,11 @@ const signedByFifth = (file: Uint8Array): string => {
   return signedBothNames[signedBoth.map(toHex).indexOf(toHex(fifth.id))] ?? 'not there';
 };
 
-describe('evidence of two certificates that an institution signed which joined later', () => {
+describe('evidence of two certificates signed by an institution that joined later', () => {
   const isOfNames = (keys: readonly Uint8Array[]): boolean =>
     keys.some((key) => toHex(key) === toHex(stateKeys.institution(fifth.id)));
 
-  /** The file that a client keeps which is shown one block of a height and then another. */
+  /** The evidence file that a client keeps after it is shown two different blocks at one height. */
   async function keptWhen(shown: (honest: StateEvidence) => StateEvidence): Promise<Uint8Array> {
     const { network } = clinic;
     const witness = network.client(network.person('maria'));
@@ -90,7 +90,7 @@ describe('evidence of two certificates that an institution signed which joined l
     return file!;
   }
 
-  it('is kept by a client with its name, proven to who has the genesis alone', async () => {
+  it('includes the institution’s name, verifiable with only the genesis', async () => {
     const file = await keptWhen((honest) => honest);
     expect(signedByFifth(file)).toBe('fifth');
     expect(new TextDecoder().decode(file)).toContain('"fifth"');
@@ -105,11 +105,11 @@ describe('evidence of two certificates that an institution signed which joined l
     ],
     ['proves another', () => names(clinic.network.nodes[1]!.id)],
     ['proves nothing', (honest: StateEvidence) => ({ ...honest, proof: honest.proof.slice(1) })],
-  ])('is kept with its id when the node %s', async (_, shown) => {
+  ])('identifies the institution by id when the node %s', async (_, shown) => {
     expect(signedByFifth(await keptWhen(shown))).toBe(toHex(fifth.id));
   });
 
-  it('is refused with any byte changed, with another name in words, and with names of nobody', () => {
+  it('is rejected with a changed byte, a changed name in its facts, or a proof of names that it does not need', () => {
     const { network } = clinic;
     const file = encodeTwoCertificates(nobleBackend, network.genesis, heads(), {
       changes: changes(),
@@ -140,7 +140,7 @@ describe('evidence of two certificates that an institution signed which joined l
     expect(named).toThrow('names of nobody');
   });
 
-  it('carries no name that another state holds: the name in the proof changed, the words with it', () => {
+  it('is rejected if the name is changed in both the proof and the facts', () => {
     const { network } = clinic;
     const file = encodeTwoCertificates(nobleBackend, network.genesis, heads(), {
       changes: changes(),
@@ -158,15 +158,15 @@ describe('evidence of two certificates that an institution signed which joined l
     const forged = encode({ ...map, names: { ...map.names, proof: changed } });
     const signedBoth = facts.signedBoth.map((name) => (name === 'fifth' ? 'sixth' : name));
     const text = JSON.stringify({ ...rest, facts: { ...facts, signedBoth }, proof: toBase64Url(forged) });
-    // in the order of the fields that the format has
+    // Keep the format's field order.
     const { format, version } = JSON.parse(text) as { format: string; version: number };
     const framed = { format, version, facts: { ...facts, signedBoth }, proof: toBase64Url(forged) };
     expect(() => verify(new TextEncoder().encode(`${JSON.stringify(framed)}\n`))).toThrow('proof-invalid');
   });
 });
 
-describe('two blocks of the last height of a set, of which one promises another set', () => {
-  /** The twin of the block after which the fifth decides: for ever the first four. */
+describe('two blocks at an epoch’s last height that announce different validator sets', () => {
+  /** A twin of the last block before the fifth member joins, which keeps the first four as validators. */
   function stays(): { own: ForkHeads[number]; other: ForkHeads[number]; height: number } {
     const { network } = clinic;
     const [change] = changes();
@@ -182,7 +182,7 @@ describe('two blocks of the last height of a set, of which one promises another 
     return { own: change!, other: { header: encodeHeader(header), certificate }, height: last.height };
   }
 
-  it('are proven by the file, whatever became of the members', () => {
+  it('are proven by the evidence file, whatever the later membership', () => {
     const { own, other, height } = stays();
     const context = { changes: changes() };
     const file = encodeTwoCertificates(nobleBackend, clinic.network.genesis, [own, other], context);
@@ -190,7 +190,7 @@ describe('two blocks of the last height of a set, of which one promises another 
     expect(verify(file).signedBoth.length).toBeGreaterThanOrEqual(2);
   });
 
-  it('stop a client that knows the true one, or the change alone, and it keeps the file', async () => {
+  it('stop a client that knows the real block or only the change, and it keeps the evidence', async () => {
     const { network } = clinic;
     const { other, height } = stays();
     const witness = network.client(network.person('maria'));
@@ -202,7 +202,7 @@ describe('two blocks of the last height of a set, of which one promises another 
     expect(await failureCode(witness.people.myself())).toBe('ledger-forked');
   });
 
-  it('of which a node shows one among the changes, uncertified, stop nobody', async () => {
+  it('do not stop a client if a node lists one among the changes without a valid certificate', async () => {
     const { network } = clinic;
     const { other } = stays();
     const late = network.client(network.person('alice'));
@@ -216,7 +216,7 @@ describe('two blocks of the last height of a set, of which one promises another 
     expect(late.evidence).toEqual([]);
   });
 
-  it('of which one is no block of theirs stop nobody', async () => {
+  it('do not stop a client if the validators did not certify one of them', async () => {
     const { network } = clinic;
     const { other } = stays();
     const witness = network.client(network.person('maria'));
@@ -261,7 +261,7 @@ describe('a node that sees two certificates after members have changed', () => {
       certificate: encodeCertificate(clinic.network.certify(header, signers())),
     }));
 
-  it('raises the alarm with the changes and the names in it, and others believe it', () => {
+  it('raises an alarm that includes the changes and the names, which other nodes accept', () => {
     const [own, other] = blocksOf(twin().header, twin({ time: clinic.network.timeMs + 8 }).header);
     const finder = relay();
     finder.relay.forked({ height: clinic.network.height, own: own!, other: other! });

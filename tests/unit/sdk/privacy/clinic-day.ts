@@ -8,7 +8,7 @@ export const HIV = 'snomed:86406008';
 export const DIABETES = 'snomed:44054006';
 const YEAR_MS = 365 * 24 * 3_600_000;
 
-/** A record of one length whatever it is about. */
+/** A record whose length does not depend on its subject. */
 export const recordAbout = (
   word: string,
   category = 'condition',
@@ -23,10 +23,10 @@ export const recordAbout = (
 
 export interface DayOptions {
   readonly matching?: 'device' | 'questions';
-  /** Whether who searches opens what was found, which the documents say a node sees. */
+  /** Whether the searcher opens the hits. The documentation says that a node sees this. */
   readonly opens?: boolean;
   readonly isTimed?: boolean;
-  /** How much longer than others this word takes: a leak that a client of ours does not have. */
+  /** An extra delay for this word, which simulates a timing leak that our client does not have. */
   readonly slowerMs?: number;
 }
 
@@ -64,7 +64,10 @@ export class ClinicDays {
     return new ClinicDays(clinic, other, grant);
   }
 
-  /** Everybody signs in, looks at what is new, and searches for this word: all that the node can tell the day by. */
+  /**
+   * Everybody signs in, checks what is new and searches for this word. Returns every feature that the node
+   * can observe.
+   */
   async searching(
     word: string,
     { matching = 'device', opens = false, isTimed = false, slowerMs = 0 }: DayOptions = {},

@@ -8,9 +8,11 @@ import { ProxyFixture } from '../../node/proxy/proxy-fixture.ts';
 import { failureCode, NOVEMBER, openClinic, selectAllRecords, type Clinic } from '../support/clinic.ts';
 
 /**
- * What every way out of a node gives, and how a reader of it shows in the patient's list:
- * `nothing` of a patient; `pseudonyms` that every member has anyway; `sealed` bytes, which open with keys of one's own,
- * so that the opening is the client's word; `audited`: not without a line on the ledger.
+ * What each route and protocol of a node exposes, and how a reader appears in the patient's audit log:
+ * - `nothing`: no patient data.
+ * - `pseudonyms`: ids that every member has anyway.
+ * - `sealed`: ciphertext that the reader opens with her own keys, so only her client can report the opening.
+ * - `audited`: nothing without a line on the ledger.
  */
 const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audited'>> = {
   'GET /status': 'nothing',
@@ -98,7 +100,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'phr/transactions/1': 'pseudonyms',
 };
 
-/** Protocols and topics that the code of nodes names. */
+/** The protocols and topics that appear in the node's source code. */
 function spoken(): string[] {
   const folder = new URL('../../../../node/', import.meta.url);
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
@@ -113,7 +115,7 @@ function spoken(): string[] {
 const CANARY = 'pheochromocytoma-canary';
 const ROUTE_NAMES = ROUTES.map(({ method, path }) => `${method} ${path}`);
 
-describe('every way out of a node', () => {
+describe('the data paths of a node', () => {
   let clinic: Clinic;
   let token: string;
   const linesOf = (patient: Uint8Array) =>
@@ -146,11 +148,11 @@ describe('every way out of a node', () => {
     });
   });
 
-  it('is named here, and nothing that there is not', () => {
+  it('are all listed here, and every listed one exists', () => {
     expect(Object.keys(PATHS).toSorted()).toEqual([...ROUTE_NAMES, ...spoken()].toSorted());
   });
 
-  it('that is sealed or pseudonymous shows no word of a record: not a block, not a value, not a ledger', async () => {
+  it('expose no word of a record in any block, state value or ledger block if they are sealed or pseudonymous', async () => {
     const { network } = clinic;
     const shown: Uint8Array[] = [];
     for (const cid of network.blocks.keys()) shown.push(await ask('GET', `/store/${cid}`));
@@ -176,7 +178,7 @@ describe('every way out of a node', () => {
     ).toBe(true);
   });
 
-  it('that is audited gives nothing without a committed request, and one line for each', async () => {
+  it('return nothing without a committed request if they are audited, and write one line for each request', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -205,7 +207,7 @@ describe('every way out of a node', () => {
     expect(grantHash).toBeLessThan(network.chain.length);
   });
 
-  it('between nodes is the same: a proxy that is asked directly answers for committed requests alone', async () => {
+  it('are audited between nodes too: a proxy that is asked directly answers only committed requests', async () => {
     const world = await ProxyFixture.create();
     expect(await world.ask('east', new Uint8Array(32).fill(9))).toBe('access-unknown');
     const count = readAuditCount(world.chain.get, world.chain.last!.events[0]!.patient!);
@@ -219,7 +221,7 @@ describe('every way out of a node', () => {
     expect(ReencryptionProxy.request(access).length).toBeLessThan(128);
   });
 
-  it('that is sealed and opened with one’s own keys is told by the client: openings, searches, exports, prints', async () => {
+  it('rely on the client to report openings, searches, exports and prints with one’s own keys', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
@@ -237,7 +239,7 @@ describe('every way out of a node', () => {
       hits.map(({ recordId }) => recordId),
     );
     const added = linesOf(patient).slice(before);
-    // Two searches, one line: neither their number nor their words are for the ledger.
+    // Two searches make one line, so the ledger learns neither their number nor their words.
     expect(added.map(({ action, records }) => [action, records.length])).toEqual([
       ['search', 0],
       ['open', 1],
@@ -245,14 +247,14 @@ describe('every way out of a node', () => {
       ['print', 1],
     ]);
     expect(added.map(({ kind }) => recordedBy(kind))).toEqual(['client', 'client', 'client', 'client']);
-    // A patient who reads her own leaves no line.
+    // A patient who reads her own record leaves no line.
     const own = await maria.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await maria.records.openAll(own.hits);
     await maria.records.printed(patient, []);
     expect(linesOf(patient)).toHaveLength(before + 4);
   });
 
-  it('shuts with the end of an assignment: a former doctor opens nothing, and the patient sees her search', async () => {
+  it('close when an assignment ends: a former doctor opens nothing, and the patient sees her search', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     await maria.care.endAssignment(patient, alice.keys.id);

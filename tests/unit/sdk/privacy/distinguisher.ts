@@ -3,7 +3,7 @@ import type { PhrClient } from '#client/sdk';
 import type { FakeNetwork } from '../support/fake-network.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 
-/** A question and its answer, as the node sees them that answers. */
+/** A request and its response, as the serving node sees them. */
 export interface ObservedRequest {
   readonly path: string;
   readonly question: string;
@@ -11,7 +11,7 @@ export interface ObservedRequest {
   readonly atMs: number;
 }
 
-/** What a node sees of somebody's client, sign-in included, in its order. */
+/** Creates a client and records, in order, what its node sees of it, including the sign-in. */
 export function observeClient(
   network: FakeNetwork,
   keys: PersonKeys,
@@ -33,12 +33,12 @@ export function observeClient(
   return { client: network.clientOver(keys, wire, 0, options), seen };
 }
 
-/** Long enough to be no number or word: an id, a key, a link. */
+/** Matches strings that are too long to be a number or a word: ids, keys and links. */
 const NAMES = /[\w-]{16,}/g;
 
 /**
- * All by which one view can differ from another: how many requests, which, in what order, their sizes, whatever they name,
- * and on request the time between them.
+ * The features that can distinguish two observations: the number, paths, order and sizes of the requests, the
+ * ids in them, and optionally the time between them.
  */
 export function extractFeatures(seen: readonly ObservedRequest[], { isTimed = false } = {}): string[] {
   const traits = seen.flatMap(({ path, question, answerBytes, atMs }, i) => [
@@ -57,21 +57,21 @@ export function extractFeatures(seen: readonly ObservedRequest[], { isTimed = fa
 export const isTimingFeature = (trait: string): boolean => /^\d+ after /.test(trait);
 
 export interface DistinguisherTrial {
-  /** Which of two things happened. */
+  /** Which of the two cases occurred. */
   readonly secret: boolean;
   readonly traits: readonly string[];
 }
 
-/** How often a trait was seen with either secret. */
+/** How often each trait was seen in each of the two cases. */
 type Counts = Map<string, readonly [number, number]>;
 
-/** Differences below this many standard deviations are taken for chance. */
+/** Differences below this many standard deviations are treated as chance. */
 const DEVIATIONS = 2;
 
 /**
- * How often the secret is guessed by somebody who was told that of all other pairs of trials and knows the client's code: 0.5
- * is chance, 1 is always. He looks for traits that come more often with one secret than with the other, and weighs each by
- * how much (naive Bayes).
+ * How often an attacker guesses the secret, given the client's code and the secrets of all other pairs of
+ * trials. 0.5 is chance and 1 is always. The attacker looks for traits that are more frequent in one case,
+ * and weights them with naive Bayes.
  */
 export function guessAccuracy(trials: readonly DistinguisherTrial[]): number {
   const counts: Counts = new Map();
@@ -96,7 +96,7 @@ export function guessAccuracy(trials: readonly DistinguisherTrial[]): number {
   return right / trials.length;
 }
 
-/** What it says for the secret that a trait is there, and that it is not. */
+/** The log-odds that a trait's presence and absence each add for the secret. */
 type Telling = Map<string, readonly [there: number, missing: number]>;
 
 function tellingOf(counts: Counts, pairs: number): Telling {
@@ -112,10 +112,10 @@ function tellingOf(counts: Counts, pairs: number): Telling {
 const weightOf = (telling: Telling, traits: ReadonlySet<string>): number =>
   [...telling].reduce((sum, [trait, [there, missing]]) => sum + (traits.has(trait) ? there : missing), 0);
 
-/** As far as chance alone gets in so many trials: three standard deviations. */
+/** The highest accuracy that chance explains in this many trials: three standard deviations. */
 export const chanceBound = (trials: number): number => 0.5 + 1.5 / Math.sqrt(trials);
 
-/** Runs both cases in pairs, in an order that a seed gives. */
+/** Runs both cases in pairs, in a seeded order. */
 export async function runTrials(
   count: number,
   run: (secret: boolean, trial: number) => Promise<readonly string[]>,

@@ -14,28 +14,29 @@ import {
 } from './distinguisher.ts';
 import { anchoredSince, snapshotKeys } from '../support/key-snapshots.ts';
 
-/** Few, for every run of the tests; `tests/bench/client/search-distinguisher.ts` has a thousand. */
+/** A few trials, for the test suite. `tests/bench/client/search-distinguisher.ts` runs a thousand. */
 const TRIALS = 24;
 /** For the controls, which are guessed nearly always. */
 const FEW = 12;
 const WORDS = [HIV, DIABETES, 'snomed:35489007', 'pregnancy'];
-/** Of a word in a lane that somebody who has its key tries. */
+/** The number of tag positions that an attacker with a keyword's key tries in a lane. */
 const PLACES = 32;
 const DAY_MS = 24 * 3_600_000;
 
 describe('a node that sees every request of a clinic’s day', () => {
-  it('guesses by chance which diagnosis was searched for: always when what was found is opened, or asked for', async () => {
+  it('cannot tell which diagnosis was searched for, unless the hits are opened or matched on the node', async () => {
     const days = await ClinicDays.open();
     const guessed = async (trials: number, options = {}): Promise<number> =>
       guessAccuracy(await runTrials(trials, (secret) => days.searching(secret ? HIV : DIABETES, options)));
     expect(await guessed(TRIALS)).toBeLessThan(chanceBound(TRIALS));
-    // The controls, which the documents name: opening shows records, and questions recognise a search.
+    // The controls are the documented leaks: opening reveals records, and remote matching makes a search
+    // recognisable.
     expect(await guessed(FEW, { opens: true })).toBeGreaterThan(chanceBound(FEW));
     expect(await guessed(FEW, { matching: 'questions' })).toBeGreaterThan(chanceBound(FEW));
   });
 });
 
-/** What the places of words in some lanes are called, in records and in questions, for who has the keys of the lanes. */
+/** Maps the tags and state keys of some lanes to their words, as an attacker with those lanes' keys can. */
 type Dictionary = ReadonlyMap<string, string>;
 
 function dictionaryOf(
@@ -63,7 +64,7 @@ const wordsIn = (dictionary: Dictionary, text: string): string[] => [
   ...new Set((text.match(/[0-9a-f]{16,}/g) ?? []).flatMap((name) => dictionary.get(name) ?? [])),
 ];
 
-/** With the index keys of compartments every writer's lane in them can be read. */
+/** A compartment's index key gives the tags of every writer's lane in it. */
 const withKeysOf = (clinic: Clinic, compartments: readonly { readonly ix: Uint8Array }[]): Dictionary =>
   dictionaryOf(
     clinic,
@@ -72,7 +73,7 @@ const withKeysOf = (clinic: Clinic, compartments: readonly { readonly ix: Uint8A
     ),
   );
 
-/** What Alice has while she is in charge. */
+/** The dictionary that Alice can build while she is in charge. */
 async function ofDoctor(clinic: Clinic): Promise<Dictionary> {
   await clinic.alice.care.fetchKeys(clinic.maria.keys.id);
   const held = snapshotKeys(clinic.alice, [NOVEMBER]);
@@ -82,7 +83,7 @@ async function ofDoctor(clinic: Clinic): Promise<Dictionary> {
   );
 }
 
-/** What Bob has with a grant of a day. */
+/** The dictionary that Bob can build with a one-day grant. */
 async function ofDelegate(clinic: Clinic): Promise<Dictionary> {
   const { network, maria, bob } = clinic;
   const { grant } = await maria.sharing.grant({
@@ -100,7 +101,7 @@ async function ofDelegate(clinic: Clinic): Promise<Dictionary> {
   );
 }
 
-/** What a watch of Maria's has. */
+/** The dictionary that Maria's watch can build. */
 async function ofWatch(clinic: Clinic): Promise<{ watch: PhrClient; dictionary: Dictionary }> {
   const { network, maria } = clinic;
   const patient = maria.keys.id;
@@ -114,7 +115,7 @@ async function ofWatch(clinic: Clinic): Promise<{ watch: PhrClient; dictionary: 
   return { watch, dictionary: dictionaryOf(clinic, lanes) };
 }
 
-/** The tags of what somebody writes, as every node has them. */
+/** Writes a record and returns its tags, which every node sees. */
 async function tagsOf({ network, maria }: Clinic, writer: PhrClient, record: UploadRecord): Promise<string> {
   const height = network.height;
   await writer.records.upload({ patient: maria.keys.id, records: [record] });
@@ -123,7 +124,7 @@ async function tagsOf({ network, maria }: Clinic, writer: PhrClient, record: Upl
     .join();
 }
 
-describe('what a new record is about', () => {
+describe('the subject of a new record', () => {
   const NOTHING: Dictionary = new Map();
 
   /** Maria writes one of two records that differ in word, category and month. */
@@ -141,7 +142,7 @@ describe('what a new record is about', () => {
       }),
     );
 
-  it('is guessed by chance by the node that takes it; its order of magnitude shows', async () => {
+  it('is hidden from the node that stores it, although its approximate size is visible', async () => {
     const clinic = await openClinic();
     expect(await guessed(clinic, TRIALS, { length: 260 })).toBeLessThan(chanceBound(TRIALS));
     expect(await guessed(clinic, FEW, { length: 20_000 })).toBeGreaterThan(chanceBound(FEW));
@@ -159,7 +160,7 @@ describe('what a new record is about', () => {
       having: ofDelegate,
       end: ({ network }: Clinic) => void (network.timeMs += 2 * DAY_MS),
     },
-  ])('is guessed by chance by the node together with $who, and always before that', async (accomplice) => {
+  ])('is hidden from the node colluding with $who, but not before that access ended', async (accomplice) => {
     const clinic = await openClinic();
     const records = [recordAbout(HIV), recordAbout(DIABETES, 'medication', '2026-10')];
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
@@ -169,7 +170,7 @@ describe('what a new record is about', () => {
     expect(await guessed(clinic, TRIALS, { dictionary })).toBeLessThan(chanceBound(TRIALS));
   });
 
-  it('is not read by the node together with a watch, which knows the words that it wrote itself', async () => {
+  it('is hidden from the node colluding with a watch, which recognises only the words that it wrote itself', async () => {
     const clinic = await openClinic();
     const { watch, dictionary } = await ofWatch(clinic);
     expect(wordsIn(dictionary, await tagsOf(clinic, clinic.maria, recordAbout(HIV)))).toEqual([]);
@@ -178,7 +179,7 @@ describe('what a new record is about', () => {
 });
 
 describe('a search', () => {
-  /** All that a node is asked when Maria searches for one word. */
+  /** All requests that a node receives when Maria searches for one word. */
   const search = async ({ network, maria }: Clinic, matching: 'device' | 'questions'): Promise<string> => {
     const { client, seen } = observeClient(network, maria.keys, { matching });
     const where = { patient: maria.keys.id, categories: ['condition'], months: [NOVEMBER] };
@@ -186,7 +187,7 @@ describe('a search', () => {
     return seen.map(({ question }: ObservedRequest) => question).join('\n');
   };
 
-  it('tells a node its word with nobody’s keys; questions tell it with a doctor’s, a delegate’s or a watch’s', async () => {
+  it('hides its word from a node with a doctor’s, delegate’s or watch’s keys, unless it is matched on the node', async () => {
     const clinic = await openClinic();
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: [recordAbout(HIV)] });
     const { dictionary } = await ofWatch(clinic);
@@ -200,28 +201,32 @@ describe('a search', () => {
 
   it.each([
     { matching: 'device', count: 0 },
-    // Both are of the month and category that were searched.
+    // Both later records are in the month and category that were searched.
     { matching: 'questions', count: 2 },
-  ] as const)('on $matching shows a node $count of two later records', async ({ matching, count }) => {
-    const clinic = await openClinic();
-    const { network, maria } = clinic;
-    const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: [recordAbout(HIV)] });
-    const asked = await search(clinic, matching);
-    const height = network.height;
-    await maria.records.upload({ patient, records: [recordAbout(HIV), recordAbout(DIABETES)] });
-    const known = anchoredSince(network, height).filter(({ writer, record }) =>
-      record.tags.some((tag) => asked.includes(toHex(stateKeys.index(patient, writer, tag)))),
-    );
-    expect(known).toHaveLength(count);
-  });
+  ] as const)(
+    'with $matching matching lets a node recognise $count of two later records',
+    async ({ matching, count }) => {
+      const clinic = await openClinic();
+      const { network, maria } = clinic;
+      const patient = maria.keys.id;
+      await maria.records.upload({ patient, records: [recordAbout(HIV)] });
+      const asked = await search(clinic, matching);
+      const height = network.height;
+      await maria.records.upload({ patient, records: [recordAbout(HIV), recordAbout(DIABETES)] });
+      const known = anchoredSince(network, height).filter(({ writer, record }) =>
+        record.tags.some((tag) => asked.includes(toHex(stateKeys.index(patient, writer, tag)))),
+      );
+      expect(known).toHaveLength(count);
+    },
+  );
 
-  it('by questions tells neither category nor month; how much is asked for shows', async () => {
+  it('on the node reveals neither category nor month, but does reveal its size', async () => {
     const { network } = await openClinic();
     const guessed = async (trials: number, categories: string[], months?: string[]): Promise<number> =>
       guessAccuracy(
         await runTrials(trials, async (secret, trial) => {
-          // A new patient each time, whose questions nobody has seen before, and who writes in another order.
+          // Use a new patient each time, so that her queries have not been seen before, and vary the order of
+          // her writes.
           const { keys, records } = await registerAndApprove(network, `patient ${network.height}`, 'patient');
           const patient = keys.id;
           const written = [recordAbout(HIV), recordAbout(HIV, 'medication', '2026-10')];
@@ -236,7 +241,8 @@ describe('a search', () => {
         }),
       );
     expect(await guessed(TRIALS, ['medication'], ['2026-10'])).toBeLessThan(chanceBound(TRIALS));
-    // Of a whole life: the node's own index says where anything is, and the rest is as before.
+    // For a search of all months, the node's index first reveals which compartments are used, and the rest is
+    // the same.
     expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceBound(TRIALS));
     const years = Array.from({ length: 100 }, (_, i) => `${2026 - i}`);
     expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceBound(FEW));
@@ -285,7 +291,7 @@ describe('the condition of a running share', () => {
     );
   };
 
-  it('is guessed by chance by a node that sees it given, extended and written to; its padded size shows', async () => {
+  it('is hidden from a node that sees it created, extended and written to, although its padded size is visible', async () => {
     expect(await guessed(TRIALS, { categories: ['medication'], months: ['2026-10'] })).toBeLessThan(
       chanceBound(TRIALS),
     );

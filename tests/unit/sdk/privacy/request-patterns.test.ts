@@ -16,7 +16,7 @@ import {
 import { observeClient } from './distinguisher.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 
-describe('what a node is asked', () => {
+describe('the requests that a node sees', () => {
   let clinic: Clinic;
   const sent: string[] = [];
 
@@ -29,7 +29,9 @@ describe('what a node is asked', () => {
     clinic.network.tampering = {};
   });
 
-  /** A new device of hers, whose requests are kept as the node sees them, but for those that sign in. */
+  /**
+   * A new device of Maria's, whose requests are recorded as the node sees them, except those of the sign-in.
+   */
   const newDevice = (): PhrClient => {
     const { network, maria } = clinic;
     const wire = network.fetchOf();
@@ -54,7 +56,7 @@ describe('what a node is asked', () => {
     return { requests: [...sent], found: hits.length };
   };
 
-  it('by a search is the same for every word, category and month, whether anything is found or not', async () => {
+  it('are the same for a search of any word, category and month, whether or not anything is found', async () => {
     const listed = await ask('*');
     const heart = await ask('heart');
     const nothing = await ask('hiv', ['vital-signs'], ['2026-11']);
@@ -63,7 +65,7 @@ describe('what a node is asked', () => {
     expect(nothing.requests).toEqual(listed.requests);
   });
 
-  it('by an upload hangs on how much is written, not on what', async () => {
+  it('depend on the size of an upload, but not on its content', async () => {
     const patient = clinic.maria.keys.id;
     const write = async (keyword: string): Promise<string[]> => {
       const client = newDevice();
@@ -71,7 +73,7 @@ describe('what a node is asked', () => {
       await client.records.upload({ patient, records: [{ ...reading!, keywords: [keyword] }] });
       sent.length = 0;
       await newDevice().records.upload({ patient, records: [{ ...reading!, keywords: [keyword] }] });
-      // What is sealed and signed is random; what is asked before is not.
+      // Sealed and signed data is random. The requests before it are not.
       return sent.filter((request) => !/(transactions|store|receipts)/.test(request));
     };
     const [often, once] = [await write('heart'), await write('hiv')];
@@ -80,7 +82,7 @@ describe('what a node is asked', () => {
     expect(shapeOf(once)).toEqual(shapeOf(often));
   });
 
-  it('without a log is keyed hashes, filled up and in an order that says nothing of category and month', async () => {
+  it('contain only padded, sorted keyed hashes without a log, which reveal neither category nor month', async () => {
     clinic.network.tampering = { isWithoutLog: true };
     const categories = ['vital-signs', 'medication', 'condition'];
     const keysIn = (requests: readonly string[]): string[][] =>
@@ -98,7 +100,7 @@ describe('what a node is asked', () => {
     const questions = asked.filter(({ length }) => length >= 64);
     expect(questions.length).toBeGreaterThan(0);
     for (const { length } of questions) expect([64, 128, 256, 512]).toContain(length);
-    // A node recognises the same place here, but another word makes no difference.
+    // A node can recognise the same compartment here, but the word makes no difference.
     const shared = (a: string[][], b: string[][]): number => {
       const seen = new Set(a.filter(({ length }) => length >= 64).flat());
       return b
@@ -135,7 +137,7 @@ it('a node that withholds the log learns no word, even with the kit of a revoked
 });
 
 it.each(['device', 'questions'] as const)(
-  'a node of newer rules is not taken to have nothing by a client that does not know them, by %s',
+  'a client that does not know a node’s newer rules fails instead of finding nothing, matching by %s',
   async (matching) => {
     const { network, maria } = await openClinic();
     const known = network.headerFor(network.height, network.timeMs, network.state.root, []);

@@ -28,7 +28,7 @@ const bundleRecords = (url: URL): UploadRecord[] =>
   });
 
 describe('a whole bundle', () => {
-  it('goes in and comes out byte for byte, in batches within every bound', async () => {
+  it('round-trips byte for byte, in batches within every size limit', async () => {
     const { network, maria, alice } = await openClinic();
     const records = bundleRecords(LUNA);
     const months = [...new Set(records.map(({ month }) => month))];
@@ -60,7 +60,7 @@ describe('a whole bundle', () => {
     expect(resourceTexts(await maria.records.openAll(heights.hits))).toEqual(resourceTexts(expected));
   });
 
-  it('never lets two records of one lane share a place, however the writer starts again', async () => {
+  it('never reuses a position in a lane, however often the writer restarts', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
     let total = 0;
@@ -82,7 +82,7 @@ describe('a whole bundle', () => {
     }
   });
 
-  it('reads its lanes again when another process of the same writer moved them, and loses nothing', async () => {
+  it('rereads its lanes when another process of the same writer has extended them, and loses nothing', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
     const [one, two] = [
@@ -103,14 +103,14 @@ describe('a whole bundle', () => {
     expect(await one.records.openAll(hits)).toHaveLength(12);
   });
 
-  it('anchors every record once when another process moves the lanes while batches are on their way', async () => {
+  it('anchors every record once when another process extends the lanes while batches are in flight', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
     const two = network.client(network.person('maria'), { node: 1 });
     const wire = network.fetchOf();
     let intrusions = 0;
     const otherUploads: Promise<unknown>[] = [];
-    // Between the writing of a batch and its anchor.
+    // Interrupt between storing a batch and anchoring it.
     const interrupted: typeof fetch = async (input, init) => {
       if (new Request(input).url.endsWith('/receipts') && intrusions < 2) {
         intrusions += 1;
@@ -135,12 +135,12 @@ describe('a whole bundle', () => {
       Array.from({ length: 302 }, (_, i) => i),
     );
     expect(await one.records.openAll(hits)).toHaveLength(302);
-    // The control: it did have to begin again, or nothing was tried here.
+    // The control: the upload really had to retry, or this test would prove nothing.
     const refusals = network.refusals.filter((code) => code === 'tag-taken' || code === 'sequence-wrong');
     expect(refusals.length).toBeGreaterThan(0);
   });
 
-  it('takes uploads that are started at the same time one after the other', async () => {
+  it('runs concurrent uploads one after the other', async () => {
     const { maria } = await openClinic();
     const patient = maria.keys.id;
     await Promise.all(
@@ -157,7 +157,7 @@ describe('a whole bundle', () => {
     expect(hits.map(({ sequence }) => sequence).toSorted()).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  it('imports once what was given up while the block that takes it was under way', async () => {
+  it('does not duplicate records whose upload was aborted while their block was being committed', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
     const records = wearableReadings(5, Date.UTC(2026, 10, 1));
@@ -179,7 +179,7 @@ describe('a whole bundle', () => {
     expect((await maria.records.search(selection)).hits).toHaveLength(7);
   });
 
-  it('carries a document of several blocks', async () => {
+  it('stores a document that spans several blocks', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
     const resource = network.backend.random(65_536);
@@ -205,7 +205,7 @@ describe('a whole bundle', () => {
     expect(opened.resource).toHaveLength(document.length);
   });
 
-  it('seals with the record where its keywords stand in the lane, and pads their number', async () => {
+  it('seals each keyword’s position with the record, and pads the number of tags', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
     const record = {
@@ -236,7 +236,8 @@ describe('a whole bundle', () => {
         { keyword: 'two', n: 1 },
       ],
     ]);
-    // Per record: itself, and what lists it; once: lane, writers, since when. The anchor has eight tags for three keywords.
+    // Two entries for each record (itself and its listing tag), and three once (lane, writers, `wordsSince`).
+    // The anchor has eight tags for three keywords.
     expect([...network.state.entries()].length - before).toBe(2 * 2 + 3);
     const [first] = anchoredSince(network, height);
     const lengths = first!.record.tags.map(({ length }) => length).toSorted((a, b) => b - a);
@@ -244,7 +245,7 @@ describe('a whole bundle', () => {
     expect(uploaded).toHaveLength(2);
   });
 
-  it('refuses more keywords than a record may have and a category that nobody gave it keys for', async () => {
+  it('refuses too many keywords, and a category for which the writer has no keys', async () => {
     const { network, maria, alice } = await openClinic();
     const patient = maria.keys.id;
     const keywords = Array.from({ length: 64 }, (_, i) => `word${i}`);
@@ -263,7 +264,7 @@ describe('a whole bundle', () => {
   });
 });
 
-describe('somebody who sees nonces and headers of records on their way and is first to use them', () => {
+describe('an attacker who front-runs the nonces and headers of pending records', () => {
   const text = (n: number): Uint8Array => new TextEncoder().encode(`{"resourceType":"Basic","id":"${n}"}`);
   const records = (count: number): UploadRecord[] =>
     Array.from({ length: count }, (_, n) => ({
@@ -279,7 +280,7 @@ describe('somebody who sees nonces and headers of records on their way and is fi
     keywords: '*',
   });
 
-  it('disturbs no upload', async () => {
+  it('cannot disrupt an upload', async () => {
     const { network, maria } = await openClinic();
     const mallory = await registerAndApprove(network, 'mallory', 'patient', 2);
     const patient = maria.keys.id;
@@ -289,11 +290,11 @@ describe('somebody who sees nonces and headers of records on their way and is fi
     expect(uploaded).toHaveLength(3);
     const { hits } = await maria.records.search(selection(patient));
     expect(resourceTexts(await maria.records.openAll(hits))).toEqual(resourceTexts(records(3)));
-    // What she was about to anchor is anchored, as it was sealed: nothing had to be sealed anew.
+    // Her records are anchored as they were first sealed, without a retry.
     expect(network.requests.filter(({ path }) => path === '/receipts')).toHaveLength(1);
   });
 
-  it('cannot pass anything off as what an import has anchored already', async () => {
+  it('cannot make an import believe that its records are already anchored', async () => {
     const { network, maria, alice } = await openClinic();
     const mallory = await registerAndApprove(network, 'mallory', 'patient', 2);
     const patient = maria.keys.id;
@@ -302,7 +303,7 @@ describe('somebody who sees nonces and headers of records on their way and is fi
     const { fresh } = await maria.records.withoutAnchored(init);
     const seen = fresh.map(({ nonce }) => ({ nonce: nonce! }));
     expect(squatNonces(network, mallory, mallory.keys.id, seen.slice(0, 1))).toBeUndefined();
-    // Her own doctor knows the nonces of what she may import: he holds the seeds.
+    // Her own doctor holds the seeds, and so can compute the nonces of her imports.
     expect(squatNonces(network, alice, patient, seen.slice(1, 2))).toBeUndefined();
     const { fresh: left, anchored } = await maria.records.withoutAnchored(init);
     expect(anchored).toBe(0);
@@ -310,7 +311,7 @@ describe('somebody who sees nonces and headers of records on their way and is fi
     await maria.records.upload({ patient, records: left });
     const { hits } = await maria.records.search(selection(patient));
     expect(resourceTexts(await maria.records.openAll(hits))).toEqual(resourceTexts(records(4)));
-    // What a doctor really imported is there already, also for the patient.
+    // Records that a doctor really imported count as present for the patient too.
     await alice.care.fetchKeys(patient);
     const others = { patient, records: [{ ...records(1)[0]!, resource: text(9) }] };
     const own = await alice.records.withoutAnchored(others);

@@ -9,7 +9,7 @@ const bytesOf = (seed: number, size: number): Uint8Array =>
   Uint8Array.from({ length: size }, (_, i) => (i * 31 + seed * 17 + (i >> 8)) & 255);
 
 describe('the content of a record', () => {
-  it('has the bytes that the codec of the network gives, whatever the length of the resource', async () => {
+  it('encodes to the same bytes as the general codec, whatever the length of the resource', async () => {
     for (const length of [0, 1, 23, 24, 255, 256, 65_535, 65_536, 1_100_000]) {
       const content = {
         mediaType: 'text/plain',
@@ -30,7 +30,7 @@ describe('the content of a record', () => {
     }
   });
 
-  it('is refused in any other encoding, with bytes cut off or added, or with a length that lies', () => {
+  it('is rejected in any other encoding, with missing or extra bytes, or with a false length', () => {
     const good = encodeContent({ mediaType: 'a/b', resource: bytesOf(1, 40), keywords: [] });
     expect(decodeContent(good).resource).toHaveLength(40);
     const at = good.findIndex((byte, i) => byte === 0x58 && good[i + 1] === 40);

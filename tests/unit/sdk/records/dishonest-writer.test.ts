@@ -31,7 +31,7 @@ import { signReceipts } from '../support/fake-responses.ts';
 
 const NAME = { category: 'vital-signs', generation: 0, period: NOVEMBER };
 
-describe('a custodian who anchors what is not an honest record of hers', () => {
+describe('a custodian who anchors a forged record', () => {
   let clinic: Clinic;
   let own: Hit;
 
@@ -43,7 +43,7 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
     own = hits[0]!;
   });
 
-  /** Seals as Alice, lets `change` work on the header, and anchors the outcome with `nonce`. */
+  /** Seals a record as Alice, applies `change` to its header, and anchors the result with `nonce`. */
   const anchor = async (
     change: (header: RecordHeader) => RecordHeader,
     init: { nonce?: Uint8Array; plaintext?: Uint8Array; sequence?: number; isVouchedFor?: boolean } = {},
@@ -96,7 +96,7 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
     };
   };
 
-  /** Of holders who sign what they are asked to. */
+  /** Receipts from dishonest holders who sign anything. */
   const lyingReceipts = (patient: Uint8Array, records: readonly StoredRecord[]): Receipt[] => {
     const { backend, chainId, nodes } = clinic.network;
     return signReceipts(backend, storedHashOf(chainId, patient, records), nodes.slice(0, 3));
@@ -111,12 +111,12 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
     keywords: [],
   });
 
-  it('is read when all is honest, and refused when only the content is none', async () => {
+  it('control: an honest record opens, and one with malformed content is rejected', async () => {
     expect(await opening(await anchor((header) => header, { plaintext }))).toBe('nothing thrown');
     expect(await opening(await anchor((header) => header))).toBe('record-invalid');
   });
 
-  it('cannot anchor a header under another record id, or to no use when holders lie for her', async () => {
+  it('cannot anchor a header under another record id, and it does not open even if holders lie for her', async () => {
     const other = { nonce: new Uint8Array(32).fill(9), plaintext };
     expect(await failureCode(anchor((header) => header, other))).toBe('receipt-invalid');
     expect(await opening(await anchor((header) => header, { ...other, isVouchedFor: true }))).toBe(
@@ -124,13 +124,13 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
     );
   });
 
-  it('cannot anchor a header of another place in her lane', async () => {
+  it('cannot pass off a header from another position in her lane', async () => {
     expect(await opening(await anchor((header) => header, { sequence: 77, plaintext }))).toBe(
       'record-invalid',
     );
   });
 
-  it('cannot anchor a header without her signature over it: nothing of its body is even fetched', async () => {
+  it('cannot pass off a header that she has not signed, and its body is never fetched', async () => {
     const { network } = clinic;
     const bodiesFetched = async (hit: Hit): Promise<number> => {
       const requests = network.requests.length;

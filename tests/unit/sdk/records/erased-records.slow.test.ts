@@ -4,7 +4,7 @@ import { ClientError } from '#client/sdk';
 import { NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
 
-it('an erased record closes no list: not for its owner, her doctor, or a delegate', async () => {
+it('an erased record does not break a listing for its owner, her doctor or a delegate', async () => {
   const { maria, alice, bob, network } = await openClinic();
   const patient = maria.keys.id;
   const uploaded = await maria.records.upload({ patient, records: wearableReadings(4, NETWORK_START_MS) });
@@ -39,7 +39,7 @@ it('an erased record closes no list: not for its owner, her doctor, or a delegat
   const opened = await bob.sharing.openShared({ grant, hits: shared.hits });
   expect(idsOf(opened.records).toSorted()).toEqual(left.toSorted());
 
-  // A search names it no more, on a device that has the log and on a new one, opened or not.
+  // Searches no longer return it, on a device that has the log or on a new one, whether or not it was opened.
   for (const reader of [alice, network.client(alice.keys)])
     expect((await reader.records.search(all)).hits).toHaveLength(left.length);
   const hit = before.find(({ recordId }) => toHex(recordId) === toHex(gone))!;
@@ -47,12 +47,12 @@ it('an erased record closes no list: not for its owner, her doctor, or a delegat
 });
 
 it.each(['header', 'bodyCid'] as const)(
-  'nor does one that is erased while the list is opened, when its %s is asked for',
+  'a record that is erased just before its %s is fetched does not break a listing',
   async (part) => {
     const { maria, alice, bob, network } = await openClinic();
     const patient = maria.keys.id;
     const all = { patient, categories: ['vital-signs'], keywords: '*' };
-    /** A reader from whom the newest record is taken just before she fetches a part of it. */
+    /** A reader for whom the newest record is erased just before she fetches a part of it. */
     const overtaken = async (reader: typeof alice, node = 0): Promise<typeof alice> => {
       const [one] = await maria.records.upload({
         patient,
@@ -89,7 +89,7 @@ it.each(['header', 'bodyCid'] as const)(
 );
 
 it.each(['device', 'questions'] as const)(
-  'of an erased patient nobody finds anything, by %s',
+  'a search finds nothing of an erased patient, matching by %s',
   async (matching) => {
     const { maria, alice, network } = await openClinic();
     const patient = maria.keys.id;

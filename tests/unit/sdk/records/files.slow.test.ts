@@ -41,7 +41,7 @@ async function contentOf(file: StoredFile, range: { from?: number; to?: number }
   return new Uint8Array(Buffer.concat(pieces));
 }
 
-/** A client over a wire that counts what is sent to be stored, and that can be cut. */
+/** A client whose connection counts the stored bytes and can be cut. */
 function watched(clinic: Clinic, name = 'maria') {
   const wire = { stored: 0, blocks: 0, cut: (_path: string): boolean => false };
   const under = clinic.network.fetchOf();
@@ -63,7 +63,7 @@ beforeAll(async () => {
 });
 
 describe('a file in parts', () => {
-  it('comes back byte for byte, whole and by ranges, and stands in the chart once', async () => {
+  it('is read back byte for byte, whole and by ranges, and is listed once in the chart', async () => {
     const { maria } = clinic;
     const bytes = patternedBytes(1);
     const seen: FileProgress[] = [];
@@ -91,14 +91,14 @@ describe('a file in parts', () => {
     expect(seen.every(({ stored: now }, i) => now >= (seen[i - 1]?.stored ?? 0))).toBe(true);
   });
 
-  it('is the same file for every device: nothing is sent a second time', async () => {
+  it('is recognised on another device, so that nothing is sent twice', async () => {
     const { client, wire } = watched(clinic);
     const again = await client.files.upload(uploadOf(client, patternedBytes(1)));
     expect(again.known).toBe(TEST_FILE_BYTES);
     expect(wire.stored).toBe(0);
   });
 
-  it('has parts that all look alike but the last: lengths tell no more than their number', async () => {
+  it('has parts of equal size except the last, so that their lengths reveal only their number', async () => {
     const { network } = clinic;
     const lengths = [...network.blocks.values()].flatMap((block) => {
       try {
@@ -113,8 +113,8 @@ describe('a file in parts', () => {
   });
 });
 
-describe('an upload that breaks off', () => {
-  it('goes on behind what was committed, on another device with the same keys', async () => {
+describe('an interrupted upload', () => {
+  it('resumes after the committed parts, on another device with the same keys', async () => {
     const bytes = patternedBytes(2);
     const first = watched(clinic);
     const stop = new AbortController();
@@ -141,7 +141,7 @@ describe('an upload that breaks off', () => {
     expect(Buffer.compare(await contentOf(stored), bytes)).toBe(0);
   });
 
-  it('sends nothing twice within one call when the node is away for a while, whatever it was asked', async () => {
+  it('sends nothing twice within one call when any kind of request fails temporarily', async () => {
     const bytes = patternedBytes(3);
     const whole = watched(clinic);
     const { client, wire } = watched(clinic);
@@ -161,13 +161,13 @@ describe('an upload that breaks off', () => {
     );
     expect(failed).toHaveLength(4);
     expect(phases.has('waiting')).toBe(true);
-    // Sealed bytes, a manifest, headers and the frames of requests; a part more would be 15 MiB.
+    // Allow for the sealing, the manifest, headers and request framing. A repeated part would add 15 MiB.
     expect(wire.stored).toBeLessThan(TEST_FILE_BYTES * 1.05 + 200_000);
     const stored = await whole.client.files.open({ patient: client.keys.id, ...PLACE, file });
     expect(Buffer.compare(await contentOf(stored), bytes)).toBe(0);
   });
 
-  it('gives up when its patience is over, and does not wait at all without any', async () => {
+  it('gives up after patienceMs, and does not retry without it', async () => {
     const { client, wire } = watched(clinic);
     wire.cut = (path) => path.endsWith('/store');
     expect(await failureCode(client.files.upload(uploadOf(client, patternedBytes(4, 5_000))))).toBe(
@@ -202,7 +202,7 @@ describe('an upload that breaks off', () => {
     expect(wire.blocks).toBeGreaterThan(before);
   });
 
-  it('can be discarded, and sent anew under other ids after that', async () => {
+  it('can be discarded, and then uploaded again under new record ids', async () => {
     const { maria } = clinic;
     const bytes = patternedBytes(6, 3_000_000);
     const { file } = await maria.files.upload(uploadOf(maria, bytes));
@@ -217,8 +217,8 @@ describe('an upload that breaks off', () => {
   });
 });
 
-describe('a file that is not what it was', () => {
-  it('is refused before anything of it is sent when another one is chosen to go on with', async () => {
+describe('a changed or invalid file', () => {
+  it('is refused before anything is sent if it is not the file that is being resumed', async () => {
     const { client, wire } = watched(clinic);
     const { file } = await client.files.upload(uploadOf(client, patternedBytes(7, 100_000)));
     const sent = wire.stored;
@@ -250,7 +250,7 @@ describe('a file that is not what it was', () => {
     expect(CLIENT_ERROR_CODES).toContain('file-changed');
   });
 
-  it('has at least a byte and less than 2 GiB', async () => {
+  it('is refused unless it has at least one byte and less than 2 GiB', async () => {
     const { maria } = clinic;
     for (const size of [0, 2 ** 31]) {
       const source: FileSource = { size, read: () => Promise.reject(new Error('read')) };
@@ -262,7 +262,7 @@ describe('a file that is not what it was', () => {
 });
 
 describe('a stored file', () => {
-  it('does not open with a bit, a block or a part of another file in its place', async () => {
+  it('does not open if a bit is flipped or a block or part is substituted', async () => {
     const { maria, network } = clinic;
     const before = new Set(network.blocks.keys());
     const { file } = await maria.files.upload(uploadOf(maria, patternedBytes(10, 2_500_000)));
@@ -298,7 +298,7 @@ describe('a stored file', () => {
     expect(await failureCode(maria.files.open(place).then((stored) => contentOf(stored)))).toBe('not-found');
   });
 
-  it('has a manifest that its own name pins: order, digests and size', () => {
+  it('has a manifest whose order, digests and size are bound to the file’s id', () => {
     const digests = [sha256(patternedBytes(1, 10)), sha256(patternedBytes(2, 10))];
     const file = fileIdOf(20, 10, digests);
     const parts = digests.map((digest, i) => ({ digest, record: new Uint8Array(32).fill(i) }));
@@ -316,7 +316,7 @@ describe('a stored file', () => {
     }
   });
 
-  it('opens for a delegate through the proxies, in one access for its parts, and for nobody outside', async () => {
+  it('opens for a delegate with one access for all its parts, and not outside the grant', async () => {
     const { maria, bob, alice } = clinic;
     const bytes = patternedBytes(12, FILE_PART_BYTES + 10);
     const { file } = await maria.files.upload(uploadOf(maria, bytes));
@@ -332,7 +332,7 @@ describe('a stored file', () => {
     expect(accesses).toHaveLength(2);
     const other = await grantOf(['vital-signs']);
     expect(await failureCode(bob.files.openShared({ grant: other.grant, ...PLACE, file }))).toBe('no-access');
-    // The doctor in charge opens with the seeds that she holds; her client says so on the ledger.
+    // The doctor in charge opens it with her own seeds, and her client reports that on the ledger.
     const own = await alice.files.open({ patient: maria.keys.id, ...PLACE, file });
     expect(Buffer.compare(await contentOf(own), bytes)).toBe(0);
     const after = (await maria.audit.whoHasSeen(maria.keys.id)).lines;
@@ -341,7 +341,7 @@ describe('a stored file', () => {
     ).toBe(true);
   });
 
-  it('is sent anew by another writer, who takes nobody’s word for what lies under an id', async () => {
+  it('is uploaded again by another writer, who does not trust parts that others stored', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     const bytes = patternedBytes(14, 20_000);
@@ -356,7 +356,7 @@ describe('a stored file', () => {
     expect((await maria.files.upload(uploadOf(maria, bytes))).known).toBe(20_000);
   });
 
-  it('can come out of a Blob', async () => {
+  it('can be uploaded from a Blob', async () => {
     const { maria } = clinic;
     const bytes = patternedBytes(13, 70_000);
     const source = blobSource(new Blob([bytes as BlobPart]));

@@ -8,13 +8,13 @@ import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context
 import { openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
-/** How many answers to transactions of this many are lost from now on. */
+/** The number of upcoming transaction responses to drop. */
 let lost = 0;
 beforeAll(async () => {
   clinic = await openClinic();
 });
 
-/** The same person through a line that breaks after the node has done what it was asked. */
+/** A client of the same person whose connection breaks after the node has processed a request. */
 function onBadLine(client: PhrClient): PhrClient {
   const { network } = clinic;
   const plain = network.fetchOf();
@@ -42,11 +42,11 @@ async function count(patient: PhrClient): Promise<number> {
   return hits.length;
 }
 
-it('records whose answer was lost are there once when a program sends them again', async () => {
+it('records whose response was lost are stored once when a program sends them again', async () => {
   const maria = onBadLine(clinic.maria);
   const before = await count(maria);
   const records = wearableReadings(3);
-  // Twice the same in one call is two records.
+  // The same content twice in one call makes two records.
   const all = [...records, records[0]!];
   lost = 1;
   await expect(maria.records.upload({ patient: maria.keys.id, records: all })).rejects.toMatchObject({
@@ -55,7 +55,7 @@ it('records whose answer was lost are there once when a program sends them again
   const again = await maria.records.upload({ patient: maria.keys.id, records: all });
   expect(new Set(again.map(({ recordId }) => recordId.join())).size).toBe(4);
   expect(await count(maria)).toBe(before + 4);
-  // Once answered, the same is another record.
+  // After a successful response, the same content makes a new record.
   await maria.records.upload({ patient: maria.keys.id, records });
   expect(await count(maria)).toBe(before + 7);
 });

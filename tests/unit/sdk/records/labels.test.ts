@@ -31,7 +31,7 @@ const texts = (opened: readonly { resource: Uint8Array }[]) =>
   opened.map(({ resource }) => new TextDecoder().decode(resource)).toSorted();
 
 describe('records labelled for a study', () => {
-  it('are what a grant of the label finds and opens, and all of it', async () => {
+  it('are exactly the records that a grant for the label finds and opens', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
     const [labelled, plain] = [wearableReadings(3), wearableReadings(4, Date.UTC(2026, 10, 10), 2)];
@@ -44,15 +44,15 @@ describe('records labelled for a study', () => {
     expect(found.complete).toBe(true);
     const { records: opened } = await researcher.sharing.openShared({ grant, hits: found.hits });
     expect(texts(opened)).toEqual(texts(labelled));
-    // Keywords are in the study's lane as in the category's.
+    // The study's lane has the same keywords as the category's.
     const byCode = await researcher.sharing.search({ grant, keywords: 'category:vital-signs' });
     expect(byCode.hits).toHaveLength(3);
-    // The patient and her doctor see all of them where they always were.
+    // The patient and her doctor still find all of them in their category.
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
     expect((await maria.records.search(selection)).hits).toHaveLength(7);
   });
 
-  it('give nothing of one study to another, and nothing of the category to either', async () => {
+  it('do not expose one study’s records to another, or the category’s other records to either', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
     const [first] = wearableReadings(1, Date.UTC(2026, 10, 12), 3);
@@ -73,7 +73,7 @@ describe('records labelled for a study', () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     const records = wearableReadings(2, Date.UTC(2026, 10, 14), 4);
-    // The study has its seed from the patient: whoever labels must hold it.
+    // Labelling needs the study's seed, which comes from the patient.
     const uploaded = await maria.records.upload({ patient, records });
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
     const { hits } = await alice.records.search(selection);
@@ -91,7 +91,7 @@ describe('records labelled for a study', () => {
     expect(texts(await maria.records.openAll(old))).toEqual(texts(records));
   });
 
-  it('have at most seven labels with names that are labels', async () => {
+  it('have at most seven labels, each with a valid name', async () => {
     const { maria } = clinic;
     const [record] = wearableReadings(1);
     for (const labels of [['vital-signs'], ['study-'], Array.from({ length: 8 }, (_, i) => `study-${i}`)]) {

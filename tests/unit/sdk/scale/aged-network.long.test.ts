@@ -53,13 +53,13 @@ import {
   type AgedClinic,
 } from './aged-network.ts';
 
-/** Proofs grow with the logarithm of the state. */
+/** Proofs grow with the logarithm of the state's size. */
 const BYTES_GROWTH_MAX = 2;
 const REQUESTS_MORE_MAX = 2;
-/** Whoever reads all blocks is noticed long before they are all there. */
+/** Enough blocks to expose a call that reads the whole chain, long before the network is fully aged. */
 const SOME_BLOCKS = 1_000;
 const HONEST = { chainBlocksMax: CHAIN_BLOCKS_MAX };
-/** For what hangs with `AGE=full`. */
+/** The timeout for the steps that take long with `AGE=full`. */
 const LONG_MS = 3_600_000;
 const ROLES: Readonly<Record<string, string>> = {
   olga: 'patient',
@@ -113,7 +113,7 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true });
 });
 
-test('control: a page that has to read the blocks asks more', async () => {
+test('control: a page that has to read the blocks costs more', async () => {
   network.tampering = { ...HONEST, isWithoutDirectory: true };
   const excess = await excessOf(HOME_PAGE_CALLS[1]!);
   network.tampering = HONEST;
@@ -122,19 +122,22 @@ test('control: a page that has to read the blocks asks more', async () => {
 
 describe('with many blocks and keys', () => {
   beforeAll(async () => {
-    // Each command on a disk with a million keys takes as long as all the rest.
+    // With a million keys on disk, each command would take as long as the rest of the file.
     if (!IS_FULL) writeLedgerFiles(network, node.ledger);
     idleUntil(network, AGED_BLOCK_COUNT);
     addKeys(network, AGED_KEY_COUNT);
     if (IS_FULL) writeLedgerFiles(network, node.ledger);
   }, LONG_MS);
 
-  test.each(HOME_PAGE_CALLS)('%s asks hardly more of an old network than of a young one', async (...page) => {
-    expect(await excessOf(page)).toEqual([]);
-  });
+  test.each(HOME_PAGE_CALLS)(
+    '%s costs hardly more on an old network than on a young one',
+    async (...page) => {
+      expect(await excessOf(page)).toEqual([]);
+    },
+  );
 });
 
-describe('with long lists and a long life as well', { timeout: LONG_MS }, () => {
+describe('with long lists and a long chart as well', { timeout: LONG_MS }, () => {
   const homeOf = (who: string): number => (['bob', 'rita', 'administrator 1 0'].includes(who) ? 1 : 0);
   const urlOf = (who: string): string => `http://127.0.0.1:${meter.ports[homeOf(who)]}`;
 
@@ -176,13 +179,13 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
     database.exec('CREATE TABLE wraps (box BLOB)');
   });
 
-  test('control: what is over a ceiling is named', async () => {
+  test('control: reports each ceiling that is exceeded', async () => {
     const words = ['status', '--config', node.config];
     const excess = await over({ words, cwd, nowMs: network.timeMs }, [0, 0, Number.NEGATIVE_INFINITY]);
     expect(excess.map((one) => one.split(' ')[1])).toEqual(['requests', 'kilobytes', 'megabytes']);
   });
 
-  test('the network is as old as is said', () => {
+  test('the network has the stated size', () => {
     const [get, patient] = [(key: Uint8Array) => network.state.get(key), clinic.olga.keys.id];
     expect(network.height).toBeGreaterThan(AGED_BLOCK_COUNT);
     expect(readAuditCount(get, patient)).toBe(LONG_LIST_LENGTH);
@@ -243,15 +246,18 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
       2_700,
     ],
     ['no audit', () => Buffer.from('something else'), 4_400],
-  ] as const)('phr audit save goes on with what holds of a part that is %s', async ([, leave, kilobytes]) => {
-    rmSync(join(cwd, 'again.cbor'), { force: true });
-    writeFileSync(join(cwd, 'again.cbor.part'), leave(readFileSync(join(cwd, 'audit.cbor'))));
-    expect(await commandOver(['olga', 'audit save --out again.cbor', 30, kilobytes])).toEqual([]);
-    const saved = new Uint8Array(readFileSync(join(cwd, 'again.cbor')));
-    expect(verifyAudit(network.backend, network.genesisBytes, saved).lines.length).toBeGreaterThanOrEqual(
-      LONG_LIST_LENGTH,
-    );
-  });
+  ] as const)(
+    'phr audit save resumes from the valid prefix of a partial file that is %s',
+    async ([, leave, kilobytes]) => {
+      rmSync(join(cwd, 'again.cbor'), { force: true });
+      writeFileSync(join(cwd, 'again.cbor.part'), leave(readFileSync(join(cwd, 'audit.cbor'))));
+      expect(await commandOver(['olga', 'audit save --out again.cbor', 30, kilobytes])).toEqual([]);
+      const saved = new Uint8Array(readFileSync(join(cwd, 'again.cbor')));
+      expect(verifyAudit(network.backend, network.genesisBytes, saved).lines.length).toBeGreaterThanOrEqual(
+        LONG_LIST_LENGTH,
+      );
+    },
+  );
 
   test.for(WRITING_COMMAND_BUDGETS)('%s: phr %s writes under its ceilings', async (command) =>
     expect(await commandOver(command)).toEqual([]),
@@ -270,7 +276,7 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
   });
 });
 
-test('every call of a page and every command has a ceiling, or a reason why not', async () => {
+test('every page call and command has a ceiling, or a stated reason for having none', async () => {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
   const named = new Set([
     ...[...PAGE_BUDGETS, ...FULL_PAGE_BUDGETS, ...WRITE_BUDGETS, ...TEAM_BUDGETS].map(([, call]) => call),

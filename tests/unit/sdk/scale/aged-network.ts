@@ -25,7 +25,10 @@ import { growAudit, growList } from './long-lists.ts';
 export const AGED_BLOCK_COUNT = 50_000;
 export const AGED_KEY_COUNT = 1_000_000;
 export const AGED_RECORD_COUNT = 20_000;
-/** `AGE=full`: every record is sealed, and all that goes through the whole of records or disk has these sizes too. Minutes. */
+/**
+ * With `AGE=full`, every record is really sealed, and the jobs that scan all records or the whole disk run at
+ * full size. That takes minutes.
+ */
 export const IS_FULL = process.env['AGE'] === 'full';
 const SIGNED_BLOCKS = 2_000;
 const NO_WORDS = Array.from({ length: TAG_PADDING - 1 }, (_, i) =>
@@ -34,7 +37,9 @@ const NO_WORDS = Array.from({ length: TAG_PADDING - 1 }, (_, i) =>
 const DAY_MS = 86_400_000;
 const READINGS_A_MONTH = 200;
 
-/** Who is there beside the clinic: Olga has a long life in the network, Dora is in charge of her, Rita does research. */
+/**
+ * The clinic and further people: Olga has a long chart, Dora is in charge of her, and Rita is a researcher.
+ */
 export async function openAgedClinic() {
   const clinic = await openClinic();
   const { network } = clinic;
@@ -48,7 +53,10 @@ export async function openAgedClinic() {
 }
 export type AgedClinic = Awaited<ReturnType<typeof openAgedClinic>>;
 
-/** Olga's records, all in all so many: years of readings, and a year later a chart and some more. Gives the newest. */
+/**
+ * Writes Olga's records: years of readings, and a year later a chart and further readings. Returns the newest
+ * record's id.
+ */
 export async function writeLifetimeRecords({ network, olga }: AgedClinic): Promise<Uint8Array> {
   const patient = olga.keys.id;
   const chart = readBundleEntries(SYNTHEA_BUNDLES[0].url).map(({ bytes, resource }): UploadRecord => {
@@ -77,7 +85,10 @@ export async function writeLifetimeRecords({ network, olga }: AgedClinic): Promi
   return (await network.client(olga.keys).records.upload({ patient, records: recent })).at(-1)!.recordId;
 }
 
-/** Records that are listed as real ones and have no blocks: to seal one takes many times as long. Whoever opens one fails. */
+/**
+ * Anchors records that are listed like real ones but have no blocks, because sealing takes far longer. They
+ * cannot be opened.
+ */
 async function anchorOnly(
   network: FakeNetwork,
   writer: PhrClient,
@@ -110,7 +121,9 @@ async function anchorOnly(
   }
 }
 
-/** Idle blocks up to a height. To sign one takes longest, so only the newest have certificates that hold: whoever reads others fails. */
+/**
+ * Adds empty blocks up to a height. Signing is the slowest step, so only the newest have valid certificates.
+ */
 export function idleUntil(network: FakeNetwork, height: number): void {
   const certify = network.certify.bind(network);
   network.certify = (header, ...rest) =>
@@ -128,7 +141,7 @@ export function idleUntil(network: FakeNetwork, height: number): void {
   network.certify = certify;
 }
 
-/** Of other people: written into the state directly, evenly spread and in order, which takes least. */
+/** Writes filler keys directly into the state, evenly spread and in order, which is fastest. */
 export function addKeys(network: FakeNetwork, count: number): void {
   const value = uint32(count);
   for (let first = 0; first < count; first += 10_000) {
@@ -142,7 +155,10 @@ export function addKeys(network: FakeNetwork, count: number): void {
   network.commit([]);
 }
 
-/** Grants to Bob and Rita, and every list that grows with the years filled up to ENTRIES. Gives the live grant of Bob. */
+/**
+ * Adds grants to Bob and Rita, and fills every list that grows over the years to LONG_LIST_LENGTH. Returns
+ * Bob's live grant.
+ */
 export async function fillLists({ network, olga, bob, dora, rita }: AgedClinic): Promise<string> {
   const patient = olga.keys.id;
   const month = new Date(network.timeMs - DAY_MS).toISOString().slice(0, 7);

@@ -1,4 +1,4 @@
-/** As much of IndexedDB as the worker uses, in memory. */
+/** An in-memory version of the parts of IndexedDB that the worker uses. */
 
 type Row = Record<string, unknown>;
 

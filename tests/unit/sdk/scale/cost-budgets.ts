@@ -1,19 +1,25 @@
 import { IS_FULL } from './aged-network.ts';
 
 /**
- * What pages and commands may cost in the old network, signing in included: requests, kB that the node sends, MB of memory.
- * Some 4,400 kB are the log of Olga's records, which a session reads once; 3,600 her whole audit.
- * Words such as `$olga` and `$grant` stand for ids, and `$card` for her card.
+ * The budgets of pages and commands on the aged network, including the sign-in: requests, kB sent by the
+ * node, and MB of memory. Olga's record log, which a session reads once, is about 4,400 kB, and her whole
+ * audit log is 3,600 kB. Words such as `$olga` and `$grant` stand for ids, and `$card` for her card.
  */
 export type CostBudget = readonly [requests: number, kilobytes: number, megabytes?: number];
 
-/** Of what names none: a device with the log of 20,000 records, or a command with its share of a state. */
+/**
+ * The default memory budget, enough for a device with a log of 20,000 records or a command that loads part of
+ * a state.
+ */
 export const MEGABYTES_MAX = 80;
 
-/** To make a state anew, up to 16 MiB of its rows are put in order at a time: only the disk of `AGE=full` has so many. */
+/** Rebuilding a state sorts up to 16 MiB of its rows at a time. Only the disk of `AGE=full` has that many. */
 const STATE_MEGABYTES = IS_FULL ? 240 : MEGABYTES_MAX;
 
-/** Who calls, each in a new session; `then` goes on in that of the line before, where the log of records is read already. */
+/**
+ * Each caller starts a new session. `then` continues the previous line's session, which has already read the
+ * record log.
+ */
 type Page = readonly [who: string, call: string, input: object | undefined, ...CostBudget];
 
 const EVENTS = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
@@ -48,7 +54,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'patient.audit', PAGE, 30, 300],
   ['then', 'patient.line', { position: 3 }, 30, 110],
   ['then', 'patient.institution', NONE, 10, 70],
-  // Last of its session: it goes on to write her emergency summary anew.
+  // This must be last in its session, because it goes on to rewrite her emergency summary.
   ['then', 'record.holds', OWN, 70, 4_400],
   ['olga', 'patient.recipients', NONE, 20, 90],
   ['olga', 'patient.requests', PAGE, 20, 180],
@@ -104,7 +110,10 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['ada', 'auditor.unusual', NONE, 40, 6_500],
 ];
 
-/** Who signs in, or `node` for the configuration of a node, or nobody. Later lines read what earlier ones wrote. */
+/**
+ * `who` is the person who signs in, `node` for a node's configuration, or empty. Later lines read what
+ * earlier ones wrote.
+ */
 type Command = readonly [who: string, words: string, ...CostBudget];
 
 export const COMMAND_BUDGETS: readonly Command[] = [
@@ -137,7 +146,10 @@ const ALLERGY = { kind: 'allergy', name: 'Kiwi', detail: '', severity: 'mild', s
 const VISIT = { what: 'Eye test', start: '2027-12-20T08:00:00Z', minutes: 45 };
 const NEW = { ...OWN, record: '' };
 
-/** Calls that write, after all that read: one for each way to the ledger that looks at what is there. */
+/**
+ * The writing calls, which run after all the reading ones. There is one for each kind of write that reads
+ * existing data.
+ */
 export const WRITE_BUDGETS: readonly Page[] = [
   [
     'olga',
@@ -206,7 +218,9 @@ export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
   ['olga', 'import reading.json --yes', 70, 5_500],
 ];
 
-/** With `AGE=full` only: they open every record, or take seconds for what a line above goes through as well. */
+/**
+ * These run only with `AGE=full`. They open every record, or take seconds to repeat what a line above covers.
+ */
 export const FULL_PAGE_BUDGETS: readonly Page[] = [
   ['rita', 'researcher.export', { protocol: '' }, 50, 5_600],
   ['ada', 'auditor.export', { format: 'proof', ...HERS }, 50, 4_400],
@@ -221,7 +235,10 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
   ['olga', 'export --format ips --out summary.json', 1_300, 58_000],
 ];
 
-/** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
+/**
+ * The calls without a ceiling, by reason. A call or command that is in none of this file's lists fails the
+ * test.
+ */
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
     administrator.settings auditor.refusals auditor.emergency-searches administrator.untagged

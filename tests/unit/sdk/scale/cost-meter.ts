@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers';
 import type { MeasuredOutcome, MeasuredTask } from './measured-process.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 
-/** What no page or command may have at any moment, its code included. */
+/** The heap limit for any page or command, including its code. */
 const HEAP_MEGABYTES_MAX = 256;
 
 export interface TaskCost {
@@ -17,7 +17,10 @@ export interface TaskCost {
   readonly trace: readonly string[];
 }
 
-/** Serves two nodes of a made-up network on this machine, and says what a task of another process costs. */
+/**
+ * Serves two nodes of a fake network on this machine, and measures the cost of tasks that run in another
+ * process.
+ */
 export async function openCostMeter(network: FakeNetwork) {
   let [number, bytes] = [0, 0];
   let trace: string[] = [];
@@ -37,7 +40,7 @@ export async function openCostMeter(network: FakeNetwork) {
     response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(given);
   };
   const servers = [0, 1].map((node) =>
-    // Either side stands still for seconds on a busy machine.
+    // No idle timeout, because either side can stall for seconds on a busy machine.
     createServer({ keepAliveTimeout: 0 }, (request, response) => void serve(node, request, response)).listen(
       0,
       '127.0.0.1',

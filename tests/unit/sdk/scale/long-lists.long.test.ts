@@ -9,7 +9,7 @@ import { growAudit, growList, LONG_LIST_LENGTH } from './long-lists.ts';
 let clinic: Clinic;
 let administrator: PhrClient;
 
-/** What a call gives, and what it asked of the node. */
+/** Returns a call's result, with the number of requests and state keys that it needed. */
 async function asked<T>(call: () => Promise<T>): Promise<{ value: T; requests: number; keys: number }> {
   const { requests } = clinic.network;
   const before = requests.length;
@@ -59,7 +59,7 @@ describe('a list with thousands of entries', () => {
       stateKeys.rulesProposal,
       () => administrator.consortium.rulesProposals(),
     ],
-  ] as const)('%s: all are there, the newest too', async (_, list, owner, keyOf, read) => {
+  ] as const)('%s: returns all entries, including the newest', async (_, list, owner, keyOf, read) => {
     const newest = growList(clinic.network, list, owner(), keyOf);
     const { value, requests } = await asked<readonly { readonly id: Uint8Array }[]>(read);
     expect(value).toHaveLength(LONG_LIST_LENGTH);
@@ -67,7 +67,7 @@ describe('a list with thousands of entries', () => {
     expect(requests).toBeLessThan((3 * LONG_LIST_LENGTH) / STATE_KEYS_MAX + 10);
   });
 
-  test('an audit gives its newest lines, and then those before, for what they cost', async () => {
+  test('an audit log returns its newest lines and then older ones, reading only those lines', async () => {
     const { audit, keys } = clinic.maria;
     growAudit(clinic.network, keys.id, 600);
     const all = (await audit.whoHasSeen(keys.id)).lines.toReversed();
@@ -80,14 +80,14 @@ describe('a list with thousands of entries', () => {
     expect(await audit.newest(keys.id, { limit: 0 })).toMatchObject({ entries: [], older: 600 });
   });
 
-  test('a request for a doctor in charge is not hidden by those before it', async () => {
+  test('a request for a doctor in charge is not hidden by older ones', async () => {
     const home = clinic.network.nodes[0]!.id;
     const newest = growList(clinic.network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
-    // All of one patient and doctor: only the newest of a pair can be open.
+    // All are for the same patient and doctor, and only the newest of a pair can be open.
     expect(idsOf(await clinic.administrators[0]!.care.assignmentRequests(home))).toEqual([toHex(newest)]);
   });
 
-  test('an emergency that waits for a countersignature is never behind old ones, and none costs a request of its own', async () => {
+  test('an emergency that awaits a countersignature is not hidden by old ones, and emergencies are read in batches', async () => {
     const home = clinic.network.nodes[1]!.id;
     const newest = growList(clinic.network, 'emergencies-at', home, stateKeys.emergency);
     const { value, requests } = await asked(() => administrator.emergencies.notices());
@@ -103,7 +103,7 @@ describe('a list with thousands of entries', () => {
   });
 });
 
-test('a look into the records of many patients reads the state once, and counts it as it was then', async () => {
+test('lookAhead reads the state once, and searches with its cache see that state', async () => {
   const { alice, maria } = clinic;
   const patient = maria.keys.id;
   const known = new Map<string, KnownValue>();

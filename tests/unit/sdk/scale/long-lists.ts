@@ -11,12 +11,12 @@ import {
 import type { FakeNetwork } from '../support/fake-network.ts';
 
 /**
- * The lists of an old network: more entries than anybody reads at once. They are written into the state directly, as copies
- * of one that came through the ledger, so that it takes a second and not a day.
+ * The length of an old network's lists, which is more than anybody reads at once. Their entries are written
+ * directly into the state as copies of a real one, which takes a second instead of a day.
  */
 export const LONG_LIST_LENGTH = 5_000;
 
-/** The entry with another id in the place of its own. */
+/** A copy of the entry with its id replaced. */
 function copyOf(entry: Uint8Array, id: Uint8Array, other: Uint8Array): Uint8Array {
   const at = Buffer.from(entry).indexOf(id);
   const copy = entry.slice();
@@ -24,7 +24,7 @@ function copyOf(entry: Uint8Array, id: Uint8Array, other: Uint8Array): Uint8Arra
   return copy;
 }
 
-/** Fills a list up to ENTRIES with copies of its newest; gives the id that is newest then. */
+/** Fills a list to LONG_LIST_LENGTH with copies of its newest entry, and returns the new last id. */
 export function growList(
   network: FakeNetwork,
   list: Exclude<ListName, 'audit'>,
@@ -46,7 +46,7 @@ export function growList(
   return newest;
 }
 
-/** Fills a patient's audit list with copies of its newest line, each of a transaction of its own. */
+/** Fills a patient's audit log with copies of its newest line, each with a different transaction id. */
 export function growAudit(network: FakeNetwork, patient: Uint8Array, lines = LONG_LIST_LENGTH): void {
   const count = readCount((key) => network.state.get(key), 'audit', patient);
   const line = network.state.get(stateKeys.audit(patient, count - 1))!;

@@ -8,12 +8,15 @@ import { COMMON_HANDLERS, loadStaffHandlers } from '../../../../dashboard/app/wo
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { keysFromName } from '../support/fake-responses.ts';
 
-/** The process in which the tests of age open pages and run commands: its memory is theirs alone. */
+/**
+ * The process in which the aged-network tests open pages and run commands, so that its memory use is theirs
+ * alone.
+ */
 
 export interface PageTask {
   readonly call: string;
   readonly input: unknown;
-  /** Absent: the session of the page before. */
+  /** If absent, the previous page's session is reused. */
   readonly session?: { name: string; role: string; baseUrl: string; nodeId: string; genesis: Uint8Array };
 }
 export type MeasuredTask = { readonly nowMs: number } & (
@@ -21,7 +24,7 @@ export type MeasuredTask = { readonly nowMs: number } & (
   | { readonly words: string[]; readonly cwd: string }
 );
 export interface MeasuredOutcome {
-  /** The most that was in use after a collection, beyond what a process has that has done nothing. */
+  /** The peak memory in use after a garbage collection, above that of an idle process. */
   readonly bytes: number;
   readonly failure: string | undefined;
 }
@@ -33,7 +36,9 @@ let session: { client: PhrClient; role: string } | undefined;
 
 let [asked, answered] = [0, 0];
 const { fetch: send } = globalThis;
-/** The number of the task that began it: a page may go on asking long after its answer. */
+/**
+ * The number of the task that started a request. A page may keep sending requests long after it has answered.
+ */
 const begunBy = new AsyncLocalStorage<number>();
 globalThis.fetch = (input, init) => {
   asked += 1;
@@ -42,7 +47,7 @@ globalThis.fetch = (input, init) => {
   return send(input, { ...init, headers }).finally(() => (answered += 1));
 };
 
-/** What a page has begun beside its answer is its cost too, as far as it follows without a pause. */
+/** Waits until requests pause, because background work that a page starts counts towards its cost. */
 async function quiet(): Promise<void> {
   for (let seen = -1; seen !== asked || answered !== asked;) {
     seen = asked;
@@ -80,7 +85,7 @@ async function outcomeOf(task: MeasuredTask): Promise<MeasuredOutcome> {
   Date.now = () => task.nowMs;
   if (!('call' in task) || task.session !== undefined) session = undefined;
   let most = 0;
-  // By the processor's time: a busy machine is not to be made busier.
+  // Sample by processor time, so that measuring adds no load on a busy machine.
   let since = process.cpuUsage();
   const timer = setInterval(() => {
     if (process.cpuUsage(since).user < 1000 * LOOK_EVERY_MS) return;

@@ -14,8 +14,8 @@ interface Sealed {
   readonly period: string;
 }
 
-describe('records of a category whose keys the first release renewed less often than the serial says', () => {
-  /** Seeds as a client numbers them that takes every renewal for one of all categories. */
+describe('records of a category that the first release renewed less often than the serial implies', () => {
+  /** Seeds numbered as by a client that assumes every renewal covered all categories. */
   const seedsOf = (newest: number, serial: number) =>
     Array.from({ length: newest + 1 }, (_, generation) => ({
       category: 'laboratory',

@@ -7,7 +7,7 @@ import { fetchUrl } from '../support/fake-responses.ts';
 
 const WEEK_MS = 7 * 24 * 3_600_000;
 
-describe('what is new of a patient', () => {
+describe('a search of a patient’s recent records', () => {
   let clinic: Clinic;
   let sinceMs: number;
 
@@ -25,7 +25,7 @@ describe('what is new of a patient', () => {
 
   const idsOf = ({ hits }: SearchResult): string[] => hits.map(({ recordId }) => toHex(recordId)).toSorted();
 
-  /** What a new device finds since then, and all that it was sent of the log. */
+  /** Searches on a new device since `sinceMs`, and counts the anchors that it received. */
   const look = async (
     keywords: string,
   ): Promise<{ found: SearchResult; anchors: number; whole: string[] }> => {
@@ -43,7 +43,7 @@ describe('what is new of a patient', () => {
     return { found, anchors, whole };
   };
 
-  it('is found with little of a long log, and is all that there is', async () => {
+  it('fetches little of a long log, and is complete', async () => {
     for (const [keywords, count] of [
       ['*', 4],
       ['heart', undefined],
@@ -56,7 +56,7 @@ describe('what is new of a patient', () => {
     }
   });
 
-  /** A new device of hers, whose answers hold one anchor each; `ask` runs before each question for the log. */
+  /** A new device whose log responses hold one anchor each. `ask` runs before each log request. */
   const slowly = (ask: (nth: number) => Promise<void> | void): { client: PhrClient; anchors: string[] } => {
     const { network, maria } = clinic;
     const anchors: string[] = [];
@@ -76,7 +76,7 @@ describe('what is new of a patient', () => {
     return { client, anchors };
   };
 
-  it('is there before the rest of a log that is being read already, and nothing is asked for twice', async () => {
+  it('finishes before a concurrent read of the whole log, and no anchor is fetched twice', async () => {
     const { network, maria } = clinic;
     const search = { patient: maria.keys.id, categories: CATEGORIES, keywords: '*' };
     const all = await network.client(maria.keys).records.search(search);
@@ -84,7 +84,8 @@ describe('what is new of a patient', () => {
     const seen = Promise.withResolvers<void>();
     const { client, anchors } = slowly(async (nth) => {
       begun.resolve();
-      // The oldest come when the newest were seen: who waited for all would wait for ever.
+      // The oldest anchors arrive only after the recent search has finished, so waiting for the whole log
+      // would hang.
       if (nth > 15) await seen.promise;
     });
     const whole = client.records.search(search);
@@ -102,7 +103,7 @@ describe('what is new of a patient', () => {
     network.tampering = {};
   });
 
-  it('and all the rest come to who stays when others have left whose answers she waited for', async () => {
+  it('completes for a remaining caller when those whose requests she shared abort', async () => {
     const { network, maria } = clinic;
     const search = { patient: maria.keys.id, categories: CATEGORIES, keywords: '*' };
     const all = await network.client(maria.keys).records.search(search);
@@ -122,7 +123,7 @@ describe('what is new of a patient', () => {
     network.tampering = {};
   });
 
-  it('is found too when it is about long ago: then the whole log says where it lies', async () => {
+  it('finds a record that is filed under a month long ago, by reading the whole log', async () => {
     const { maria } = clinic;
     const [old] = wearableReadings(1, Date.UTC(1987, 4, 3), 50);
     await maria.records.upload({ patient: maria.keys.id, records: [{ ...old!, month: '1987-05' }] });
@@ -132,7 +133,7 @@ describe('what is new of a patient', () => {
     expect(anchors).toBeGreaterThan(30);
   });
 
-  it('is shown at a first look without what is about long ago, and that does not count as all', async () => {
+  it('omits such a record in a first look, and reports the result as incomplete', async () => {
     const { network, maria } = clinic;
     let anchors = 0;
     network.tampering.log = (all) => {
@@ -148,7 +149,7 @@ describe('what is new of a patient', () => {
     expect(anchors).toBeLessThan(15);
   });
 
-  it('comes to who had it before without what she has', async () => {
+  it('adds new and older records, without duplicates, for a client that searched before', async () => {
     const { network, maria } = clinic;
     const client: PhrClient = network.client(maria.keys);
     const search = { patient: maria.keys.id, categories: CATEGORIES, keywords: '*' };

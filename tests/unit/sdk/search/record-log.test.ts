@@ -11,7 +11,7 @@ type Anchor = Record<string, unknown> & { transaction: Uint8Array };
 const anchorIn = (bytes: Uint8Array): Anchor => decode(bytes, 1 << 22) as Anchor;
 const kindOf = (bytes: Uint8Array): string => decodeTransaction(anchorIn(bytes).transaction).transaction.kind;
 
-describe('a node that hands out the log of a patient', () => {
+describe('a node that serves a patient’s record log', () => {
   let clinic: Clinic;
   const uploads = 4;
 
@@ -32,7 +32,7 @@ describe('a node that hands out the log of a patient', () => {
   const list = (client: PhrClient): Promise<SearchResult> =>
     client.records.search({ patient: clinic.maria.keys.id, categories: CATEGORIES, keywords: '*' });
 
-  it('gives all of it, proven, however small its answers are', async () => {
+  it('returns the whole log with proofs, however small its responses are', async () => {
     const { network } = clinic;
     const whole = await list(newcomer());
     expect([whole.hits.length, whole.complete, whole.matched]).toEqual([14, true, 'device']);
@@ -40,7 +40,7 @@ describe('a node that hands out the log of a patient', () => {
     expect((await list(newcomer(1))).hits).toEqual(whole.hits);
   });
 
-  it('has the same anchors where an earlier version wrote them down whole', () => {
+  it('returns the same anchors from rows that an earlier version stored in full', () => {
     const { network, maria } = clinic;
     const store = new MemoryRows(network.chain);
     const log = createRecordLog(network, store);
@@ -54,7 +54,7 @@ describe('a node that hands out the log of a patient', () => {
     expect(read()).toEqual(anchors);
   });
 
-  /** The sequence with which an anchor begins. */
+  /** The sequence of an anchor's first record. */
   const startOf = (bytes: Uint8Array): number => {
     const { transaction } = decodeTransaction(anchorIn(bytes).transaction);
     return transaction.kind === 'record.anchor' ? (transaction.body.records[0]?.sequence ?? -1) : -1;
@@ -64,12 +64,12 @@ describe('a node that hands out the log of a patient', () => {
     ['the newest', 3 * (uploads - 1)],
     ['one in the middle', 3],
     ['the oldest', 0],
-  ])('cannot leave out %s', async (_, start) => {
+  ])('cannot omit %s', async (_, start) => {
     clinic.network.tampering.log = (anchors) => anchors.filter((anchor) => startOf(anchor) !== start);
     expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
   });
 
-  it('cannot leave out what is new for somebody who has the rest', async () => {
+  it('cannot omit new anchors for a client that has the older ones', async () => {
     const { network, maria } = clinic;
     const client = newcomer();
     const before = await list(client);
@@ -83,7 +83,7 @@ describe('a node that hands out the log of a patient', () => {
     expect((await list(client)).hits).toHaveLength(before.hits.length + 1);
   });
 
-  it('cannot show one twice, in another block, or somebody else’s', async () => {
+  it('cannot return an anchor twice, in the wrong block, or from another patient', async () => {
     const { network } = clinic;
     network.tampering.log = ([first, , ...others]) => [first!, first!, ...others];
     expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
@@ -101,7 +101,7 @@ describe('a node that hands out the log of a patient', () => {
     expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
   });
 
-  it('cannot drop tags of a record, not even with the writer as accomplice', async () => {
+  it('cannot drop a record’s tags, even with the writer as an accomplice', async () => {
     const { network, maria } = clinic;
     network.tampering.log = ([first, ...others]) => {
       const anchor = anchorIn(first!);
@@ -115,7 +115,7 @@ describe('a node that hands out the log of a patient', () => {
     expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
   });
 
-  it('cannot show a state from before the newest record', async () => {
+  it('cannot return a state from before the newest record', async () => {
     const { network, maria } = clinic;
     const client = newcomer();
     await list(client);
@@ -129,18 +129,18 @@ describe('a node that hands out the log of a patient', () => {
     expect(await failureCode(list(client))).toBe('stale-head');
   });
 
-  it('that has none yet, or is from before there were logs, is asked by questions, and that is said', async () => {
+  it('is searched through its index if it has no log, and the result says so', async () => {
     const expected = await list(newcomer());
     clinic.network.tampering.isWithoutLog = true;
     const asked = await list(newcomer());
     expect(asked.hits.map(({ recordId }) => toHex(recordId)).toSorted()).toEqual(
       expected.hits.map(({ recordId }) => toHex(recordId)).toSorted(),
     );
-    // Questions reach some years back, not a whole life.
+    // A remote search reaches back only some years, so it is not complete.
     expect([asked.matched, asked.complete]).toEqual(['questions', false]);
   });
 
-  it('that keeps an erasure back has the record listed, and opening says that it is gone', async () => {
+  it('can withhold an erasure so that the record is listed, but opening it fails', async () => {
     const { maria, network } = clinic;
     const patient = maria.keys.id;
     const [one] = await maria.records.upload({
@@ -156,7 +156,7 @@ describe('a node that hands out the log of a patient', () => {
     expect(await failureCode(newcomer().records.open(found!))).not.toBe('nothing thrown');
   });
 
-  it('gives all of a lane that grows while it is read', async () => {
+  it('returns all of a lane that grows while it is read', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     const before = (await list(newcomer())).hits.length;

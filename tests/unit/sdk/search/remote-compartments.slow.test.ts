@@ -14,7 +14,7 @@ beforeAll(async () => {
   }
 });
 
-/** On a device that can not hold the log, with its requests. */
+/** Searches on a device that cannot hold the log, and returns the requests too. */
 async function search(more = {}): Promise<{ found: SearchResult; paths: string[]; tags: number[] }> {
   const { network, maria } = clinic;
   const client = network.client(maria.keys, { matching: 'questions' });
@@ -27,7 +27,7 @@ async function search(more = {}): Promise<{ found: SearchResult; paths: string[]
   return { found, paths: requests.map(({ path }) => path), tags };
 }
 
-it('finds all of a life by a node’s index, proven by the counts of the ledger, in questions of a few sizes', async () => {
+it('finds all months through a node’s index with fixed-size queries, and checks them against the ledger’s counts', async () => {
   const { found, paths, tags } = await search();
   expect([found.hits.length, found.complete, found.matched]).toEqual([24, true, 'questions']);
   expect(paths).not.toContain('/log');
@@ -36,7 +36,7 @@ it('finds all of a life by a node’s index, proven by the counts of the ledger,
   expect(tags.every((bytes) => sizes.includes(bytes))).toBe(true);
 });
 
-it('does not call it all when the node keeps something back, and believes no tag that is not there', async () => {
+it('is incomplete if the node withholds tags, and rejects tags that do not exist', async () => {
   const { network } = clinic;
   network.tampering = { tags: (found) => found.fill(0, found.length / 2) };
   const { found } = await search();
@@ -46,7 +46,7 @@ it('does not call it all when the node keeps something back, and believes no tag
   network.tampering = {};
 });
 
-it('finds words in the anchors of what is listed there, and notices one that the node leaves out', async () => {
+it('matches words in the anchors of listed records, and detects an anchor that the node omits', async () => {
   const { network, maria } = clinic;
   const where = { months: ['2026-10', 'all'], keywords: 'heart' };
   const { found } = await search(where);
@@ -63,7 +63,7 @@ it('finds words in the anchors of what is listed there, and notices one that the
   network.tampering = {};
 });
 
-it('names nothing of an erased patient, whose tags the node has forgotten', async () => {
+it('returns nothing for an erased patient, whose tags the node has deleted', async () => {
   const { network, maria } = clinic;
   const patient = maria.keys.id;
   const ask = (): Promise<Uint8Array | undefined> =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { failureCode, openClinic, registerAndApprove } from '../support/clinic.ts';
 
-test('a doctor asks, the home sees it and proposes, the patient consents and hands over keys', async () => {
+test('a doctor requests an assignment, the institution proposes it, and the patient accepts and gives the keys', async () => {
   const { network, maria, bob, administrators } = await openClinic();
   const home = network.nodes[0]!.id;
   const [north] = administrators;
@@ -10,7 +10,7 @@ test('a doctor asks, the home sees it and proposes, the patient consents and han
   expect(await north!.care.assignmentRequests(home)).toMatchObject([
     { patient: maria.keys.id, doctor: bob.keys.id, by: bob.keys.id },
   ]);
-  // Consent before the home has decided hands nothing over.
+  // Accepting before the institution has decided gives no keys.
   expect(await failureCode(maria.care.acceptAssignment(bob.keys.id))).toBe('not-found');
   expect(await bob.care.patients(bob.keys.id)).toMatchObject([{ status: 'requested', hasKeys: false }]);
   await north!.care.assign(maria.keys.id, bob.keys.id);
@@ -19,7 +19,7 @@ test('a doctor asks, the home sees it and proposes, the patient consents and han
   expect(await bob.care.patients(bob.keys.id)).toMatchObject([{ status: 'active', hasKeys: true }]);
 });
 
-test('a request that was turned down is closed, and one made anew is shown once', async () => {
+test('a declined request is closed, and a new one is listed once', async () => {
   const { network, maria, administrators } = await openClinic();
   const dora = await registerAndApprove(network, 'dora', 'doctor', 1);
   const home = network.nodes[0]!.id;

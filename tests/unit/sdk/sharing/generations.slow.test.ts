@@ -25,7 +25,7 @@ import { anchoredSince, findableWith, openableWith, snapshotKeys } from '../supp
 const DAY_MS = 24 * 3_600_000;
 const MONTHS = [NOVEMBER, 'all'];
 
-/** Somebody has the keys of Maria's record, and then his right to it ends. */
+/** One way in which somebody gets the keys of Maria's record and then loses his right to it. */
 interface End {
   /** Gives him the keys. */
   readonly begin: (clinic: Clinic) => Promise<PhrClient>;
@@ -105,7 +105,7 @@ const ENDS: Record<string, End> = {
   },
 };
 
-/** A day later somebody signs in who remembers nothing, and adds a record. */
+/** Adds a record from a new client that has nothing cached, and returns what was anchored. */
 async function writtenAfterwards(
   { network, maria }: Clinic,
   as = maria,
@@ -116,14 +116,14 @@ async function writtenAfterwards(
   return anchoredSince(network, height);
 }
 
-describe('what is written after an access has ended', () => {
-  it.each(Object.entries(ENDS))('is neither found nor opened: %s', async (_, { begin, end }) => {
+describe('a record written after somebody’s access has ended', () => {
+  it.each(Object.entries(ENDS))('can be neither found nor opened by him: %s', async (_, { begin, end }) => {
     const clinic = await openClinic();
     const { network, maria } = clinic;
     const who = await begin(clinic);
     await who.care.fetchKeys(maria.keys.id);
     const kept = snapshotKeys(who, MONTHS);
-    // The control: what is written before is his.
+    // The control: he can read what is written before his access ends.
     const before = await writtenAfterwards(clinic);
     expect(await openableWith(network, kept, before)).toHaveLength(1);
     expect(findableWith(kept, before)).toHaveLength(1);
@@ -132,7 +132,7 @@ describe('what is written after an access has ended', () => {
     expect(after).toHaveLength(1);
     expect(await openableWith(network, kept, after)).toHaveLength(0);
     expect(findableWith(kept, after)).toHaveLength(0);
-    // One generation for what ended, not one for each record.
+    // The end of an access starts one generation, not one for each record.
     const [first, second] = [network.height, await writtenAfterwards(clinic)];
     expect(second).toHaveLength(1);
     expect(network.height - first).toBeLessThanOrEqual(1);
@@ -160,7 +160,7 @@ describe('what is written after an access has ended', () => {
     },
   );
 
-  it('is shared with everything from before, however often an access has ended', async () => {
+  it('can be shared together with all earlier records, however often an access has ended', async () => {
     const { network, maria, bob } = await openClinic();
     const patient = maria.keys.id;
     const selection = { patient, categories: CATEGORIES, months: [NOVEMBER] };
@@ -196,7 +196,7 @@ describe('what is written after an access has ended', () => {
     expect(new Set(hits.map(({ compartment }) => compartment.generation)).size).toBe(5);
   });
 
-  it('is in one generation when two start it at the same time', async () => {
+  it('goes into a single generation when two writers start one concurrently', async () => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const dana = await registerAndApprove(network, 'dana', 'doctor');
@@ -220,7 +220,7 @@ describe('what is written after an access has ended', () => {
   });
 });
 
-/** Seals something of one's own making, as a custodian's changed client could. */
+/** Seals arbitrary contents, as a custodian's modified client could. */
 async function plant(
   { network, maria }: Clinic,
   from: PhrClient,
@@ -239,12 +239,12 @@ async function plant(
   await from.submit('keyring.update', { patient, entries, kitSerial: 0 });
 }
 
-describe('keys that a doctor in charge made for the time after her', () => {
+describe('keys that a doctor in charge planted for after her departure', () => {
   const SECRET = new Uint8Array(32).fill(7);
   const planted = ({ network }: Clinic, generation: number): Compartment =>
     deriveCompartment(network.backend, SECRET, { category: 'vital-signs', generation, period: NOVEMBER });
 
-  it.each(['the patient', 'another doctor'])('are not written with by %s', async (whom) => {
+  it.each(['the patient', 'another doctor'])('are not used for writing by %s', async (whom) => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const patient = maria.keys.id;
@@ -277,7 +277,7 @@ describe('keys that a doctor in charge made for the time after her', () => {
           after,
         ),
       ).toHaveLength(0);
-      // And the patient reads it.
+      // The patient can read it.
       const own = network.client(maria.keys);
       const { hits } = await own.records.search({
         patient,
@@ -289,7 +289,7 @@ describe('keys that a doctor in charge made for the time after her', () => {
     }
   });
 
-  it('do not lead a device’s readings past the patient, before anybody in charge signs in or after', async () => {
+  it('cannot hide a device’s readings from the patient, before or after somebody in charge signs in', async () => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const patient = maria.keys.id;
@@ -314,8 +314,8 @@ describe('keys that a doctor in charge made for the time after her', () => {
   });
 });
 
-describe('boxes of keys', () => {
-  it('have one length, whether access was withdrawn once or four times', async () => {
+describe('keyring boxes', () => {
+  it('have the same length whether access was withdrawn once or four times', async () => {
     const { network, maria } = await openClinic(3);
     const lengths = new Set<number>();
     for (let i = 0; i < 4; i++) {

@@ -13,14 +13,14 @@ import {
 
 const DAY_MS = 24 * 3_600_000;
 
-describe('who acts in whose place', () => {
+describe('cover and guardians', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(2) });
   });
 
-  it('lets cover open and write once the keys were sealed to it, and not after its end', async () => {
+  it('let a covering doctor read and write once he has the keys, until the cover ends', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     expect(await failureCode(bob.care.fetchKeys(patient))).not.toBe('record-invalid');
@@ -44,7 +44,7 @@ describe('who acts in whose place', () => {
     expect(readKeyring(get, patient, bob.keys.id, 'custodian')?.kitSerial).toBe(1);
   });
 
-  it('lets a guardian grant in the patient’s place after two administrators and her doctor', async () => {
+  it('let a guardian share for the patient once two administrators and her doctor have agreed', async () => {
     const { network, maria, alice, bob, administrators } = clinic;
     const patient = maria.keys.id;
     const gwen = await registerAndApprove(network, 'gwen', 'patient', 1);

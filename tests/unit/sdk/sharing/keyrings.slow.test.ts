@@ -42,7 +42,7 @@ describe('a custodian who seals false keys', () => {
     seed: new Uint8Array(32).fill(fill),
   });
 
-  it('can add a generation, which is what custodians are for', async () => {
+  it('can add a generation, as any custodian may', async () => {
     await reseal({ seeds: [seed(1, 1)] });
     expect(await load()).toBe('nothing thrown');
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(1) });
@@ -56,7 +56,7 @@ describe('a custodian who seals false keys', () => {
     expect(hits.map(({ compartment }) => compartment.generation)).toEqual([1]);
   });
 
-  it('cannot exchange a seed that the patient knows', async () => {
+  it('cannot replace a seed that the patient already has', async () => {
     await reseal({ seeds: [seed(1, 0)] });
     expect(await load()).toBe('nothing thrown');
     const { seeds } = clinic.maria.vault.keyrings[0]!;
@@ -64,7 +64,7 @@ describe('a custodian who seals false keys', () => {
     expect(toHex(known!.seed)).not.toBe('01'.repeat(32));
   });
 
-  it('cannot keep the patient from taking her keys away again', async () => {
+  it('cannot stop the patient from renewing her keys', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     await reseal({ seeds: [seed(2, 1), seed(1, 0)] });
@@ -86,29 +86,32 @@ describe('a custodian who seals false keys', () => {
       () => Array.from({ length: 4090 }, (_, i) => ({ ...seed(1, 0), category: `made-up-${i}` })),
     ],
     ['plans for as many devices as fit', () => []],
-  ] as const)('cannot use up what the patient needs to start anew: %s', async (name, seeds) => {
-    const { network, maria, alice } = clinic;
-    const patient = maria.keys.id;
-    // 256 plans of about 3.6 kB: all that a box takes, but for a few hundred bytes.
-    const months = Array.from({ length: 440 }, () => NOVEMBER);
-    const devices = Array.from({ length: name.startsWith('plans') ? 256 : 0 }, (_, i) => ({
-      device: new Uint8Array(32).fill(i),
-      categories: ['vital-signs'],
-      months,
-    }));
-    await reseal({ seeds: seeds(), devices });
-    await load();
-    await maria.care.endAssignment(patient, alice.keys.id);
-    await maria.records.upload({ patient, records: wearableReadings(1) });
-    const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
-    expect((await maria.records.search(selection)).hits).toHaveLength(1);
-    // Nothing is left of the device: what she sealed to herself can be read.
-    const anew = network.client(maria.keys);
-    await anew.care.fetchKeys(patient);
-    expect((await anew.records.search(selection)).hits).toHaveLength(1);
-  });
+  ] as const)(
+    'cannot fill the keyring so that the patient has no room for a new generation: %s',
+    async (name, seeds) => {
+      const { network, maria, alice } = clinic;
+      const patient = maria.keys.id;
+      // 256 plans of about 3.6 kB fill a box to within a few hundred bytes.
+      const months = Array.from({ length: 440 }, () => NOVEMBER);
+      const devices = Array.from({ length: name.startsWith('plans') ? 256 : 0 }, (_, i) => ({
+        device: new Uint8Array(32).fill(i),
+        categories: ['vital-signs'],
+        months,
+      }));
+      await reseal({ seeds: seeds(), devices });
+      await load();
+      await maria.care.endAssignment(patient, alice.keys.id);
+      await maria.records.upload({ patient, records: wearableReadings(1) });
+      const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
+      expect((await maria.records.search(selection)).hits).toHaveLength(1);
+      // A new device with no stored state can read what she sealed to herself.
+      const anew = network.client(maria.keys);
+      await anew.care.fetchKeys(patient);
+      expect((await anew.records.search(selection)).hits).toHaveLength(1);
+    },
+  );
 
-  it('cannot keep the patient from giving keys by naming more people than one update takes', async () => {
+  it('cannot stop the patient from giving keys by naming more people than fit in one update', async () => {
     const { network, maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
     const doctors: Uint8Array[] = [];
@@ -131,7 +134,7 @@ describe('a custodian who seals false keys', () => {
   const generations = (): number[] =>
     clinic.maria.vault.keyrings[0]!.seeds.map(({ generation }) => generation);
 
-  it('cannot pass off the keyring of another patient, nor a box made for another place', async () => {
+  it('cannot pass off another patient’s keyring, or a box made for another context', async () => {
     const seeds = [seed(1, 1)];
     await reseal({ patient: clinic.bob.keys.id, seeds });
     expect(await load()).toBe('nothing thrown');
@@ -144,7 +147,7 @@ describe('a custodian who seals false keys', () => {
     expect(generations()).toContain(1);
   });
 
-  it('cannot hand over contents of another form', async () => {
+  it('cannot deliver malformed contents', async () => {
     for (const wrong of [
       { extra: 1 },
       { version: 2 },
@@ -156,7 +159,7 @@ describe('a custodian who seals false keys', () => {
     }
   });
 
-  it('cannot write over what the patient sealed to herself: her root alone brings everything back', async () => {
+  it('cannot overwrite the patient’s own box, so her root alone restores everything', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -165,12 +168,12 @@ describe('a custodian who seals false keys', () => {
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
     const { hits } = await anew.records.search(selection);
     expect(resourceTexts(await anew.records.openAll(hits))).toEqual(resourceTexts(wearableReadings(2)));
-    // Nor does it keep her from writing, although the serial of the kits went up.
+    // She can also still write, although the kit serial has increased.
     for (let i = 0; i <= KIT_GRACE_HEIGHTS; i++) network.commit([]);
     await anew.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 24)) });
   });
 
-  it('cannot keep from another doctor what the patient sealed to him', async () => {
+  it('cannot withhold from another doctor what the patient sealed to him', async () => {
     const { network, maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -193,8 +196,8 @@ describe('a custodian who seals false keys', () => {
   });
 });
 
-describe('an issuer whose grant is not what the ledger says', () => {
-  it('is found out by the delegate before anything is asked of a proxy', async () => {
+describe('an issuer whose terms do not match the grant on the ledger', () => {
+  it('is detected by the delegate before any proxy is asked', async () => {
     const { network, maria, alice, bob } = await openClinic();
     const { backend } = network;
     const patient = maria.keys.id;

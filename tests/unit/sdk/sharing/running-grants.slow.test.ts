@@ -213,7 +213,7 @@ describe('a running share', () => {
     expect(await extend({})).toBe('nothing thrown');
   });
 
-  it('says that it is incomplete when an extension is rubbish, and goes on with the next generation', async () => {
+  it('says that it is incomplete when an extension is invalid, and continues with the next generation', async () => {
     const { network, maria, patient, endAnotherShare, bobReads, write } = await shared();
     await endAnotherShare();
     const { body } = network.chain

@@ -22,7 +22,7 @@ export interface Clinic {
   readonly administrators: readonly PhrClient[];
 }
 
-/** Registers somebody at institution `home` and has both administrators approve as far as it takes. */
+/** Registers a person at institution `home`, with as many approvals as the role needs. */
 export async function registerAndApprove(
   network: FakeNetwork,
   name: string,
@@ -39,7 +39,10 @@ export async function registerAndApprove(
   return client;
 }
 
-/** Maria with Alice in charge of her at one institution, Bob at another, under the newest rules of the ledger or older ones. */
+/**
+ * Maria and her doctor Alice at one institution, and Bob at another, under the newest ledger rules or the
+ * given ones.
+ */
 export async function openClinic(rules = RULES_KNOWN): Promise<Clinic> {
   const network = new FakeNetwork(await createNativeBackend(), 4, rules);
   const maria = await registerAndApprove(network, 'maria', 'patient');
@@ -94,7 +97,7 @@ export const selectAllRecords = (patient: Uint8Array) => ({
 export const resourceTexts = (list: readonly { resource: Uint8Array }[]): string[] =>
   list.map(({ resource }) => new TextDecoder().decode(resource)).toSorted();
 
-/** The code with which a call fails: of the client, or of the ledger behind a refusal. */
+/** The code with which a call fails: the ledger's or node's for a refusal, or else the client's. */
 export async function failureCode(run: Promise<unknown>): Promise<string> {
   try {
     await run;

@@ -8,7 +8,10 @@ import { MemoryRows } from './fake-record-log.ts';
 import type { FakeNetwork } from './fake-network.ts';
 import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-responses.ts';
 
-/** The directory of real nodes, which all have the same lists in memory and answer each other at once. */
+/**
+ * The real directory service for all nodes, which share the same in-memory lists and answer each other
+ * immediately.
+ */
 export class FakeDirectory {
   readonly lists: DirectoryLists;
   readonly #network: FakeNetwork;
@@ -19,7 +22,7 @@ export class FakeDirectory {
     this.lists = this.open();
   }
 
-  /** The lists of a node that has just started, with the rows that it wrote before, or without any. */
+  /** The lists of a node that has just started, with or without its earlier rows. */
   open(store: MemoryRows = new MemoryRows(this.#network.chain)): DirectoryLists {
     return new DirectoryLists({
       store,
@@ -33,7 +36,7 @@ export class FakeDirectory {
   async answer(node: NodeKeys, { lists = [], lines = 0 }: AnyRequestBody): Promise<Response> {
     const { tampering } = this.#network;
     if (tampering.isWithoutDirectory) return refusalResponse(404, 'not-found');
-    // A real node makes its lists by itself, some blocks at a time.
+    // A real node builds its lists in the background, a few blocks at a time.
     while (this.lists.newest() === undefined);
     try {
       const asked = lists.map(({ list, before }) => ({ list: fromHex(list), before }));

@@ -34,11 +34,11 @@ export function rowsInMemory(): IdentityLogInit['rows'] {
   };
 }
 
-/** The real oracles of all institutions; tests may take one away or give it another key. */
+/** The real oracles of all institutions. Tests can make one unreachable or give it another key. */
 export class FakeIdentities {
-  /** What went over the wire to another institution. */
+  /** The requests sent to other institutions. */
   readonly asked: { node: string; bytes: Uint8Array }[] = [];
-  /** Institutions that are away, and those that use another key than they published, by index. */
+  /** The indexes of the unreachable institutions, and of those that use another key than they published. */
   away: number[] = [];
   lying: number[] = [];
   readonly #network: Surroundings;

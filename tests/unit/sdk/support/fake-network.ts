@@ -85,7 +85,7 @@ import {
 } from './fake-responses.ts';
 
 export const NETWORK_START_MS = Date.UTC(2026, 10, 22, 8);
-/** A network that nobody writes to makes a block this often. */
+/** The interval between blocks on an idle network. */
 const IDLE_MS = 60_000;
 
 export const fakeNodeRoot = (node: number): Uint8Array => new Uint8Array(32).fill(node + 1);
@@ -97,7 +97,10 @@ export interface Founding {
   readonly peers?: readonly { name: string; peerId: string; addresses: string[] }[];
 }
 
-/** A whole network in one process: the real ledger, real certificates, real proxies; only the wire is missing. */
+/**
+ * A whole network in one process, with the real ledger, certificates and proxies. Its routes and sessions are
+ * fakes.
+ */
 export class FakeNetwork {
   readonly backend: Backend;
   readonly nodes: NodeKeys[];
@@ -110,9 +113,9 @@ export class FakeNetwork {
   /** Committed blocks, from height 1. */
   readonly chain: { block: Uint8Array; certificate: Uint8Array }[] = [];
   readonly requests: { method: string; path: string; bytes: number; keys: number }[] = [];
-  /** Codes with which the ledger refused what was submitted. */
+  /** The codes with which the ledger refused transactions. */
   readonly refusals: string[] = [];
-  /** Transactions of later rules, which go unjudged at the start of the next block. */
+  /** Transactions of later rules, which are put at the start of the next block without validation. */
   readonly foreign: Uint8Array[] = [];
   tampering: Tampering = {};
   state: LedgerState;
@@ -123,7 +126,7 @@ export class FakeNetwork {
   tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
   directory: FakeDirectory;
   readonly identity: FakeIdentities;
-  /** What the nodes say of a fork. */
+  /** The fork that the nodes report in their status. */
   alarm: NodeStatus['fork'];
   readonly #proxies: FakeProxies;
   readonly arrivals = new ArrivalRelay((key) => this.state.get(key), Date.now);
@@ -178,7 +181,7 @@ export class FakeNetwork {
     return this.clientOver(keys, this.fetchOf(options.node), options.node, options);
   }
 
-  /** The same over a wire of one's own. */
+  /** Like `client`, with a custom `fetch`. */
   clientOver(
     keys: PersonKeys | undefined,
     wire: typeof fetch,
@@ -204,7 +207,7 @@ export class FakeNetwork {
     });
   }
 
-  /** Another institution's node, which serves and converts once the ledger lets it. */
+  /** Adds another institution's node, which serves and converts once it is a member. */
   addNode(keys: NodeKeys): number {
     this.#proxies.add(keys);
     return this.nodes.push(keys) - 1;
@@ -216,13 +219,13 @@ export class FakeNetwork {
     this.nodes[node] = keys;
   }
 
-  /** Nodes that decide a height, by default the next. */
+  /** The validators of a height, by default the next one. */
   members(height = this.height + 1): NodeKeys[] {
     const set = validatorsAt(this.#get, height);
     return this.nodes.filter(({ id }) => set.some((one) => toHex(one.id) === toHex(id)));
   }
 
-  /** The wire to one node, for who makes a client of their own. */
+  /** A `fetch` that reaches one node, for tests that build their own client. */
   fetchOf(node = 0): typeof fetch {
     return (input, init) => this.#serve(this.nodes[node]!, fetchUrl(input), init ?? {});
   }
@@ -231,7 +234,7 @@ export class FakeNetwork {
     return keysFromName(this.backend, name);
   }
 
-  /** One block with these transactions; undefined when it commits, else the ledger's refusal. */
+  /** Commits one block with these transactions. Returns the ledger's refusal, or undefined on success. */
   commit(judged: Uint8Array[]): { code: string; facts: object } | undefined {
     const { backend, genesis, chainId } = this;
     const height = this.height + 1;
@@ -359,13 +362,13 @@ export class FakeNetwork {
     };
   }
 
-  /** Changes of the members as the API shows them. */
+  /** The membership changes in the API's format. */
   changesFrom(): object[] {
     const store = { blockAt: (height: number) => this.chain[height - 1] };
     return changesAnswer(readValidatorSetChanges(store, this.#get, this.height));
   }
 
-  /** The newest session of somebody, or a new one, for requests that a client would not make. */
+  /** A person's newest session token, or a new one, for requests that a client would not make. */
   tokenOf(person: Uint8Array): string {
     const own = [...this.#sessions].filter(([, id]) => toHex(id) === toHex(person));
     const token = own.at(-1)?.[0] ?? toHex(person);

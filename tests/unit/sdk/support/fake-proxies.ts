@@ -20,7 +20,7 @@ import {
 } from './fake-responses.ts';
 import { encodeReleaseRequest } from '#node/api';
 
-/** What the proxies see of the network that they serve. */
+/** The parts of the network that the proxies use. */
 interface Served {
   readonly backend: Backend;
   readonly chainId: Uint8Array;

@@ -9,7 +9,7 @@ import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-respo
 
 const INSERTIONS_MAX = 256;
 
-/** The log of a real node, over rows in memory. */
+/** A real node's record log, over in-memory rows. */
 export function createRecordLog(
   network: Pick<FakeNetwork, 'chain' | 'state' | 'height'>,
   store = new MemoryRows(network.chain),
@@ -32,7 +32,7 @@ export function logAnswer(
   const bytesMax = tampering.logBytesMax ?? LOG_BYTES_MAX;
   const read = (): Uint8Array[] | undefined => recordLog.read(fromHex(patient), stretches, bytesMax);
   let anchors = tampering.isWithoutLog ? [] : read();
-  // A real node writes its log by itself, some blocks at a time.
+  // A real node builds its log in the background, a few blocks at a time.
   while (anchors === undefined) anchors = read();
   if (anchors.length === 0) return refusalResponse(404, 'not-found');
   return new Response(encode(tampering.log?.(anchors) ?? anchors) as BodyInit);
@@ -73,10 +73,10 @@ export async function tagsAnswer(
   return jsonResponse({ found: toBase64Url(tampering.tags?.(found) ?? found) });
 }
 
-/** The rows of one node in memory, beside the blocks of a chain: as much of a ledger store as a log of records uses. */
+/** One node's rows in memory, with a chain's blocks: the part of a ledger store that a record log uses. */
 export class MemoryRows implements Pick<LedgerStore, 'blockAt' | 'get' | 'list' | 'range' | 'writeSoon'> {
   readonly #chain: readonly { block: Uint8Array; certificate: Uint8Array }[];
-  /** By room and key, in hex. */
+  /** By namespace and key, in hex. */
   readonly #rows = new Map<string, [key: Uint8Array, value: Uint8Array]>();
   /** The names of rows in order, including deleted ones, and those that the next range must sort in. */
   #names: string[] = [];

@@ -25,18 +25,18 @@ import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
 import type { ConnectionInit } from '../../../../client/sdk/connection.ts';
 import { listInstitutionIds, type DirectoryResult } from '#node/services';
 
-/** Keys that a name gives, the same in every run. */
+/** Deterministic keys derived from a name. */
 export const keysFromName = (backend: Backend, name: string): PersonKeys =>
   derivePersonKeys(backend, sha256(new TextEncoder().encode(name)));
 
-/** Of nodes that sign what they are given. */
+/** Receipts from nodes that sign anything. */
 export const signReceipts = (backend: Backend, stored: Uint8Array, nodes: readonly NodeKeys[]): Receipt[] =>
   nodes.map(({ id: node, validator }) => ({
     node,
     signature: signTagged(backend, DOMAIN.receipt, stored, validator.secretKey),
   }));
 
-/** Receipts of honest holders: they read in the headers that they keep which records these are. */
+/** Receipts from honest holders, which read the record ids from the headers that they store. */
 export function receiptsAnswer(
   { backend, chainId, blocks }: Pick<FakeNetwork, 'backend' | 'chainId' | 'blocks'>,
   patient: Uint8Array,
@@ -57,7 +57,7 @@ export function receiptsAnswer(
   });
 }
 
-/** Who belongs, with the proof of it. */
+/** The list of member institutions, with its proof. */
 export function institutionsAnswer({
   genesis,
   heads,
@@ -106,48 +106,48 @@ export interface LedgerView {
   hash: Uint8Array;
 }
 
-/** What a dishonest node does to its answers; absent: honest. */
+/** The ways in which a test node can misbehave. By default it is honest. */
 export interface Tampering {
   state?(answer: StateAnswer, keys: Uint8Array[]): StateAnswer;
   block?(bytes: Uint8Array, cid: string): Uint8Array;
-  /** Whether a node has a block at hand, which others have as well. */
+  /** Whether the node has a block locally. Other nodes have it in any case. */
   isAtHand?(cid: string): boolean;
-  /** As nodes were before they gave several blocks in one answer. */
+  /** Simulates a node from before batched reads. */
   isWithoutBatches?: boolean;
   submitted?(answer: { hash: string; height: number }): { hash: string; height: number };
-  /** Other anchors than the log has. */
+  /** Alters the anchors in a log response. */
   log?(anchors: Uint8Array[]): Uint8Array[];
-  /** Bytes of an answer, if not as many as those of a real node. */
+  /** Overrides the size limit of a log response. */
   logBytesMax?: number;
-  /** Says of other tags than those that are there that they are. */
+  /** Alters which tags are reported as present. */
   tags?(found: Uint8Array): Uint8Array;
-  /** Other lists of people than there are. */
+  /** Alters the directory's lists. */
   directory?(answer: DirectoryResult): DirectoryResult;
-  /** Lines of a list in an answer, if not as many as a real node gives. */
+  /** Overrides the number of lines of a list in one response. */
   directoryLinesMax?: number;
-  /** As nodes were before they kept lists. */
+  /** Simulates a node from before directory lists. */
   isWithoutDirectory?: boolean;
-  /** No other node is in reach of the one that is asked. */
+  /** The node cannot reach any other node. */
   isAlone?: boolean;
-  /** As nodes were before there was a log. */
+  /** Simulates a node from before record logs. */
   isWithoutLog?: boolean;
-  /** Too few validators are in reach. */
+  /** Too few validators are reachable. */
   isStopped?: boolean;
-  /** Takes the transaction and says that it is committed. */
+  /** Drops a transaction but reports it as committed. */
   swallows?: boolean;
-  /** Another head than the newest. */
+  /** Returns another head than the newest. */
   head?(): { header: Uint8Array; certificate: Uint8Array };
-  /** Other changes of the members than those that were. */
+  /** Returns false membership changes. */
   changes?(): object[];
-  /** Other institutions, or other proposals that admitted them, than there are. */
+  /** Alters the list of institutions, or of the proposals that admitted them. */
   institutions?(found: Lists): Lists;
-  /** Blocks of one answer, if not few, so that a short chain needs several. */
+  /** The number of blocks in one response. The default is small, so that a short chain needs several. */
   chainBlocksMax?: number;
   stored?(cids: string[]): string[];
   answer?(bytes: Uint8Array, node: NodeKeys): Uint8Array;
-  /** The newest block as the proxies have it, while the node that is asked is further. */
+  /** The proxies' view of the ledger, when they lag behind the node that is asked. */
   behind?: LedgerView;
-  /** A proxy that the node does not wait for, in the first round of asking or in later ones. */
+  /** Whether a proxy is too late for the node in this round of requests. */
   isLate?(node: NodeKeys, round: number): boolean;
   ledger?(found: { block: Uint8Array; certificate: Uint8Array }): {
     block: Uint8Array;
@@ -155,7 +155,7 @@ export interface Tampering {
   };
 }
 
-/** What a JSON body of any route may hold. */
+/** The fields that the JSON body of any route may have. */
 export interface AnyRequestBody {
   lookup?: string;
   box?: string;
@@ -184,7 +184,7 @@ export interface AnyRequestBody {
   blinded?: string[];
 }
 
-/** The client passes its URLs as text. */
+/** The URL of a request. The client passes its URLs as strings. */
 export const fetchUrl = (input: string | URL | Request): string =>
   input instanceof Request ? input.url : input.toString();
 
@@ -193,7 +193,7 @@ export const jsonResponse = (value: unknown): Response => Response.json(value);
 export const refusalResponse = (status: number, code: string, facts: Record<string, string> = {}): Response =>
   Response.json({ error: { code, message: code, safe: 'x', action: 'x', facts } }, { status });
 
-/** The status of a node that is well, but for an alarm. */
+/** The status of a healthy node, with the network's fork alarm if there is one. */
 export function fakeStatus(
   network: {
     readonly chainId: Uint8Array;
@@ -227,7 +227,7 @@ export function fakeStatus(
   };
 }
 
-/** Changes of the members as the API gives them. */
+/** The membership changes in the API's format. */
 export function changesAnswer(changes: readonly SetChange[]): object[] {
   return changes.map(({ validators, ...head }) => ({
     ...headAnswer(head),

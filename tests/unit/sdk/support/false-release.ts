@@ -12,8 +12,8 @@ import type { Emergency, EmergencySharing } from '#consensus/ledger';
 import { decodeReleaseAnswer, encodeReleaseAnswer } from '#node/api';
 
 /**
- * The answer that a node would send which wants to mislead the doctor: signed, sealed and shaped like its honest one,
- * with another share in it.
+ * A release from a node that tries to mislead the doctor. It is signed, sealed and shaped like the honest
+ * one, but has a false part.
  */
 export function falseRelease(
   backend: Backend,

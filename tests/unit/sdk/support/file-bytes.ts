@@ -4,7 +4,7 @@ import type { FileSource } from '#client/sdk';
 /** Two parts and a bit. */
 export const TEST_FILE_BYTES = 2 * FILE_PART_BYTES + 1_000_000;
 
-/** Bytes that are different everywhere. */
+/** Deterministic pseudo-random bytes. */
 export function patternedBytes(seed: number, size = TEST_FILE_BYTES): Uint8Array {
   const words = new Uint32Array(Math.ceil(size / 4));
   let state = seed * 2_654_435_761;
@@ -15,7 +15,7 @@ export function patternedBytes(seed: number, size = TEST_FILE_BYTES): Uint8Array
   return new Uint8Array(words.buffer, 0, size);
 }
 
-/** A file that lies in memory. */
+/** An in-memory file. */
 export const memoryFileSource = (bytes: Uint8Array): FileSource => ({
   size: bytes.length,
   read: async (start, end) => bytes.slice(start, end),

@@ -13,8 +13,8 @@ import type { FakeNetwork } from './fake-network.ts';
 import { signReceipts } from './fake-responses.ts';
 
 /**
- * Anchors, for a patient, what the attacker saw of somebody's records: their nonces, and their headers or junk in their
- * place. Holders who sign anything vouch for it.
+ * Anchors the nonces that the attacker saw in somebody's records, with their headers or with junk, for a
+ * patient. Dishonest holders sign the receipts.
  */
 export function squatNonces(
   network: FakeNetwork,
@@ -47,8 +47,8 @@ export function squatNonces(
 }
 
 /**
- * Somebody who sees anchors on their way and puts their nonces and headers into a block first, for himself as the
- * patient; the first `times` of them.
+ * An attacker who sees pending anchors and commits their nonces and headers first, with himself as the
+ * patient. He does so for the first `times` anchors.
  */
 export function frontRunAnchors(network: FakeNetwork, attacker: PhrClient, times: number): { taken: number } {
   const seen = { taken: 0 };

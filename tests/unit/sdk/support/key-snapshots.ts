@@ -15,7 +15,7 @@ import { decodeTransaction, type AnchoredRecord } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { FakeNetwork } from './fake-network.ts';
 
-/** Places of a keyword's lane that somebody who has its key tries. */
+/** The number of tag positions that an attacker with a keyword's key tries in a lane. */
 const PLACES = 64;
 
 /** A record as every node has it. */
@@ -25,7 +25,7 @@ interface Anchored {
   readonly header: RecordHeader;
 }
 
-/** What was anchored above a height, out of the blocks: nobody has to be asked for it. */
+/** The records anchored above a height, read directly from the blocks. */
 export function anchoredSince(network: FakeNetwork, height: number): Anchored[] {
   return network.chain.slice(height).flatMap(({ block }) =>
     decodeBlock(block).transactions.flatMap((wire) => {
@@ -40,7 +40,7 @@ export function anchoredSince(network: FakeNetwork, height: number): Anchored[] 
   );
 }
 
-/** All that a client has keys of, as copies: what it is told later does not change them. */
+/** Copies all of a client's keys, so that later updates do not change them. */
 export function snapshotKeys({ backend, vault }: PhrClient, months: readonly string[]): Compartment[] {
   return vault.keyrings.flatMap(({ seeds }) =>
     seeds.flatMap(({ category, generation, seed }) =>
@@ -51,7 +51,7 @@ export function snapshotKeys({ backend, vault }: PhrClient, months: readonly str
   );
 }
 
-/** Which of the records somebody with these index keys finds, by a word that every record has. */
+/** The records that these index keys can find by a keyword, by default the one that every record has. */
 export function findableWith(
   compartments: readonly DelegateCompartment[],
   records: readonly Anchored[],
@@ -66,7 +66,7 @@ export function findableWith(
   });
 }
 
-/** Which of the records open with these keys, without a word to anybody. */
+/** The records that these keys can open offline. */
 export async function openableWith(
   network: FakeNetwork,
   compartments: readonly Compartment[],
@@ -82,7 +82,7 @@ export async function openableWith(
         open.push(one);
         break;
       } catch {
-        // Shut for this one.
+        // This compartment does not open it.
       }
     }
   }

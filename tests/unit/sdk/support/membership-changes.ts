@@ -84,7 +84,7 @@ export async function removeFirstNode(clinic: OnNetwork): Promise<void> {
 
 /** Every node's real resharer on the fake network's one chain. */
 export class FakeResharing {
-  /** What the ledger said against a transaction of a node. */
+  /** The ledger's refusals of the nodes' transactions. */
   readonly refusals: string[] = [];
   readonly #network: FakeNetwork;
   readonly #resharers = new Map<NodeKeys, Resharer>();
@@ -94,7 +94,7 @@ export class FakeResharing {
     this.#network = network;
   }
 
-  /** Turns of all nodes that are up, until nothing changes. */
+  /** Steps all running nodes until nothing changes. */
   async settle(isUp: (node: NodeKeys) => boolean = () => true): Promise<void> {
     for (let before = -1; before !== this.#sent;) {
       before = this.#sent;

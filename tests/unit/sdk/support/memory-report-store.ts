@@ -1,6 +1,6 @@
 import type { ReportStore } from '#client/sdk';
 
-/** Stands for a disk: it outlives the clients that are given it. */
+/** Simulates a disk: it outlives the clients that use it. */
 export function memoryReportStore(): ReportStore & { readonly boxes: Map<string, Uint8Array> } {
   const boxes = new Map<string, Uint8Array>();
   return {

@@ -21,7 +21,7 @@ beforeAll(async () => {
   ({ hits } = await maria.records.search({ patient, categories: ['laboratory'], keywords: '*' }));
 });
 
-/** What opening all of them asks the store. */
+/** Opens all the records, and returns the requests made to the store. */
 async function asked(): Promise<string[]> {
   const { maria, network } = clinic;
   const before = network.requests.length;
@@ -30,7 +30,7 @@ async function asked(): Promise<string[]> {
   return network.requests.slice(before).flatMap(({ path }) => (path.startsWith('/store') ? path : []));
 }
 
-it('many records are opened with two requests, and what a node keeps back is asked for by itself', async () => {
+it('opens many records with two requests, and fetches a block separately if the batch omits it', async () => {
   expect(await asked()).toEqual(['/store/read', '/store/read']);
   const { network } = clinic;
   const away = String(hits[3]?.header);
@@ -39,14 +39,14 @@ it('many records are opened with two requests, and what a node keeps back is ask
   delete network.tampering.isAtHand;
 });
 
-it('a block that is another one is noticed', async () => {
+it('detects a block that does not match its link', async () => {
   const { maria, network } = clinic;
   network.tampering.block = (bytes) => bytes.toReversed();
   expect(await failureCode(maria.records.openAll(hits))).toBe('proof-invalid');
   delete network.tampering.block;
 });
 
-it('a node of an earlier version gives one after the other, and is not asked again for more', async () => {
+it('fetches blocks one by one from an older node, and does not try a batch again', async () => {
   const { network } = clinic;
   network.tampering.isWithoutBatches = true;
   expect((await asked()).filter((path) => path !== '/store/read')).toHaveLength(2 * RECORDS);

@@ -13,7 +13,7 @@ import { until } from '../../../until.ts';
 const backend = await createNativeBackend();
 const network = new FakeNetwork(backend);
 
-/** A client of a node that answers as it is told. */
+/** A client of a node whose responses the test supplies. */
 const against = (respond: (url: string, init: RequestInit) => Promise<Response> | Response) =>
   createClient({
     baseUrl: 'http://node.test/',
@@ -35,8 +35,8 @@ const hanging = (_: string, init: RequestInit): Promise<Response> =>
     init.signal?.addEventListener('abort', () => reject(init.signal?.reason as Error));
   });
 
-describe('answers of a node', () => {
-  it('ends a call that hangs at its time limit, and at once when the caller wants it', async () => {
+describe('a client’s handling of responses', () => {
+  it('ends a hanging call at its timeout, and at once when the caller aborts', async () => {
     const client = against(hanging);
     expect(await codeOf(client.status({ timeoutMs: 5 }))).toBe('timed-out');
     const controller = new AbortController();
@@ -45,7 +45,7 @@ describe('answers of a node', () => {
     expect(await codeOf(call)).toBe('aborted');
   });
 
-  it('says when a node cannot be reached', async () => {
+  it('reports a node that cannot be reached', async () => {
     expect(await codeOf(against(() => Promise.reject(new TypeError('fetch failed'))).status())).toBe(
       'unreachable',
     );
@@ -60,7 +60,7 @@ describe('answers of a node', () => {
     expect(await codeOf(against(respond).status())).toBe('answer-malformed');
   });
 
-  it('reads no further than its bound, whatever the node sends', async () => {
+  it('stops reading at its size limit, whatever the node sends', async () => {
     let sent = 0;
     const endless = (): Response =>
       new Response(
@@ -75,13 +75,13 @@ describe('answers of a node', () => {
     expect(sent).toBeLessThan(40);
   });
 
-  it('passes on the words of a refusal', async () => {
+  it('passes on the details of a refusal', async () => {
     const error = { code: 'rate-limited', message: 'm', safe: 's', action: 'a' };
     const call = against(() => Response.json({ error }, { status: 429 })).status();
     await expect(call).rejects.toMatchObject({ code: 'refused', api: error, facts: { status: 429 } });
   });
 
-  it('waits for its turn at a node that says when, and not where nobody would', async () => {
+  it('retries after the delay that a rate limit names, unless the call must not wait', async () => {
     const request = { method: 'GET', path: '/blocks/x' } as const;
     const error = { code: 'rate-limited', message: 'm', safe: 's', action: 'a' };
     let refusals = 0;
@@ -105,8 +105,9 @@ describe('answers of a node', () => {
     expect(await codeOf(waiting)).toBe('aborted');
   });
 
-  it('sends once more what went into a connection that the node had ended', async () => {
-    // The node is a thread of its own: it ends its connections while this one is busy and hears nothing.
+  it('resends a request once if the node had closed its connection', async () => {
+    // The node runs in its own thread, so it can close connections while this thread is busy and does not
+    // notice.
     const ended = new Int32Array(new SharedArrayBuffer(8));
     const node = new Worker(
       `const { parentPort, workerData: ended } = require('node:worker_threads');
@@ -127,26 +128,26 @@ describe('answers of a node', () => {
       while (Atomics.load(ended, 0) < 3) Atomics.wait(ended, 1, 0, 1);
       return await ask();
     };
-    // Sometimes the end is heard of in time: what is shown here is that it need not be.
+    // The control: a plain fetch fails. It sometimes notices the close in time, so repeat until it does not.
     const plainly = () => fetch(`http://127.0.0.1:${port}`).then((answer) => answer.text());
     await until(() => expect(lose(plainly)).rejects.toThrow('fetch failed'));
     expect(await lose(ask)).toHaveLength(5);
   });
 
-  it('needs keys only for what keys are for', async () => {
+  it('fails with no-keys for calls that need keys', async () => {
     const client = network.client(undefined);
     expect(await codeOf(client.signIn())).toBe('no-keys');
     expect(await codeOf(client.people.myself())).toBe('no-keys');
   });
 
-  it('knows the genesis state before the first block', async () => {
+  it('reads the genesis state before the first block', async () => {
     const administrator = network.client(network.administrators[0]![0]!);
     const { height, header } = await administrator.read([new Uint8Array(32)]);
     expect({ height, header }).toEqual({ height: 0, header: null });
     expect((await administrator.people.myself())?.role).toBe('administrator');
   });
 
-  it('never takes a key that was not asked for as absent', async () => {
+  it('throws for a key that was not requested, instead of treating it as absent', async () => {
     const administrator = network.client(network.administrators[0]![0]!);
     const { get } = await administrator.read([new Uint8Array(32)]);
     expect(get(new Uint8Array(32))).toBeUndefined();
@@ -160,7 +161,7 @@ describe('proxy answers', () => {
   const answer = { access: id, node: id, index: 1, height: 5, items: [item] };
   const sign = (): Uint8Array => new Uint8Array(64);
 
-  it('come back as they went', () => {
+  it('round-trip through encoding', () => {
     expect(decodeProxyAnswer(encodeProxyAnswer(answer, sign))).toMatchObject(answer);
   });
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { isSecureOrigin } from '#client/sdk';
 import { phr } from '../../cli/run-phr.ts';
 
-describe('the way to a node', () => {
+describe('the connection to a node', () => {
   it.each([
     'https://phr.hospital.example',
     'https://192.0.2.7:7401',
@@ -12,7 +12,7 @@ describe('the way to a node', () => {
     'http://localhost:7401',
     'http://north.localhost:7401',
     'HTTP://LOCALHOST',
-  ])('is private to %s', (text) => {
+  ])('is secure for %s', (text) => {
     expect(isSecureOrigin(new URL(text))).toBe(true);
   });
 
@@ -28,11 +28,11 @@ describe('the way to a node', () => {
     'http://0.0.0.0:7401',
     'ftp://localhost',
     'ws://localhost',
-  ])('is not private to %s', (text) => {
+  ])('is not secure for %s', (text) => {
     expect(isSecureOrigin(new URL(text))).toBe(false);
   });
 
-  it('is refused by the command line before a key is read, when it leaves the machine in the clear', async () => {
+  it('is refused by the command line before a key is read if it would leave the machine unencrypted', async () => {
     const { code, err } = await phr(
       ['export', '--node', 'http://192.0.2.7:7401', '--genesis', 'none', '--out', 'none'],
       {

@@ -4,13 +4,13 @@ import { openClinic } from '../support/clinic.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
-/** 256 kbit/s, in bytes a millisecond. */
+/** 256 kbit/s, in bytes per millisecond. */
 const SLOW_LINE = 32;
 const PICTURE_BYTES = 3_900_000;
-/** What the server of every release gives to the receipt of one request. */
+/** The time that the server of every release allows for receiving one request. */
 const SERVER_MS = 60_000;
 
-it('a request has the time that its bytes take on a slow line', async () => {
+it('a request’s timeout allows for its size on a slow connection', async () => {
   const { network, maria } = await openClinic();
   const limits: number[] = [];
   const timeout = AbortSignal.timeout.bind(AbortSignal);
