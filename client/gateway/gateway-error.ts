@@ -4,7 +4,7 @@ export const GATEWAY_ERROR_CODES = [
   'forged',
   /** No enrolment of this gateway has this name, or it was withdrawn. */
   'source-unknown',
-  /** The message names another patient than the one whose lane its source writes to. */
+  /** The message names a different patient than its source's lane belongs to. */
   'other-patient',
   /** The source has exceeded its rate limit. The fact `retryMs` says when to retry. */
   'too-fast',
@@ -14,7 +14,7 @@ export const GATEWAY_ERROR_CODES = [
   'message-too-large',
   /** The message is not a valid list of readings. */
   'message-malformed',
-  /** A code that the gateway has no unit and bounds for. */
+  /** The gateway has no unit or bounds for the reading's code. */
   'code-unknown',
   /** The unit of a reading is not that of its code. */
   'unit-mismatch',

@@ -59,7 +59,7 @@ export interface GatewayInit {
   /** Time between segments while somebody views the patient, and while nobody does; see `FlushPolicy`. */
   readonly segmentMs?: number;
   readonly quietMs?: number;
-  /** How long after its end a day is compacted. */
+  /** The delay between the end of a day and its compaction. */
   readonly graceMs?: number;
   /** Only their limits apply, because a device sends LOINC codes and no flags. */
   readonly localCodes?: LocalCodes | undefined;
@@ -99,7 +99,7 @@ export interface GatewayStatus {
   readonly anchored: number;
   readonly queueBytes: number;
   readonly mqtt: 'off' | MqttState;
-  /** Code of the last failure to write or send; null when all is well. */
+  /** The code of the last failure to write or send; null if there is none. */
   readonly failure: string | null;
   readonly refusals: Readonly<Record<string, number>>;
   readonly timeMs: number;

@@ -9,7 +9,7 @@ const ARTEFACT_CHANCE = 0.003;
 const ARTEFACT_VALUES = [0, 999] as const;
 
 export interface SimulatedMessage {
-  /** When it is sent, after the start. */
+  /** The time at which it is sent, in milliseconds after the start. */
   readonly atMs: number;
   readonly readings: readonly DeviceReading[];
 }
@@ -23,7 +23,7 @@ export function* simulateSource(init: {
   readonly seed: number;
   readonly startMs: number;
   readonly seconds: number;
-  /** Readings a second, 1 to 100. */
+  /** Readings per second, 1 to 100. */
   readonly hz: number;
 }): Generator<SimulatedMessage> {
   const { seed, startMs, seconds, hz } = init;

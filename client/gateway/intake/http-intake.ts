@@ -24,7 +24,7 @@ const STATUS: Partial<Record<GatewayErrorCode, number>> = {
 
 export interface HttpIntakeInit {
   readonly router: IntakeRouter;
-  /** 0 for any. Other machines send through a proxy or a broker. */
+  /** 0 picks a free port. Other machines must send through a proxy or a broker. */
   readonly port: number;
 }
 

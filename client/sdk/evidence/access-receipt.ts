@@ -44,11 +44,12 @@ export interface VerifiedReceipt {
 }
 
 /**
- * The receipt of one access: request, certificate, path to the block's root, grant, record headers, and the signed
- * answers of at least as many proxies as the grant demands, in the order of their share indices.
- * @param honest answers whose conversions the caller has verified under `access`. They are not verified again if the proof
- * shows that very access.
- * @throws ClientError `proof-invalid` when what is given does not make a good receipt.
+ * Encodes the receipt of one access. It contains the request, its certificate and Merkle path, the grant, the
+ * record headers, and a threshold of signed proxy answers ordered by share index.
+ *
+ * @param honest answers whose conversions the caller has verified under `access`. They are not verified again
+ * if the proof is for that same access.
+ * @throws ClientError `proof-invalid` if the inputs do not make a valid receipt
  */
 export function encodeAccessReceipt(
   backend: Backend,

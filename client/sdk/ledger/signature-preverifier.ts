@@ -1,7 +1,7 @@
 import { toHex, type Backend } from '#crypto';
 import { goodSignatures, type SignatureCheck } from '#crypto/words';
 
-/** More than one answer of a log can have, so that none is forgotten before its head is verified. */
+/** More than one log response can contain, so that no signature is evicted before its head is verified. */
 const REMEMBERED_MAX = 65_536;
 
 /**

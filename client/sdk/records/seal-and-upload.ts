@@ -165,7 +165,7 @@ interface SealedUpload {
   readonly taken: readonly { name: string; n: number }[];
 }
 
-/** Seals records on this side, stores them, collects receipts and anchors them, in batches. */
+/** Seals records on the client, stores them, collects receipts and anchors them, in batches. */
 export class Uploader {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;

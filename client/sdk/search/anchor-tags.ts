@@ -27,7 +27,7 @@ interface Lane {
 export class AnchorTagCache {
   readonly #lanes = new Map<string, Lane>();
 
-  /** The record of this writer that has the tag. */
+  /** The id of this writer's record that has the tag. */
   find(writer: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
     const lane = this.#lanes.get(toHex(writer));
     return lane?.ids.get(lane.tags.find(wordsOf(tag), 0));

@@ -129,7 +129,7 @@ export class LaneLog {
     this.#length = from;
   }
 
-  /** The first provisional record; null when there is none. */
+  /** The sequence of the first provisional record, or null if there is none. */
   get provisionalFrom(): number | null {
     return this.#provisional.from;
   }

@@ -13,7 +13,7 @@ import { collectShares, type CollectedShares } from './collect-shares.ts';
 /** The conversions of one access. For a false answer, `lie` is the index of its first false item. */
 export type ProxyAnswers = CollectedShares<SignedProxyAnswer, SignedProxyAnswer & { readonly lie: number }>;
 
-/** Asks the proxies of a grant to convert what a committed access names; every proof is checked. */
+/** Asks a grant's proxies to convert the records of a committed access, and checks every proof. */
 export async function collectProxyAnswers(
   connection: Connection,
   access: ConvertedAccess,

@@ -129,9 +129,10 @@ async function mayRenewDeposit(
 }
 
 /**
- * Writes the emergency records of former generations anew into the newest, which is the one that a deposit opens.
+ * Rewrites the emergency records of former generations into the newest, which is the one that a deposit
+ * opens.
  *
- * @returns how many records moved
+ * @returns the number of records moved
  */
 export async function moveToNewestGeneration(
   { keyrings, records, uploader }: EmergencyDependencies,
