@@ -287,7 +287,9 @@ describe('guessing', () => {
     expect(await failureCode(administrators[0]!.identities.check(applicant, PIA))).toBe('forbidden');
     await administrators[1]!.people.approve(applicant);
     await administrators[1]!.people.suspend(applicant);
-    expect(await failureCode(administrators[1]!.identities.check(applicant, PIA))).toBe('forbidden');
+    // Her home can still correct her details.
+    expect((await administrators[1]!.identities.check(applicant, PIA)).identifiers).not.toEqual([]);
+    expect(await failureCode(administrators[0]!.identities.check(applicant, PIA))).toBe('forbidden');
   });
 });
 
