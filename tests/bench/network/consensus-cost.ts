@@ -36,6 +36,13 @@ async function send(senders: readonly TransactionSender[], count: number): Promi
   );
 }
 
+async function cleanUp(): Promise<void> {
+  if (readDevnetState(folder) !== undefined) await stopNodes(folder);
+  rmSync(folder, { recursive: true, force: true });
+}
+
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => void cleanUp().finally(() => process.exit(1)));
 try {
   using sampler = new UnitSampler();
   await startDevnet(folder, plan, {
@@ -57,7 +64,6 @@ try {
     console.log(`${nodes} nodes, ${senders} sending: ${units.join(', ')} units a transaction`);
   }
 } finally {
-  if (readDevnetState(folder) !== undefined) await stopNodes(folder);
-  rmSync(folder, { recursive: true, force: true });
+  await cleanUp();
 }
 process.exit();
