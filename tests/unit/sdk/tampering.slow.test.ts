@@ -116,7 +116,7 @@ describe('a node that lies', () => {
 
   it.each([
     ['too few validators', 2, 0],
-    ['one short of a quorum beside a stranger', 2, 1],
+    ['a stranger’s signature to complete the quorum', 2, 1],
   ])('cannot certify a state of its own with %s', async (_, honest, strangers) => {
     const { network, maria } = clinic;
     const forgedState = network.state.with([[stateKeys.writers(maria.keys.id), null]]);
@@ -212,7 +212,7 @@ describe('a node that lies', () => {
 
   it.each([
     ['of the same session', true],
-    ['of a session before', false],
+    ['of an earlier session', false],
   ])('cannot commit something %s that it withheld in place of a later transaction', async (_what, isSame) => {
     const { network, maria, bob } = await openClinic();
     const [what, untilMs] = [{ categories: ['vital-signs'], months: [NOVEMBER] }, network.timeMs + 3_600_000];

@@ -236,7 +236,7 @@ describe('a receipt', () => {
     it.each([
       ['a wrong point', lie],
       ['another capsule', (item: ProxyAnswerItem) => ({ ...item, E: item.point })],
-      ['a proof that is none', (item: ProxyAnswerItem) => ({ ...item, proof: new Uint8Array(64) })],
+      ['an invalid proof', (item: ProxyAnswerItem) => ({ ...item, proof: new Uint8Array(64) })],
     ])('keeps evidence of %s, which is rejected if a bit is flipped', async (_, change) => {
       const { network, bob } = clinic;
       tell(1, change);

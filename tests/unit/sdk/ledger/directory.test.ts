@@ -76,8 +76,8 @@ describe('the directory', () => {
 
   it.each<[string, (answer: DirectoryResult) => DirectoryResult]>([
     ['leaves out the newest line', (answer) => first(answer, ({ lines }) => void lines.pop())],
-    ['leaves out one between', (answer) => first(answer, ({ lines }) => void lines.splice(1, 1))],
-    ['turns two around', (answer) => first(answer, ({ lines }) => void lines.reverse())],
+    ['leaves out a line in the middle', (answer) => first(answer, ({ lines }) => void lines.splice(1, 1))],
+    ['swaps two lines', (answer) => first(answer, ({ lines }) => void lines.reverse())],
     [
       'says that a list has no lines',
       ({ ends, lists }) => ({ ...(ends && { ends }), lists: lists.map((list) => ({ ...list, lines: [] })) }),

@@ -103,7 +103,7 @@ describe('evidence of two certificates signed by an institution that joined late
         throw new Error('away');
       },
     ],
-    ['proves another', () => names(clinic.network.nodes[1]!.id)],
+    ['proves another institution', () => names(clinic.network.nodes[1]!.id)],
     ['proves nothing', (honest: StateEvidence) => ({ ...honest, proof: honest.proof.slice(1) })],
   ])('identifies the institution by id when the node %s', async (_, shown) => {
     expect(signedByFifth(await keptWhen(shown))).toBe(toHex(fifth.id));

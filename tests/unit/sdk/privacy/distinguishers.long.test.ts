@@ -150,7 +150,7 @@ describe('the subject of a new record', () => {
 
   it.each([
     {
-      who: 'a doctor whom the hospital sent away',
+      who: 'a doctor whose assignment the hospital ended',
       having: ofDoctor,
       end: ({ administrators, maria, alice }: Clinic) =>
         administrators[0]?.care.endAssignment(maria.keys.id, alice.keys.id),

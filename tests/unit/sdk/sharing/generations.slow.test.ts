@@ -84,11 +84,11 @@ const ENDS: Record<string, End> = {
       await doctor.guardians.cover({ patient: maria.keys.id, doctors: [dana.keys.id], untilMs });
     },
   },
-  'cover was given back by who covered': {
+  'the covering doctor ended the cover': {
     begin: covering,
     end: ({ maria }, who) => who.guardians.endCover(maria.keys.id, who.keys.id),
   },
-  'who named the cover is in charge no more': {
+  'the doctor who named the cover is no longer in charge': {
     begin: covering,
     end: ({ administrators, maria, alice: doctor }) =>
       administrators[0]!.care.endAssignment(maria.keys.id, doctor.keys.id),

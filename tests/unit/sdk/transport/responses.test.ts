@@ -54,7 +54,7 @@ describe('a client’s handling of responses', () => {
   it.each([
     ['no JSON', () => new Response('<html>')],
     ['another shape', () => Response.json({ node: 1 })],
-    ['an error that is none of ours', () => new Response('another server', { status: 500 })],
+    ['an error in another format', () => new Response('another server', { status: 500 })],
     ['bytes that are not UTF-8', () => new Response(new Uint8Array([0xff, 0xfe]))],
   ])('refuses %s', async (_, respond) => {
     expect(await codeOf(against(respond).status())).toBe('answer-malformed');
