@@ -74,7 +74,6 @@ async function untilAllReady(): Promise<void> {
 /** A command's exit code and output, on one line. */
 async function run(name: NodeName, ...words: string[]): Promise<string> {
   const { code, out, err } = await disaster.operate(name, ...words);
-  if (process.env['SHOW']) process.stderr.write(`${name}$ phr ${words.join(' ')} -> ${code}\n${out}${err}\n`);
   return `exit ${code} ${out}${err}`.replaceAll(/\s+/g, ' ');
 }
 

@@ -356,7 +356,7 @@ every encrypted block. An intact backup that lacks records of the network gets a
         '--yes': "confirm that the node's data is to be replaced",
         '--anyway': 'restore the rest even if records, accounts or blocks of the backup are lost',
         '--height <block>':
-          'restore the chain only up to this block, such as the last one before a block dated in the future',
+          'restore the chain only up to this block, such as the last one before a block dated in the future, and set the vote journal aside',
         '--own-accounts':
           'confirm that this node made a backup whose manifest is lost, so that its accounts are restored too',
         ...JSON_OPTION,

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { toHex } from '#crypto';
 import { chainIdOf } from '#consensus/ledger';
 import { dataLayout } from '#node/config';
@@ -60,7 +60,8 @@ interface RestoreOptions extends Partial<StageOptions> {
 
 /**
  * Copies whatever verifies into the data directory, which the caller has locked. What was there is set aside, unless the backup
- * has nothing to replace it. The journal stays, so that no vote is forgotten. If a finding is `failed`, nothing was changed.
+ * has nothing to replace it. The journal stays, so that no vote is forgotten, unless `heightMax` gives up later blocks. If a
+ * finding is `failed`, nothing was changed.
  * @returns also the height of the restored ledger, which is 0 if the backup has no usable one
  */
 export async function restoreBackup(
@@ -92,7 +93,10 @@ export async function restoreBackup(
     const parts = PARTS.filter(
       (part) => existsSync(join(place, part)) && (withAccounts || part !== ACCOUNTS),
     );
-    aside = swapIntoPlace(place, dataDir, parts);
+    // The journal holds the node's votes for the blocks that are given up, and the members would decide them again.
+    // Without it, the node stays silent until a restart by agreement.
+    const dropped = heightMax === undefined ? [] : [basename(dataLayout(dataDir).journal)];
+    aside = swapIntoPlace(place, dataDir, parts, dropped);
   }
   rmSync(place, { recursive: true, force: true });
   return { findings, aside, height };
@@ -173,8 +177,13 @@ function createWorkDirectory(directory: string, name: string): string {
 }
 
 /** Returns the folder that holds what was there before. */
-function swapIntoPlace(place: string, dataDir: string, parts: readonly string[]): string | null {
-  const there = parts.filter((part) => existsSync(join(dataDir, part))).toReversed();
+function swapIntoPlace(
+  place: string,
+  dataDir: string,
+  parts: readonly string[],
+  dropped: readonly string[],
+): string | null {
+  const there = [...parts, ...dropped].filter((part) => existsSync(join(dataDir, part))).toReversed();
   const aside = there.length === 0 ? null : createSetAsideFolder(dataDir, 'before-restore', Date.now());
   if (aside !== null) {
     for (const part of there) renameSync(join(dataDir, part), join(aside, part));
