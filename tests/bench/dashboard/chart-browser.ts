@@ -16,7 +16,7 @@ import { launchChromium } from '../../e2e/dashboard/support/chromium.ts';
 import { navigateInApp } from '../../e2e/dashboard/support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, signInToHome } from '../../e2e/dashboard/support/journey-steps.ts';
 import { uiText } from '../../e2e/dashboard/support/ui-text.ts';
-import { ALLERGEN } from '../../unit/sdk/scale/realistic-world.ts';
+import { ALLERGEN, FAMILY_NAME } from '../../unit/sdk/scale/realistic-world.ts';
 import { UnitSampler } from '../jobs/unit-sampler.ts';
 import { startWardDevnet } from './ward-devnet.ts';
 
@@ -82,11 +82,12 @@ async function waitForQuiet(): Promise<void> {
   throw new Error('the page keeps sending requests');
 }
 
-async function measure(job: string, run: () => Promise<unknown>): Promise<void> {
+async function measure(job: string, run: () => Promise<unknown>, backgroundMs = 0): Promise<void> {
   await waitForQuiet();
   const before = await readCounters();
   await run();
   const seconds = (Date.now() - before.atMs) / 1000;
+  await sleep(backgroundMs);
   await waitForQuiet();
   const after = await readCounters();
   const unitMs = sampler.between(before.atMs, after.atMs);
@@ -109,7 +110,7 @@ const press = (key: Parameters<typeof uiText>[0]): Promise<void> =>
 
 async function signIn(): Promise<void> {
   await signInToHome(page, 'doctor', 'doctor');
-  await sleep(AFTER_SIGN_IN_MS);
+  await waitForTexts(FAMILY_NAME.toUpperCase());
 }
 
 async function openChart(): Promise<void> {
@@ -119,10 +120,12 @@ async function openChart(): Promise<void> {
 
 console.log('| job | kB | units | seconds | load |');
 console.log('| --- | --- | --- | --- | --- |');
-await signIn();
-await measure('first screen on a new device', openChart);
-await signIn();
-await measure('first screen after signing in again', openChart);
+// The renderer's process must exist before its time is read.
+await page.goto('/');
+await measure('sign in on a new device, to the first home page ever', signIn, AFTER_SIGN_IN_MS);
+await measure('then the first screen of the chart', openChart);
+await measure('sign in again, to the home page', signIn, AFTER_SIGN_IN_MS);
+await measure('then the first screen of the chart', openChart);
 
 await navigateInApp(page, `/doctor/patients/${patient}/note`);
 await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Review');
