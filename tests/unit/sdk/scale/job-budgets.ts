@@ -27,8 +27,8 @@ export const WARD_BUDGETS: JobBudgets = {
 
 // prettier-ignore
 export const PRACTICE_BUDGETS: JobBudgets = {
-  'home page, first ever':                 [[110, 1_400], [2_200, 84_000]],
-  'home page the next day':                [[55, 330],    [80, 1_800]],
+  'home page, first ever':                 [[110, 1_400], [900, 75_000]],
+  'home page the next day':                [[55, 330],    [80, 1_200]],
   'home page after a lock':                [[30, 100],    [35, 250]],
   'key check after a sign-in':             [[75, 350],    [75, 440]],
   'an open page after an unrelated block': [[2, 7],       [2, 10]],
