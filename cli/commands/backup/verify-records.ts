@@ -39,8 +39,10 @@ export async function verifyRecords(
     `${count} encrypted blocks, ${bytes} bytes`,
     ...(gone > 0 ? [`${gone} more were written`] : []),
     ...(damaged.size > 0 ? [`damaged or missing: ${listOf([...damaged], damaged.size)}`] : []),
-    coverage ? describeCoverage(coverage.missing) : 'without a ledger, it is unknown which records it lacks',
-    ...(coverage?.ids.length ? [`it lacks ${listOf(coverage.ids, countMissing(coverage.missing))}`] : []),
+    coverageText(coverage, isDamaged),
+    ...(hasLost && coverage?.ids.length
+      ? [`it lacks ${listOf(coverage.ids, countMissing(coverage.missing))}`]
+      : []),
   ].join('; ');
   const facts = {
     part: 'records' as const,
@@ -49,6 +51,13 @@ export async function verifyRecords(
   };
   if (hasLost || isDamaged) return { ...facts, state: 'failed', restore: hasLost ? 'omits' : 'repairs' };
   return { ...facts, state: coverage && countMissing(coverage.missing) === 0 ? 'ok' : 'warning' };
+}
+
+function coverageText(coverage: Coverage | undefined, isDamaged: boolean): string {
+  if (coverage === undefined) return 'without a ledger, it is unknown which records it lacks';
+  if (isDamaged && countMissing(coverage.missing) === 0)
+    return 'the usable part of its ledger needs nothing that is lost';
+  return describeCoverage(coverage.missing);
 }
 
 /** Whether the backup lacks more than it did when it was written. */

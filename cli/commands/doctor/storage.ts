@@ -13,8 +13,7 @@ export function diagnoseStorage(config: Config, hasKey: boolean): Diagnostic[] {
   return [
     ...damageDiagnostics(config),
     ...setAsideDiagnostics(config),
-    ...failedBackupDiagnostics(config),
-    backupDiagnostic(config),
+    ...backupDiagnostics(config),
     ...(hasKey ? [keyBackupDiagnostic(config)] : []),
   ];
 }
@@ -49,6 +48,13 @@ function failedBackupDiagnostics({ dataDir }: Config): Diagnostic[] {
       ? `Check its disk. The next update repairs it; "phr backup follow --once --backup ${directory}" makes one now, or says why it cannot.`
       : 'Check its disk, and make a new backup with "phr backup rotate" or "phr backup create".',
   }));
+}
+
+function backupDiagnostics(config: Config): Diagnostic[] {
+  const failed = failedBackupDiagnostics(config);
+  return failed.length > 0 && !readContinuousBackup(config.dataDir)?.error
+    ? failed
+    : [...failed, backupDiagnostic(config)];
 }
 
 function backupDiagnostic({ dataDir }: Config): Diagnostic {
