@@ -99,8 +99,9 @@ class RunningNode implements PhrNode {
   readonly #monitor: HealthMonitor;
   readonly #ledgerScrub: LedgerScrub;
   readonly #setAside: SetAsideRemover;
-  /** Whether this disk may lack accounts that the other members have. */
-  readonly #mayLackAccounts: boolean;
+  /** Whether the disk is new, restored or repaired, so that it may lack blocks and accounts that the other members have. */
+  readonly #isDiskIncomplete: boolean;
+  #hasCaughtUp = false;
   readonly #events = new NodeEventBus();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
@@ -130,7 +131,7 @@ class RunningNode implements PhrNode {
       status: () => this.#status(),
       hasAskedForAccounts: () => parts.peerBackup.isSettled,
     });
-    this.#mayLackAccounts = disk.lost.length + this.#setAside.count > 0 || parts.application.height === 0;
+    this.#isDiskIncomplete = disk.lost.length + this.#setAside.count > 0 || parts.application.height === 0;
     this.#startedAtMs = context.clock.now();
     this.#emitStatusSoon = throttle(context.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
     this.#followChain = throttle(context.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
@@ -374,6 +375,15 @@ class RunningNode implements PhrNode {
     this.#cancelStatus = this.#context.clock.setTimeout(() => this.#emitStatus(), STATUS_MS);
   }
 
+  /** Until a quorum has named its heights, a node cannot tell a lost ledger from a young network. */
+  #mayBeBehind(): boolean {
+    if (!this.#isDiskIncomplete || this.#hasCaughtUp) return false;
+    const { application, driver, roster } = this.#parts;
+    const reached = driver.status().lastSeen.filter(({ height }) => height <= application.height);
+    this.#hasCaughtUp = reached.length + 1 >= quorum(roster.members().length);
+    return !this.#hasCaughtUp;
+  }
+
   #status(): NodeStatus {
     const { application, attachments, repair, driver, evidence, network, roster, versions } = this.#parts;
     const { snapshotSync, backfill, peerBackup } = this.#parts;
@@ -404,7 +414,8 @@ class RunningNode implements PhrNode {
       refusalOf: (node) => this.#parts.holderProbe.refusalOf(node),
       health: { ...this.#monitor.health, ...this.#parts.offloader.status },
       hasAccounts: peerBackup.hasRestored,
-      isFetchingAccounts: this.#mayLackAccounts && !peerBackup.isSettled && application.height > 0,
+      isFetchingAccounts: this.#isDiskIncomplete && !peerBackup.isSettled && application.height > 0,
+      mayBeBehind: this.#mayBeBehind(),
       setAside: this.#setAside.count,
       joining: snapshotSync.progress ?? backfill.progress,
     });

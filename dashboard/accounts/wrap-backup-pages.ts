@@ -12,7 +12,7 @@ import {
 } from '#crypto';
 import { HARDENED_WRAPS_MAX } from '#node/api';
 import { UNVERIFIED_ADDRESS, type PeerBackupSource } from '#node/services';
-import { blob, inTransaction } from '../sqlite.ts';
+import { blob, inTransaction, truncateLog } from '../sqlite.ts';
 import type { VerifiedSelect } from './verified-select.ts';
 
 const PAGE_BYTES_MAX = 7 * 1024 * 1024;
@@ -129,6 +129,8 @@ export class WrapBackupPages implements PeerBackupSource {
       // The others have to have that as well.
       if (isYounger !== undefined || this.#hasUnsentAddress(page)) this.changed(Uint8Array.of(page));
     });
+    // As after every change of a wrap: the log keeps no removed box, and never the only copy of a new one.
+    truncateLog(database);
   }
 
   /** Pages that nobody keeps yet begin here: those of an earlier release, and what was changed meanwhile. */

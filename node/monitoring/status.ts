@@ -43,6 +43,8 @@ export interface NodeStatusInit {
   /** How many folders a restore or a repair has set aside. */
   setAside?: number;
   isFetchingAccounts?: boolean;
+  /** The node may have lost blocks, and has yet to hear how far the others are. */
+  mayBeBehind?: boolean;
   health?: Pick<NodeStatus, 'disk' | 'backup' | 'bucket' | 'isErasureLate' | 'storageFault'>;
   clockJump?: ClockJump | undefined;
   /** Transactions have been waiting for a block for too long. */
@@ -168,7 +170,7 @@ function futureBlockOf({ head, nowMs, lastGoodHeight }: NodeStatusInit): NodeSta
 }
 
 function conditionOf(
-  { consensus: { syncing, recalls, sinceCommitMs }, joining, isStalled }: NodeStatusInit,
+  { consensus: { syncing, recalls, sinceCommitMs }, joining, isStalled, mayBeBehind }: NodeStatusInit,
   isOutdated: boolean,
   canDecide: boolean,
 ): NodeStatus['condition'] {
@@ -179,7 +181,7 @@ function conditionOf(
   if (!canDecide || isStalled === true || sinceCommitMs > BLOCK_OVERDUE_MS) return 'stopped';
   // Until this node votes again, the network tolerates one fault fewer, so operators must not see it as
   // working.
-  return recalls ? 'syncing' : 'working';
+  return recalls || mayBeBehind === true ? 'syncing' : 'working';
 }
 
 /** Whether a part that was missing at start-up has been restored. */
