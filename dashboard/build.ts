@@ -246,7 +246,9 @@ function sortedByName<T>(map: Readonly<Record<string, T>>): Record<string, T> {
 /** The routes import their pages when they are opened, so that Node can read them without the pages. */
 async function writeRoutes(outDir: string): Promise<void> {
   const { ALL_ROUTES } = await import('./app/router/all-routes.ts');
-  writeFileSync(join(outDir, 'routes.json'), JSON.stringify(ALL_ROUTES.map(({ path }) => path)));
+  const { REDIRECTS } = await import('./app/router/redirects.ts');
+  const paths = [...ALL_ROUTES, ...REDIRECTS].map(({ path }) => path);
+  writeFileSync(join(outDir, 'routes.json'), JSON.stringify(paths));
 }
 
 function compress(outDir: string): void {

@@ -1,4 +1,8 @@
 import { signal } from '@preact/signals';
+import { redirectTarget } from './match.ts';
+import { REDIRECTS } from './redirects.ts';
+
+followRedirect();
 
 /** Where the person is: path without the query. */
 export const currentPath = signal(location.pathname);
@@ -16,7 +20,13 @@ export function navigate(to: string, how: 'push' | 'replace' = 'push'): void {
   follow();
 }
 
+function followRedirect(): void {
+  const target = redirectTarget(location.pathname, location.search, REDIRECTS);
+  if (target !== undefined) history.replaceState(null, '', target);
+}
+
 function follow(): void {
+  followRedirect();
   currentPath.value = location.pathname;
   currentQuery.value = location.search;
 }

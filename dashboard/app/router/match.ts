@@ -1,4 +1,4 @@
-import type { PageRoute } from './route.ts';
+import type { PageRoute, Redirect } from './route.ts';
 
 export interface RouteMatch {
   route: PageRoute;
@@ -10,6 +10,23 @@ export function matchRoute(path: string, routes: readonly PageRoute[]): RouteMat
   for (const route of routes) {
     const parameters = parametersOf(path, route.path);
     if (parameters !== undefined) return { route, parameters };
+  }
+  return undefined;
+}
+
+/** Where an old address leads, keeping its query; undefined if it is not redirected. */
+export function redirectTarget(
+  path: string,
+  query: string,
+  redirects: readonly Redirect[],
+): string | undefined {
+  for (const { path: pattern, to } of redirects) {
+    const parameters = parametersOf(path, pattern);
+    if (parameters === undefined) continue;
+    const target = to.replaceAll(/:([a-z]+)/gi, (_, name: string) =>
+      encodeURIComponent(parameters[name] ?? ''),
+    );
+    return query === '' ? target : `${target}${target.includes('?') ? '&' : '?'}${query.slice(1)}`;
   }
   return undefined;
 }

@@ -27,3 +27,10 @@ export const routeFactory =
     title,
     page,
   });
+
+/** The address of a page that no longer exists, and where its bookmarks lead. */
+export interface Redirect {
+  path: string;
+  /** May use the `:name` parameters of `path`, also in a query. */
+  to: string;
+}

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../../../dashboard/app/router/all-routes.ts';
-import { matchRoute } from '../../../../dashboard/app/router/match.ts';
+import { matchRoute, redirectTarget } from '../../../../dashboard/app/router/match.ts';
 import { menuOf, sectionOf } from '../../../../dashboard/app/router/menu.ts';
+import { REDIRECTS } from '../../../../dashboard/app/router/redirects.ts';
 
 describe.each(['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const)(
   'the menu of a %s',
@@ -45,5 +46,22 @@ describe('the routes', () => {
     for (const path of ['/patient/records/', '/patient/records/%E0', '//', '/patient/', '', '/Patient']) {
       expect(matchRoute(path, routes), path).toBeUndefined();
     }
+  });
+});
+
+describe('old addresses', () => {
+  it('keep their parameters and their query', () => {
+    const redirects = [{ path: '/a/:patient/:kind', to: '/b/:patient?form=:kind' }];
+    expect(redirectTarget('/a/1/x%26y', '?record=2', redirects)).toBe('/b/1?form=x%26y&record=2');
+    expect(redirectTarget('/a/1', '', redirects)).toBeUndefined();
+  });
+
+  it('lead to a page in one step, and hide none', () => {
+    for (const { path } of REDIRECTS) {
+      const [target] = redirectTarget(path.replaceAll(/:[a-z]+/gi, 'x1'), '', REDIRECTS).split(/[?#]/);
+      expect(matchRoute(target, ALL_ROUTES), path).toBeDefined();
+    }
+    for (const { path } of ALL_ROUTES)
+      expect(redirectTarget(path.replaceAll(/:[a-z]+/gi, 'x1'), '', REDIRECTS), path).toBeUndefined();
   });
 });
