@@ -1,5 +1,4 @@
 import { ClientError, updateOwner, type PhrClient } from '#client/sdk';
-import { checkPatientKeys } from '../care/key-check.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The pages that somebody waits for come first. */
@@ -19,7 +18,10 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
     if (['doctor', 'staff'].includes(person.role) && person.state === 'active') await renewTeamKeys(client);
     const isHolder = person.role === 'patient' || person.role === 'doctor';
     if (isHolder && person.state === 'active') await renewKeys(client, isHere);
-    if (person.role === 'doctor' && person.state === 'active') await checkPatientKeys(client, isHere);
+    if (person.role === 'doctor' && person.state === 'active') {
+      const { checkPatientKeys } = await import('../care/key-check.ts');
+      await checkPatientKeys(client, isHere);
+    }
     if (person.role === 'patient' && person.state === 'active' && isHere()) await copyCorrection(client);
   };
   setTimeout(() => void renew().catch(() => undefined), AFTER_MS);

@@ -7,7 +7,6 @@ import { loadOwnLimits } from '../record/display-context.ts';
 import { requireReadAccess, requireWriteAccess, type ChartRef } from '../record/resolve-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { alertView, type AlertView } from './alert-view.ts';
-import { getWorklist } from './worklist.ts';
 
 /** The patient sees for this long who acknowledged a value. */
 const SEEN_SHOWN_MS = 3 * 24 * 3_600_000;
@@ -105,7 +104,8 @@ async function getLimits(context: WorkerContext, input: { patient: string }): Pr
 
 /** Urgent values: the doctor's worklist, what the patient sees of them, and her limits. */
 export const alertCalls = {
-  'alerts.worklist': getWorklist,
+  // Loaded on demand, because patients have no worklist.
+  'alerts.worklist': async (context: WorkerContext) => (await import('./worklist.ts')).getWorklist(context),
   'alerts.acknowledge': async (context: WorkerContext, input: { patient: string; records: string[] }) => {
     const { client, options } = callerOf(context);
     await client.alerts.acknowledge(parseHexId(input.patient), input.records.map(parseHexId), options);

@@ -39,6 +39,7 @@ describe('the first load', () => {
     'dashboard/app/i18n/pseudo-locale.ts',
     'dashboard/app/i18n/catalogue-en-staff.ts',
     'dashboard/app/worker/staff-calls.ts',
+    'dashboard/app/worker/alerts/worklist.ts',
     'consensus/ledger/execute.ts',
     'client/sdk/chart/export/export.ts',
     'client/sdk/checkpoint/upkeep.ts',
