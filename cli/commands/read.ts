@@ -89,7 +89,15 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
       );
       io.out(
         isJson
-          ? jsonLine({ file: name, ...Object.fromEntries(lines) })
+          ? jsonLine({
+              file: name,
+              ...Object.fromEntries(
+                lines.map(([view, texts]) => [
+                  view,
+                  view === 'list' ? texts.map((text) => text.trimStart()) : texts,
+                ]),
+              ),
+            })
           : textOf(name, lines, i, records.length),
       );
       warnAboutOtherPatients(name, context, io);

@@ -67,6 +67,8 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'GET /advice': 'pseudonyms',
   'POST /advice': 'nothing',
   'POST /advice/read': 'sealed',
+  'POST /arrivals': 'nothing',
+  'POST /arrivals/read': 'sealed',
   'GET /mail': 'nothing',
   'POST /mail': 'nothing',
   'POST /mail/confirmation': 'nothing',
