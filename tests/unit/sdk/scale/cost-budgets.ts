@@ -243,7 +243,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
     administrator.settings auditor.refusals auditor.emergency-searches administrator.untagged
     record.pending-lines doctor.shared-opened contact.advice patient.last-import
-    restart.* lost desk.kept desk.forget desk.mark-seen team.acknowledge-card`,
+    restart.* lost desk.arrivals desk.kept desk.forget desk.mark-seen team.acknowledge-card`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file
     desk.duplicates desk.compare administrator.finish-check`,
@@ -259,12 +259,12 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
   'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer team.name-cover team.end-cover
     team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
-    desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
+    desk.admit-arrival desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
   'copies a whole record, which is what it is for': 'desk.copy',
   'opens the details of every patient who is missing from a roster': 'team.fill-roster',
   'makes the calls of team.mine, team.add-member and team.roster': 'team',
   'opens every record that may be a copy of one entry': 'patient.erase',
-  'reads no ledger': 'setup keys init genesis config codes explain completion doctor dashboard',
+  'reads no ledger': 'setup keys init genesis config codes explain completion doctor dashboard clock',
   'works through a FHIR server, which the aged network does not have': 'hl7 pull',
   'runs until it is stopped': 'start gateway fhir devnet',
 };
