@@ -5,7 +5,7 @@ import { readClientSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
 import { HEAP_FLAGS } from './heap-flags.ts';
 
-/** Earlier versions can corrupt a database that one thread writes while another checkpoints it (storage/checkpoints.ts). */
+/** Earlier versions can corrupt a database that one thread writes while another checkpoints it (storage/sqlite/checkpoints.ts). */
 const SQLITE_VERSION_MIN = '3.51.3';
 
 /** The composition root: the one place that knows every package. Loaded by `phr start` alone. */

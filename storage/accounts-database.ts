@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { asDatabaseDamage, DamageError } from './damage.ts';
-import { openReadOnly, type ReadOptions } from './read-only-database.ts';
-import type { Row } from './row-checksum.ts';
+import { openReadOnly, type ReadOptions } from './sqlite/read-only-database.ts';
+import type { Row } from './sqlite/row-checksum.ts';
 import { StorageError } from './storage-error.ts';
 import {
   createRowVerifier,
@@ -13,7 +13,7 @@ import {
   RowDamage,
   tablesOf,
   verifyChecksums,
-} from './table-checksums.ts';
+} from './sqlite/table-checksums.ts';
 
 /** Every release has written this version. Later ones have added only what earlier ones can ignore. */
 const SCHEMA_VERSION = 1;

@@ -2,7 +2,7 @@ import { nodesOf, type Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
 import { LedgerState } from './ledger-state.ts';
 import { Overlay } from './overlay.ts';
-import { firstAdministrator, putPerson } from './rules/person.ts';
+import { firstAdministrator, putPerson } from './rules/people/person.ts';
 import { append } from './rules/rule.ts';
 import { CONSORTIUM, readPerson, STATE } from './schema/index.ts';
 

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
-import type { Range } from '../pack-format.ts';
-import type { RemotePacks } from '../remote-packs.ts';
+import type { Range } from '../blocks/pack-format.ts';
+import type { RemotePacks } from '../blocks/remote-packs.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { BucketError, isAbsence, isTransient, S3Client, type S3Options } from './s3-client.ts';
 

@@ -1,4 +1,4 @@
-import type { Range } from '../pack-format.ts';
+import type { Range } from '../blocks/pack-format.ts';
 
 /** Fetched on both sides of a lone read: enough for the other block of a typical record. */
 const MARGIN_BYTES = 8 * 1024;

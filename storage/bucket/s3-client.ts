@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { AwsV4Signer } from 'aws4fetch';
-import type { Range } from '../pack-format.ts';
+import type { Range } from '../blocks/pack-format.ts';
 import { childText, parseXml } from './s3-xml.ts';
 
 const ATTEMPTS_MAX = 3;

@@ -48,7 +48,9 @@ describe('where imports lead', () => {
   });
 
   it('finds what a pattern on the text would miss', () => {
-    expect(importViolations('crypto/a/b.ts', "export * from '../../storage/journal.ts';")).toHaveLength(1);
+    expect(
+      importViolations('crypto/a/b.ts', "export * from '../../storage/journal/journal.ts';"),
+    ).toHaveLength(1);
     expect(importViolations('crypto/b.ts', "const load = () => import('node:fs');")).toHaveLength(1);
     expect(importViolations('crypto/b.ts', 'const load = (name: string) => import(name);')).toHaveLength(1);
     expect(importViolations('client/sdk/b.ts', "const fs = require('fs');")).toHaveLength(1);

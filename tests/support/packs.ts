@@ -2,9 +2,9 @@
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CID } from '#crypto';
-import { isMissing } from '../../storage/file-errors.ts';
-import { keyOf, scanPack, type Section } from '../../storage/pack-format.ts';
-import { Pack } from '../../storage/pack.ts';
+import { isMissing } from '../../storage/files/file-errors.ts';
+import { keyOf, scanPack, type Section } from '../../storage/blocks/pack-format.ts';
+import { Pack } from '../../storage/blocks/pack.ts';
 
 export const packFiles = (store: string): string[] => Pack.list(store).map(({ file }) => file);
 

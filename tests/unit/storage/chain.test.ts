@@ -5,8 +5,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sha256, uint32, utf8 } from '#crypto';
 import { copyLedger, openLedgerStore, readLedgerHead, type LedgerStore } from '#storage';
-import { ChainFile } from '../../../storage/chain-file.ts';
-import { MIGRATIONS } from '../../../storage/ledger-schema.ts';
+import { ChainFile } from '../../../storage/ledger/chain-file.ts';
+import { MIGRATIONS } from '../../../storage/ledger/ledger-schema.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { storedStateRows } from './state-rows.ts';
 

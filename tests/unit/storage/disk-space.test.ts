@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
-import { availableBytes } from '../../../storage/disk-space.ts';
+import { availableBytes } from '../../../storage/files/disk-space.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
 describe('the room on a disk', () => {

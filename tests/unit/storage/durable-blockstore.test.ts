@@ -6,7 +6,7 @@ import { create as createDigest } from 'multiformats/hashes/digest';
 import { describe, expect, it, vi } from 'vitest';
 import { linkOf } from '#crypto';
 import { BLOCK_BYTES_MAX, openBlockstore, StorageError, type DurableBlockstore } from '#storage';
-import { PACK_HEADER } from '../../../storage/pack-format.ts';
+import { PACK_HEADER } from '../../../storage/blocks/pack-format.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { damageBlock, packFiles } from '../../support/packs.ts';
 

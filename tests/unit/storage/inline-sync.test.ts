@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { InlineSyncBudget } from '../../../storage/inline-sync.ts';
+import { InlineSyncBudget } from '../../../storage/files/inline-sync.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 

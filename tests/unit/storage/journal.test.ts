@@ -15,7 +15,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { openJournal, StorageError, type JournalDisk } from '#storage';
-import { scanJournal } from '../../../storage/journal-format.ts';
+import { scanJournal } from '../../../storage/journal/journal-format.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
 const record = (text: string): Uint8Array => new TextEncoder().encode(text);

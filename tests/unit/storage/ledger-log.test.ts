@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { sha256, uint32 } from '#crypto';
 import { openLedgerStore, type LedgerStore } from '#storage';
-import { InlineSyncBudget } from '../../../storage/inline-sync.ts';
+import { InlineSyncBudget } from '../../../storage/files/inline-sync.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { until } from '../../until.ts';
 

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, writeFileSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { linkOf, toHex } from '#crypto';
 import type { DurableBlockstore, JournalDisk } from '#storage';
-import type { Block } from '../../../storage/durable-blockstore.ts';
+import type { Block } from '../../../storage/blocks/durable-blockstore.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
 export function blockOf(seed: number, outputLength = 200): Block {

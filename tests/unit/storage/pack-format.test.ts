@@ -8,7 +8,7 @@ import {
   PACK_HEADER,
   scanPack,
   type Range,
-} from '../../../storage/pack-format.ts';
+} from '../../../storage/blocks/pack-format.ts';
 import { fc } from '../../seeded.ts';
 import { blockOf } from './pack-fixture.ts';
 

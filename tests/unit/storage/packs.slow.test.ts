@@ -16,7 +16,7 @@ import { countBlocks, openBlockstore, openJournal, PACK_INDEX_FILE } from '#stor
 import { findDamage, repairBlocks } from '../../../cli/commands/check/damage.ts';
 import { DamageLog } from '../../../node/monitoring/damage-log.ts';
 import { PackCompactor } from '../../../node/retention/pack-compactor.ts';
-import type { BlockstoreOptions, DurableBlockstore } from '../../../storage/durable-blockstore.ts';
+import type { BlockstoreOptions, DurableBlockstore } from '../../../storage/blocks/durable-blockstore.ts';
 import { fc } from '../../seeded.ts';
 import { damageBlock, flipBit, holdsBytes, packFiles } from '../../support/packs.ts';
 import { byTier } from '../../tier.ts';

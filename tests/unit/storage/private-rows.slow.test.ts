@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect, it } from 'vitest';
 import { sha256, toHex, uint32, utf8 } from '#crypto';
 import { openLedgerStore, type LedgerStore } from '#storage';
-import { MIGRATIONS } from '../../../storage/ledger-schema.ts';
+import { MIGRATIONS } from '../../../storage/ledger/ledger-schema.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { storedStateRows } from './state-rows.ts';
 import { until } from '../../until.ts';

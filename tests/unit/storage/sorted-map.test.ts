@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { sha256, toHex, uint32 } from '#crypto';
-import { SortedMap } from '../../../storage/sorted-map.ts';
+import { SortedMap } from '../../../storage/ledger/sorted-map.ts';
 
 /** Keys in no order that can be told from the number. */
 const keyOf = (number: number): string => toHex(sha256(uint32(number))).slice(0, 8);

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { openLedgerStore } from '#storage';
-import { openStatePages, PAGES_FILE } from '../../../storage/state-pages.ts';
+import { openStatePages, PAGES_FILE } from '../../../storage/ledger/state-pages.ts';
 import { fc } from '../../seeded.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Predicts what the ledger's erasure rule (consensus/ledger/rules/erasure.ts) allows the caller. The ledger still decides;
+ * Predicts what the ledger's erasure rule (consensus/ledger/rules/records/erasure.ts) allows the caller. The ledger still decides;
  * the prediction keeps an entry in the emergency summary for as long as it cannot be erased.
  */
 import { equalBytes, toHex } from '#crypto';

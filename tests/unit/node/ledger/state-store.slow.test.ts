@@ -6,7 +6,7 @@ import { sha256, toHex, utf8 } from '#crypto';
 import { LedgerState, StoredStates, type StateChange } from '#consensus/ledger';
 import { StateStore } from '../../../../node/ledger/state-store.ts';
 import { copyLedger, openLedgerStore, type LedgerStore } from '#storage';
-import { withChecksum } from '../../../../storage/row-checksum.ts';
+import { withChecksum } from '../../../../storage/sqlite/row-checksum.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
 /**

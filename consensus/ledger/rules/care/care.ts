@@ -1,0 +1,308 @@
+/** Care periods. A team becomes a reader only by the act of a reader: the patient, her card, or a doctor who has her keys. */
+import { equalBytes, type Scope } from '#crypto';
+import {
+  BARRED_TEAMS_MAX,
+  CARE_LIFETIME_MS_MAX,
+  CARE_PERIODS_MAX,
+  INSTITUTION_PERIODS_BEFORE_V5_MAX,
+  INSTITUTION_PERIODS_MAX,
+  TEAM_MEMBERS_MIN,
+} from '../../bounds.ts';
+import {
+  findMember,
+  homeTeamDoctors,
+  isSameId,
+  openEmergencyOf,
+  periodsOfCarer,
+  readReceptionists,
+  runningPeriods,
+  worksFor,
+} from '../../carers.ts';
+import { isMemberAt } from '../../membership.ts';
+import {
+  CONSORTIUM,
+  readCare,
+  readRestartHeight,
+  RULES,
+  STATE,
+  type Bodies,
+  type CarePeriod,
+  type Person,
+  type Team,
+} from '../../schema/index.ts';
+import type { TransactionOf } from '../../transaction.ts';
+import { endDormancy, requireOpenRecord, updateCare, useCardConsent } from './care-entry.ts';
+import { revokeTeamShares } from '../sharing/grant.ts';
+import { completeJointAct } from '../joint-act.ts';
+import { storeLockedBoxes } from '../keys/locked-box.ts';
+import { endGrounds, keepGround } from './period-grounds.ts';
+import { may, standingOf, teamsBehindSender } from '../rights.ts';
+import { includesId, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
+import { hasEnoughKeyHolders, teamOf } from './team.ts';
+
+/** Why a period may be opened. */
+type Authority = Pick<CarePeriod, 'ground' | 'consentedAtMs' | 'referrers'> & { readonly latestMs: number };
+type PeriodName = Bodies['care.extend'];
+
+const openCare: Rule<'care.open'> = (run, transaction) => {
+  const { state, sender, context } = run;
+  const { body } = transaction;
+  const { patient, scope, untilMs } = body;
+  requirePatient(run, patient);
+  requireOpenRecord(run, patient);
+  const team = requireWorkingTeam(run, body.team, scope);
+  const card = body.consent && useCardConsent(run, transaction, body.consent);
+  if (card) requireNoHold(run, card);
+  const { latestMs, ...authority } = authorityOf(run, body, card !== null);
+  const care = readCare(state.get, patient);
+  require(!includesId(care.barred, team.id) || may(run, patient, 'consent'), 'team-barred');
+  if (untilMs === null) requireHandover(run, body, card !== null);
+  else
+    require(context.timeMs < untilMs && untilMs <= latestMs, 'expiry-wrong', {
+      after: context.timeMs,
+      latest: latestMs,
+    });
+  // Care without keys would lock the ward out at night. After a scan, the ward gets them from the card's box.
+  require(authority.ground === 'card' || body.locked.length > 0, 'readers-changed');
+  require(body.locked.every(({ reader }) => equalBytes(reader, team.id)), 'readers-changed');
+
+  const present = findPeriod(run, body);
+  const opened = {
+    ...authority,
+    team: team.id,
+    scope,
+    openedBy: sender.id,
+    card,
+    sinceMs: present?.sinceMs ?? context.timeMs,
+    height: context.height,
+    untilMs,
+  };
+  // Opening never takes anything away; that is what `care.end` is for.
+  require(present?.scope !== 'full' || scope === 'full', 'wrong-status', { status: 'full' });
+  const isLonger =
+    present !== undefined && present.scope === scope && (present.untilMs ?? Infinity) > (untilMs ?? Infinity);
+  const others = runningPeriods(care, context.timeMs).filter(
+    (one) => !equalBytes(one.team, team.id) && (untilMs !== null || one.untilMs !== null),
+  );
+  const atHome = others.filter((one) => equalBytes(teamOf(run, one.team).home, team.home));
+  if (untilMs === null) endDormancy(run, patient);
+  // A dormant team's box takes the place of a period's in `keyring.start`.
+  const taken = others.length + Number(STATE.dormantTeam.read(state.get, patient) !== undefined);
+  const homeMax =
+    run.rules >= RULES.lifetimeBounds ? INSTITUTION_PERIODS_MAX : INSTITUTION_PERIODS_BEFORE_V5_MAX;
+  require(taken < CARE_PERIODS_MAX && atHome.length < homeMax, 'too-many-teams');
+  const shown = isLonger ? { ...present, card: card ?? present.card } : opened;
+  if (present && run.rules >= RULES.oneModelOfCare)
+    keepGround(run, patient, isLonger ? opened : present, shown);
+  updateCare(run, patient, {
+    periods: [...others, shown],
+    barred: care.barred.filter((one) => !equalBytes(one, team.id)),
+    needsOutsideApproval:
+      care.needsOutsideApproval && authority.ground !== 'card' && authority.ground !== 'patient',
+  });
+  storeLockedBoxes(run, body);
+  return outcome(run, body, card && 'card');
+};
+
+function requireNoHold({ state, context }: Run, card: Uint8Array): void {
+  const untilMs = STATE.cardHold.read(state.get, card)?.untilMs ?? 0;
+  require(untilMs <= context.timeMs, 'card-on-hold', { untilMs });
+}
+
+function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Authority {
+  const { state, sender, context } = run;
+  const { patient, team } = body;
+  const consented = (ground: Authority['ground'], consentedAtMs = context.timeMs): Authority => ({
+    ground,
+    consentedAtMs,
+    referrers: [],
+    latestMs: consentedAtMs + CARE_LIFETIME_MS_MAX,
+  });
+  const worksForTeam = worksFor(state.get, team, sender.id);
+  if (hasCard && worksForTeam && body.untilMs !== null) return consented('card');
+  const { acts, grounds, hasKeys } = standingOf(run, patient);
+  if (acts.has('choose-care')) {
+    // Whoever restarted her keys may not be the patient, so a team must meet her before it writes under them.
+    require(readRestartHeight(state.get, patient) === 0 ||
+      findPeriod(run, body) !== undefined, 'consent-needed');
+    return consented('patient');
+  }
+  require(sender.role === 'doctor', 'not-permitted');
+  if (hasKeys && grounds.includes('doctor')) return consented('referral');
+  const consentOf = ({ untilMs, consentedAtMs }: CarePeriod): number =>
+    untilMs === null ? context.timeMs : consentedAtMs;
+  const [source] = periodsOfCarer(state.get, patient, sender.id, context.timeMs)
+    .filter(({ scope }) => scope === 'full')
+    .toSorted((a, b) => consentOf(b) - consentOf(a));
+  if (source !== undefined) {
+    const referrers = includesId(source.referrers, source.team)
+      ? source.referrers
+      : [...source.referrers, source.team];
+    require(referrers.length <= CARE_PERIODS_MAX, 'too-many-teams');
+    return { ...consented('referral', consentOf(source)), referrers: body.untilMs === null ? [] : referrers };
+  }
+  if (acts.has('refer')) {
+    // This is cover. If a team's doctor named it, the referral rests on that team.
+    return {
+      ...consented('referral'),
+      referrers: teamsBehindSender(run, patient).slice(0, CARE_PERIODS_MAX),
+    };
+  }
+  const emergency = openEmergencyOf(state.get, patient, sender.id, context.timeMs);
+  require(emergency !== undefined && worksForTeam, 'not-permitted');
+  require(body.scope === 'summary', 'scope-too-wide');
+  return { ...consented('emergency'), latestMs: emergency.expiresAtMs ?? 0 };
+}
+
+/**
+ * Only the patient's side chooses a home team. Her present one hands over with her card, or to its named successor. For a
+ * patient who was enrolled for one stay, any doctor who can refer her names the first one, with her card.
+ */
+function requireHandover(run: Run, { patient, team, scope }: Bodies['care.open'], hasCard: boolean): void {
+  const { state } = run;
+  require(scope === 'full', 'home-team-needed');
+  const { acts, grounds } = standingOf(run, patient);
+  if (acts.has('choose-care')) return;
+  if (acts.has('refer') && STATE.dormantTeam.read(state.get, patient) !== undefined)
+    return require(hasCard, 'consent-needed');
+  const home = readCare(state.get, patient).periods.find(({ untilMs }) => untilMs === null);
+  require(home !== undefined && grounds.includes('home-doctor'), 'not-permitted');
+  require(hasCard || isSameId(teamOf(run, home.team).successor, team), 'consent-needed');
+}
+
+/** For a patient who can neither show her card nor sign in. An institution can approve this only once by itself. */
+const extendCare: Rule<'care.extend'> = (run, transaction) => {
+  const { state, context } = run;
+  const { body } = transaction;
+  requireOpenRecord(run, body.patient);
+  const period = findPeriod(run, body);
+  if (period === undefined) return wakeTeam(run, transaction);
+  require(period.untilMs !== null && period.ground !== 'emergency', 'not-permitted');
+  const { periods, needsOutsideApproval } = readCare(state.get, body.patient);
+  if (!isApproved(run, transaction, needsOutsideApproval)) return { patient: body.patient, audit: null };
+  const extended = {
+    ...period,
+    consentedAtMs: context.timeMs,
+    untilMs: context.timeMs + CARE_LIFETIME_MS_MAX,
+  };
+  updateCare(run, body.patient, {
+    periods: periods.map((one) => (equalBytes(one.team, body.team) ? extended : one)),
+    needsOutsideApproval: true,
+  });
+  return outcome(run, body);
+};
+
+/** Gives a dormant team a period, so that it can replace a lost card. Another institution must always approve. */
+function wakeTeam(run: Run, transaction: TransactionOf<'care.extend'>): Outcome {
+  const { state, context } = run;
+  const { patient, team } = transaction.body;
+  require(isSameId(STATE.dormantTeam.read(state.get, patient), team), 'not-in-care');
+  const { periods, card } = readCare(state.get, patient);
+  require(card === null, 'wrong-status', { status: 'card-active' });
+  if (!isApproved(run, transaction, true)) return { patient, audit: null };
+  const woken = enrolmentPeriod(run, team, context.timeMs + CARE_LIFETIME_MS_MAX);
+  updateCare(run, patient, {
+    periods: [...periods.filter((one) => !equalBytes(one.team, team)), woken],
+    needsOutsideApproval: true,
+  });
+  return { ...outcome(run, transaction.body), act: 'care.wake' };
+}
+
+/** Whether both a doctor of the team and an administrator, of its own institution or of another, have sent this. */
+function isApproved(run: Run, transaction: TransactionOf<'care.extend'>, isOutside: boolean): boolean {
+  const { id: team, home } = teamOf(run, transaction.body.team);
+  const isDoctor = ({ id }: Person): boolean => findMember(run.state.get, team, id)?.role === 'doctor';
+  const isApprover = (person: Person): boolean =>
+    person.role === 'administrator' && equalBytes(person.home, home) !== isOutside;
+  return (
+    completeJointAct(run, transaction, isOutside ? CONSORTIUM : home, [isDoctor, isApprover]) !== undefined
+  );
+}
+
+export const enrolmentPeriod = (
+  { sender, context: { timeMs, height } }: Run,
+  team: Uint8Array,
+  untilMs: number | null,
+): CarePeriod => ({
+  team,
+  scope: 'full',
+  ground: 'enrolment',
+  openedBy: sender.id,
+  card: null,
+  referrers: [],
+  consentedAtMs: timeMs,
+  sinceMs: timeMs,
+  height,
+  untilMs,
+});
+
+/** Ends a team's care period, or bars the team. A team can be barred whether or not it has a period. */
+const endCare: Rule<'care.end'> = (run, { body }) => {
+  const { state, sender } = run;
+  const { patient, team, bar } = body;
+  const care = readCare(state.get, patient);
+  const period = findPeriod(run, body);
+  require(bar || period !== undefined, 'not-in-care');
+  const isOwnReferral = ({ ground, untilMs, openedBy }: CarePeriod): boolean =>
+    ground === 'referral' && untilMs !== null && equalBytes(openedBy, sender.id);
+  const { acts } = standingOf(run, patient);
+  const isOwnTeam = !bar && worksFor(state.get, team, sender.id);
+  const endsAll = isOwnTeam || acts.has('end-access');
+  require(endsAll || (!bar && period !== undefined && isOwnReferral(period)), 'not-permitted');
+  if (period?.untilMs === null) {
+    require(standingOf(run, patient, patient).hasKeys, 'home-team-needed');
+    require(acts.has('choose-care') ||
+      (!bar && findMember(state.get, team, sender.id) !== undefined), 'not-permitted');
+  }
+  const barred = bar && !includesId(care.barred, team) ? [...care.barred, team] : care.barred;
+  require(barred.length <= BARRED_TEAMS_MAX, 'too-many-teams');
+  const periods = endGrounds(run, patient, (one) =>
+    equalBytes(one.team, team) ? endsAll || isOwnReferral(one) : bar && includesId(one.referrers, team),
+  );
+  updateCare(run, patient, { periods, barred, ...(bar && { starts: { count: 0, sinceMs: 0 } }) });
+  if (!bar) return outcome(run, body);
+  if (isSameId(STATE.dormantTeam.read(state.get, patient), team)) {
+    // Otherwise a lost card would lose the record of a patient for whom nobody else holds keys.
+    require(acts.has('choose-care'), 'home-team-needed');
+    endDormancy(run, patient);
+  }
+  const shares = revokeTeamShares(run, patient, team);
+  const { persons = [], ...ended } = outcome(run, body, 'bar');
+  return {
+    ...ended,
+    persons: [...persons, ...shares.map(({ delegate }) => delegate)],
+    audited: shares.map(({ id, delegate }) => ({
+      patient,
+      kind: 'grant.revoke',
+      subject: delegate,
+      grant: id,
+    })),
+  };
+};
+
+/** Returns the team if it can take on a patient in this scope. @throws Refused */
+export function requireWorkingTeam(run: Run, id: Uint8Array, scope: Scope): Team {
+  const team = teamOf(run, id);
+  require(isMemberAt(run.state.get, run.context.height, team.home), 'institution-not-member');
+  require(hasEnoughKeyHolders(run, team), 'team-too-small', { least: TEAM_MEMBERS_MIN });
+  require(team.scope === 'full' || scope === 'summary', 'scope-too-wide');
+  return team;
+}
+
+export const peopleOf = (run: Run, team: Uint8Array): Uint8Array[] =>
+  [...teamOf(run, team).members, ...readReceptionists(run.state.get, team)].map(({ person }) => person);
+
+const findPeriod = ({ state, context }: Run, { patient, team }: PeriodName): CarePeriod | undefined =>
+  runningPeriods(readCare(state.get, patient), context.timeMs).find((one) => equalBytes(one.team, team));
+
+const outcome = (run: Run, { patient, team }: PeriodName, action: 'card' | 'bar' | null = null): Outcome => ({
+  patient,
+  persons: [...peopleOf(run, team), ...homeTeamDoctors(run.state.get, patient, run.context.timeMs)],
+  audit: { subject: team, action },
+});
+
+export const CARE_RULES = {
+  'care.open': openCare,
+  'care.extend': extendCare,
+  'care.end': endCare,
+};

@@ -1,0 +1,98 @@
+import { equalBytes, toHex } from '#crypto';
+import { MOVE_WINDOW_MS } from '../../bounds.ts';
+import { isMemberAt } from '../../membership.ts';
+import {
+  readCustodians,
+  readInstitution,
+  readMove,
+  readRecovery,
+  STATE,
+  type Person,
+} from '../../schema/index.ts';
+import { dropIdentifiers, identify, putPerson } from './person.ts';
+import { requireRight } from '../rights.ts';
+import { append, refuse, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
+
+/**
+ * The patient or a guardian asks to move to another member. A new request replaces the previous one, and naming her
+ * current home withdraws it. Nothing changes until that institution receives her.
+ */
+const moveHome: Rule<'person.move'> = (run, { body }) => {
+  const { state, context } = run;
+  const patient = requireActivePatient(run, body.patient);
+  requireRight(run, body.patient, 'manage');
+  requireNoRecovery(run, patient.id);
+  const before = readMove(state.get, patient.id);
+  if (equalBytes(body.home, patient.home)) {
+    require(before !== undefined, 'move-unknown');
+    state.remove(STATE.move.key(patient.id));
+    return outcome(run, patient.id);
+  }
+  const institution = toHex(body.home);
+  require(readInstitution(state.get, body.home) !== undefined, 'institution-unknown', { institution });
+  require(isMemberAt(state.get, context.height, body.home), 'institution-not-member', { institution });
+  const move = {
+    person: patient.id,
+    home: body.home,
+    profile: body.profile,
+    height: context.height,
+    receiveFromMs: context.timeMs + MOVE_WINDOW_MS,
+  };
+  STATE.move.write(state, patient.id, move);
+  append(state, 'moves-to', body.home, patient.id);
+  return outcome(run, patient.id);
+};
+
+/**
+ * An administrator of the requested institution receives the patient, whose home changes in this block. The waiting
+ * period lets her former home suspend or recover her if her key was stolen. It is skipped if that home has left the
+ * network.
+ */
+const receivePerson: Rule<'person.receive'> = (run, { body }) => {
+  const { state, sender, context } = run;
+  const found = readMove(state.get, body.person);
+  if (found === undefined) refuse('move-unknown');
+  require(equalBytes(found.home, sender.home), 'other-institution');
+  const patient = requireActivePatient(run, body.person);
+  requireNoRecovery(run, patient.id);
+  const isLeft = !isMemberAt(state.get, context.height, patient.home);
+  require(isLeft || context.timeMs >= found.receiveFromMs, 'window-open', {
+    finishFromMs: found.receiveFromMs,
+  });
+  dropIdentifiers(state, patient);
+  const moved = {
+    ...patient,
+    home: found.home,
+    profile: found.profile ?? patient.profile,
+    approvals: [sender.id],
+    decidedHeight: context.height,
+    reason: null,
+  };
+  if (body.identifiers.length > 0) identify(run, moved, body.identifiers);
+  state.remove(STATE.move.key(patient.id));
+  putPerson(state, moved);
+  return outcome(run, patient.id);
+};
+
+/** A suspension is how her home stops a move that was asked for with a stolen key. @throws Refused */
+function requireActivePatient(run: Run, id: Uint8Array): Person {
+  const patient = requirePatient(run, id);
+  require(patient.status === 'active', 'person-not-active', { status: patient.status });
+  return patient;
+}
+
+/** A recovery belongs to the patient's home, so the home cannot change while one is open. @throws Refused */
+function requireNoRecovery({ state }: Run, person: Uint8Array): void {
+  require(readRecovery(state.get, person)?.status !== 'open', 'recovery-open');
+}
+
+/** Notifies the patient and her doctors in charge. */
+function outcome({ state }: Run, patient: Uint8Array): Outcome {
+  const persons = [patient, ...readCustodians(state.get, patient)];
+  return { patient, persons, audit: { subject: patient } };
+}
+
+export const MOVE_RULES = {
+  'person.move': moveHome,
+  'person.receive': receivePerson,
+};

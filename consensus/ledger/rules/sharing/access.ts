@@ -1,0 +1,148 @@
+import { equalBytes, toHex } from '#crypto';
+import { LATE_REPORT_GENERATIONS } from '../../bounds.ts';
+import { unlockRights } from '../../carers.ts';
+import {
+  readGrant,
+  readKeyringEntries,
+  readKitSerial,
+  readLockedBoxes,
+  readPerson,
+  readRecord,
+  readRootGrantId,
+  RULES,
+  STATE,
+  type AccessItem,
+  type Grant,
+} from '../../schema/index.ts';
+import { requireNotErased } from '../records/record.ts';
+import { standingOf } from '../rights.ts';
+import {
+  allDistinct,
+  recordOf,
+  refuse,
+  require,
+  requirePatient,
+  type Outcome,
+  type Rule,
+  type Run,
+} from '../rule.ts';
+
+/**
+ * Records a delegate's access in the audit list; proxies convert nothing without it. The grant must be live in this
+ * block, so a request that was signed before a revocation and submitted after it is refused.
+ */
+const requestAccess: Rule<'access.request'> = (run, { body }) => {
+  const { state, sender, context, hash } = run;
+  const grant = livingGrantOf(run, body.grant);
+  require(new Set(body.items.map(itemText)).size === body.items.length, 'duplicate', { field: 'items' });
+  for (const item of body.items) {
+    requireNotErased(recordOf(run, grant.patient, item.record));
+    require(item.rekey < grant.rekeys.length, 'rekey-unknown', {
+      rekey: item.rekey,
+      rekeys: grant.rekeys.length,
+    });
+  }
+  STATE.access.write(state, hash, {
+    id: hash,
+    ...body,
+    patient: grant.patient,
+    delegate: sender.id,
+    height: context.height,
+    timeMs: context.timeMs,
+  });
+  const records = [...new Map(body.items.map(({ record }) => [toHex(record), record])).values()];
+  return outcome(run, grant, records);
+};
+
+/**
+ * Records that a delegate is starting to search under a grant. One line covers all searches for a period, so the ledger
+ * reveals neither the keywords nor the number or exact times of the searches.
+ */
+const announceSearch: Rule<'access.search'> = (run, { body }) => {
+  return outcome(run, livingGrantOf(run, body.grant), []);
+};
+
+/** An access under an extension is listed under its running grant, and that grant's issuer is told. */
+function outcome({ state }: Run, grant: Grant, records: Uint8Array[]): Outcome {
+  const { id, issuer } = readGrant(state.get, readRootGrantId(state.get, grant.id)) ?? grant;
+  return { patient: grant.patient, persons: [issuer], audit: { grant: id, records } };
+}
+
+/**
+ * Returns the grant if the sender is its delegate, it is neither revoked nor expired, and its patient is not erased.
+ */
+function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
+  const grant = readGrant(state.get, id);
+  if (grant === undefined) refuse('grant-unknown', { grant: toHex(id) });
+  require(equalBytes(grant.delegate, sender.id), 'not-permitted');
+  require(grant.revokedHeight === null, 'grant-revoked', { height: grant.revokedHeight });
+  require(context.timeMs < grant.expiresAtMs, 'grant-expired', { expiresAtMs: grant.expiresAtMs });
+  // An erased patient has nothing left to search. A suspended patient's care continues, so only erasure is refused.
+  const isErased = readPerson(state.get, grant.patient)?.status === 'revoked';
+  require(!isErased, 'person-not-active', { status: 'revoked' });
+  return grant;
+}
+
+/**
+ * A patient or custodian reports what she opened, searched, exported or printed. She needs no proxy, so this is
+ * self-reported.
+ */
+const reportAccess: Rule<'access.report'> = (run, { body }) => {
+  const { state, rules } = run;
+  const { disclosure } = body;
+  require(disclosure === undefined || rules >= RULES.disclosures, 'rules-not-in-force', {
+    since: RULES.disclosures,
+  });
+  const isLate = (disclosure?.accessedAtMs ?? body.accessedAtMs) !== undefined;
+  require(!isLate || rules >= RULES.lateReports, 'rules-not-in-force', { since: RULES.lateReports });
+  const patient = readPerson(state.get, body.patient);
+  // A suspended patient's care goes on, and so does her audit list.
+  const isSuspended = patient?.role === 'patient' && patient.status === 'suspended';
+  if (!isSuspended || rules < RULES.lateReports) requirePatient(run, body.patient);
+  // A line that waited for a quorum may arrive after the sender's right has ended. A plain report is still refused then,
+  // which is how a former custodian's client learns that it must open nothing more.
+  require((isLate && hasHadKeys(run, body.patient)) || mayReport(run, body.patient), 'not-permitted');
+  require(allDistinct(body.records), 'duplicate', { field: 'records' });
+  for (const record of body.records) {
+    const entry = readRecord(state.get, record);
+    // Accept unknown ids, because a provisional record may have been replaced since it was opened.
+    const isAccepted = entry ? equalBytes(entry.patient, body.patient) : rules >= RULES.provisionalRecords;
+    if (!isAccepted) recordOf(run, body.patient, record);
+  }
+  if (disclosure !== undefined) STATE.disclosure.write(state, run.hash, { recipient: disclosure.recipient });
+  return { patient: body.patient, audit: { records: body.records, action: body.action } };
+};
+
+/**
+ * Writers may report, and so may a guardian without keys and a receptionist who reads a name while admitting by card.
+ */
+function mayReport(run: Run, patient: Uint8Array): boolean {
+  const { acts, grounds } = standingOf(run, patient);
+  return (
+    acts.has('write') ||
+    grounds.includes('guardian') ||
+    unlockRights(run.state.get, patient, run.sender.id, run.context.timeMs).length > 0
+  );
+}
+
+/** Whether the sender has a box of the patient, or unlocked one of her recent generations. */
+function hasHadKeys({ state, sender }: Run, patient: Uint8Array): boolean {
+  if (readKeyringEntries(state.get, patient, sender.id).length > 0) return true;
+  const newest = readKitSerial(state.get, patient);
+  return Array.from({ length: Math.min(newest + 1, LATE_REPORT_GENERATIONS) }, (_, i) => newest - i).some(
+    (serial) =>
+      readLockedBoxes(state.get, patient, serial).requesters.some(({ person }) =>
+        equalBytes(person, sender.id),
+      ),
+  );
+}
+
+function itemText({ record, slot, rekey }: AccessItem): string {
+  return `${toHex(record)}/${slot}/${rekey}`;
+}
+
+export const ACCESS_RULES = {
+  'access.request': requestAccess,
+  'access.search': announceSearch,
+  'access.report': reportAccess,
+};

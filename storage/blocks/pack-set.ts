@@ -1,0 +1,277 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import type { DamageListener } from '../damage.ts';
+import {
+  encodeSections,
+  inBatches,
+  PACK_HEADER,
+  scanPack,
+  sectionLength,
+  type PackBlock,
+  type Range,
+  type Section,
+} from './pack-format.ts';
+import { isIndexDamage, type Location, type PackIndex } from './pack-index.ts';
+import { Pack, PACKS_DIRECTORY, type PackOptions, type Tombstones } from './pack.ts';
+
+const PACK_BYTES_MAX = 32 * 1024 * 1024;
+
+export interface PackSetOptions extends PackOptions {
+  /**
+   * `read` changes nothing, so another process may have the store open; it finds at least the blocks that were there when
+   * it was opened. `archive` suits a backup on a network disk: its index needs no shared memory. Default: `live`.
+   */
+  readonly mode?: 'live' | 'archive' | 'read';
+  readonly onDamage?: DamageListener;
+  /**
+   * Whether the block with this SHA-256 was erased, so that it is neither stored nor served. Default: none
+   * is.
+   */
+  readonly isErased?: (digest: Uint8Array, offered?: Uint8Array) => boolean;
+  /** A pack is closed once it has reached this size. Default: 32 MiB. */
+  readonly packBytesMax?: number;
+}
+
+/** One stored copy of a block. */
+export interface Copy extends Range {
+  readonly key: string;
+  readonly codec: number;
+  readonly pack: Pack;
+}
+
+export const isAt = (copy: Copy | undefined, pack: Pack, offset: number): boolean =>
+  copy?.pack.id === pack.id && copy.offset === offset;
+
+/**
+ * The packs of a store with their index. The caller runs one change at a time. Two invariants hold:
+ *
+ * - Packs and tombstones are the source of truth. They reach the disk before the index changes, so it can
+ *   always be rebuilt.
+ * - A block has at most one copy without a tombstone, so deleting that copy leaves no other behind.
+ */
+export class PackSet {
+  readonly index: PackIndex;
+  readonly packs = new Map<number, Pack>();
+  /** The pack that takes new blocks. */
+  active: Pack | undefined;
+  readonly #directory: string;
+  readonly #options: PackSetOptions;
+  readonly #isWriter: boolean;
+
+  constructor(directory: string, index: PackIndex, options: PackSetOptions) {
+    this.index = index;
+    this.#directory = directory;
+    this.#options = options;
+    this.#isWriter = options.mode !== 'read';
+  }
+
+  /** Brings the index up to date with the local packs. A remote pack that it lacks keeps a length of 0. */
+  async recover(): Promise<void> {
+    const saved = this.index.savedLengths();
+    // Tombstones are read before the packs are listed: a reader that sees a block leave one pack must see it in the next.
+    const tombstones = new Map<string, Tombstones>();
+    for (const pack of Pack.list(this.#directory))
+      if (existsSync(pack.tombstoneFile)) tombstones.set(pack.name, await pack.tombstones());
+    const packs = Pack.list(this.#directory, this.#options);
+    for (const pack of packs) {
+      pack.bytes = saved.get(pack.name) ?? 0;
+      saved.delete(pack.name);
+      this.packs.set(pack.id, pack);
+      for (const [offset, key] of tombstones.get(pack.name)?.dead ?? [])
+        if (isAt(this.locate(key), pack, offset)) this.index.set(key, undefined);
+    }
+    // Read again, because a writer may have compacted a pack meanwhile.
+    for (const name of this.index.savedLengths().keys()) {
+      if (!saved.has(name)) continue;
+      this.#report(join(this.#directory, PACKS_DIRECTORY, name), 'missing');
+      this.index.setLength(name, undefined);
+    }
+    const last = packs.at(-1);
+    for (const pack of packs) await this.#recoverPack(pack, tombstones.get(pack.name), pack === last);
+    // A tombstone may lie beyond the end of a damaged pack, where it would hit a new block.
+    if (last && !last.hasRemoteCopy() && last.dirtySinceMs() === undefined && !this.#isFull(last.bytes))
+      this.active = last;
+    this.trySave();
+  }
+
+  async #recoverPack(pack: Pack, tombstones: Tombstones | undefined, isLast: boolean): Promise<void> {
+    const size = pack.localBytes() ?? pack.bytes;
+    if (size < pack.bytes) {
+      this.#report(pack.file, `cut short at byte ${size}`);
+      if (this.#isWriter) await pack.addTombstones([]);
+      this.#advance(pack, size);
+    } else if (size > pack.bytes) {
+      if (this.#isWriter) await pack.settle(size);
+      const tail = await pack.read({ offset: pack.bytes, length: size - pack.bytes });
+      if (tail) await this.replay(pack, tail, ({ offset }) => tombstones?.dead.has(offset) === true, isLast);
+    }
+  }
+
+  /** Indexes the bytes of a pack that follow `pack.bytes`. If it `mayBeTorn`, a broken end was never acknowledged. */
+  async replay(
+    pack: Pack,
+    tail: Buffer,
+    isDead: (section: Section) => boolean,
+    mayBeTorn = false,
+  ): Promise<void> {
+    const base = pack.bytes;
+    const gaps: Range[] = [];
+    pack.bytes += tail.length;
+    try {
+      for (const batch of inBatches(scanPack(tail, base, (gap) => gaps.push(gap)))) {
+        const superseded: Copy[] = [];
+        const copies = new Map<string, Copy>();
+        for (const section of batch.filter((one) => !isDead(one))) {
+          const earlier = copies.get(section.key) ?? this.locate(section.key);
+          if (earlier && !isAt(earlier, pack, section.offset)) superseded.push(earlier);
+          copies.set(section.key, { ...section, pack });
+        }
+        await this.#addTombstones(superseded);
+        for (const copy of copies.values()) this.index.set(copy.key, locationOf(copy));
+        await setImmediate();
+      }
+      const gap = gaps.at(-1);
+      if (mayBeTorn && gap && gap.offset + gap.length === pack.bytes) {
+        gaps.pop();
+        pack.bytes = gap.offset;
+        if (this.#isWriter) await pack.settle(pack.bytes);
+      }
+      if (this.#isWriter) await this.markDamaged(pack, gaps);
+    } catch (error) {
+      pack.bytes = base;
+      throw error;
+    }
+    this.#advance(pack, pack.bytes);
+  }
+
+  locate(key: string): Copy | undefined {
+    const location = this.index.get(key);
+    const pack = location && this.packs.get(location.pack);
+    if (location === undefined || pack === undefined) return undefined;
+    // A reader's index may be ahead of the lengths that it knows.
+    if (this.#isWriter && location.offset + location.length > pack.bytes) return undefined;
+    return { key, pack, offset: location.offset, length: location.length, codec: location.codec };
+  }
+
+  /** Stores distinct blocks, with one sync for each pack. `replaces` must be the block's current copy, if it has one. */
+  async append(writes: readonly { block: PackBlock; replaces: Copy | undefined }[]): Promise<void> {
+    for (let done = 0; done < writes.length;) {
+      const pack = this.active?.isAppendable() === true ? this.active : this.#createPack();
+      const copies: Copy[] = [];
+      let end = pack.bytes || PACK_HEADER.length;
+      for (const { block } of writes.slice(done)) {
+        const length = sectionLength(block);
+        copies.push({ key: block.key, codec: block.codec, pack, offset: end, length });
+        end += length;
+        if (this.#isFull(end)) break;
+      }
+      const group = writes.slice(done, (done += copies.length));
+      await this.#write(
+        pack,
+        group.map(({ block }) => block),
+      );
+      try {
+        await this.#addTombstones(group.flatMap(({ replaces }) => replaces ?? []));
+      } catch (cause) {
+        throw new RecoveryNeeded('a block has two copies', { cause });
+      }
+      for (const copy of copies) this.index.set(copy.key, locationOf(copy));
+      if (this.#isFull(end)) this.active = undefined;
+      this.#advance(pack, end);
+    }
+  }
+
+  async #write(pack: Pack, blocks: readonly PackBlock[]): Promise<void> {
+    try {
+      await pack.append(encodeSections(blocks, pack.bytes));
+    } catch (error) {
+      // After a failed sync the page cache may hold bytes that the disk lacks, so they are cut off, never synced again.
+      await pack.settle(pack.bytes).catch(() => undefined);
+      // If even that failed, compaction removes them.
+      if ((pack.localBytes() ?? 0) > pack.bytes) await pack.addTombstones([]).catch(() => undefined);
+      if (pack.bytes === 0 && pack.localBytes() === undefined) this.packs.delete(pack.id);
+      throw error;
+    }
+  }
+
+  async delete(copies: readonly Copy[]): Promise<void> {
+    for (const [, group] of Map.groupBy(copies, ({ pack }) => pack)) {
+      await this.#addTombstones(group);
+      for (const { key } of group) this.index.set(key, undefined);
+    }
+    if (this.index.isSaveDue) this.trySave();
+  }
+
+  /** Reports damaged ranges that are not yet known, and makes their pack due for compaction. */
+  async markDamaged(pack: Pack, gaps: readonly Range[]): Promise<void> {
+    if (gaps.length === 0) return;
+    const { dead } = await pack.tombstones();
+    const found = gaps.filter(({ offset }) => !dead.has(offset));
+    for (const { offset, length } of found) this.#report(pack.file, `${length} bytes at byte ${offset}`);
+    if (this.#isWriter) await pack.addTombstones(found);
+  }
+
+  /** Cuts a local pack without live blocks down to its header. */
+  async empty(id: number): Promise<void> {
+    const pack = this.packs.get(id);
+    if (pack?.localBytes() === undefined) return;
+    this.#advance(pack, PACK_HEADER.length);
+    this.trySave();
+    await pack.settle(pack.bytes);
+  }
+
+  /** Removes a pack. Rows that still point into it count as absent. */
+  async remove(pack: Pack): Promise<void> {
+    if (this.active?.id === pack.id) this.active = undefined;
+    this.index.setLength(pack.name, undefined);
+    this.trySave();
+    if (this.#isWriter) await pack.removeFiles();
+    this.packs.delete(pack.id);
+  }
+
+  /** A full or busy disk only postpones the save. */
+  trySave(): void {
+    try {
+      this.index.save();
+    } catch (error) {
+      if (isIndexDamage(error)) throw error;
+    }
+  }
+
+  async #addTombstones(copies: readonly Copy[]): Promise<void> {
+    if (!this.#isWriter) return;
+    for (const [pack, group] of Map.groupBy(copies, (copy) => copy.pack)) await pack.addTombstones(group);
+  }
+
+  #advance(pack: Pack, bytes: number): void {
+    pack.bytes = bytes;
+    this.index.setLength(pack.name, bytes);
+    if (this.index.isSaveDue) this.trySave();
+  }
+
+  #createPack(): Pack {
+    const pack = new Pack(this.#directory, Pack.nextName(this.packs.values()), this.#options);
+    if (this.packs.has(pack.id)) return this.#createPack();
+    this.packs.set(pack.id, pack);
+    return (this.active = pack);
+  }
+
+  #isFull(bytes: number): boolean {
+    return bytes >= (this.#options.packBytesMax ?? PACK_BYTES_MAX);
+  }
+
+  #report(file: string, place: string): void {
+    this.#options.onDamage?.({ part: 'records', file, place });
+  }
+}
+
+/** A change stopped halfway, as in a crash. The set can be read, but must be recovered before the next change. */
+export class RecoveryNeeded extends Error {}
+
+const locationOf = ({ pack, offset, length, codec }: Copy): Location => ({
+  pack: pack.id,
+  offset,
+  length,
+  codec,
+});

@@ -1,0 +1,158 @@
+import { createHash } from 'node:crypto';
+import { chmod, mkdir, open, type FileHandle } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { setImmediate } from 'node:timers/promises';
+import { importChainFile } from './chain.ts';
+import { isUnreadable } from '../files/file-errors.ts';
+import type { StoredBlock } from './ledger-store.ts';
+import { openReadOnly } from '../sqlite/read-only-database.ts';
+import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
+import { StorageError } from '../storage-error.ts';
+
+/** Ledger blocks that are copied before yielding to the event loop, so that Ctrl-C is noticed. */
+const BLOCKS_AT_ONCE = 16;
+const [CHUNK_BYTES, SECTOR_BYTES] = [1024 * 1024, 4096];
+
+/**
+ * Copies a consistent snapshot of a small database that another process may be writing, without its log.
+ * @throws StorageError `write-failed`
+ */
+export async function copyDatabase(from: string, to: string): Promise<void> {
+  await mkdir(dirname(to), { recursive: true, mode: 0o700 });
+  try {
+    using database = new DatabaseSync(from, { readOnly: true, timeout: 10_000 });
+    database.prepare('VACUUM INTO ?').run(to);
+    await chmod(to, 0o600);
+    await syncFile(to);
+  } catch (cause) {
+    throw new StorageError('write-failed', { cause });
+  }
+}
+
+interface LedgerCopyOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly onRows?: (step: CopyStep) => void;
+  readonly onHeight?: (height: number, last: number) => void;
+  readonly stepBytes?: number | undefined;
+}
+
+/**
+ * Copies a consistent snapshot of a ledger, including its blocks, into one database. An interrupted copy
+ * resumes: always once its rows are complete, and before that only if the ledger has not changed.
+ * @throws StorageError `write-failed`
+ */
+export async function copyLedger(
+  from: string,
+  to: string,
+  { signal, onRows, onHeight, stepBytes }: LedgerCopyOptions = {},
+): Promise<void> {
+  await mkdir(dirname(to), { recursive: true, mode: 0o700 });
+  try {
+    for (const step of isCopyComplete(to) ? [] : copyRows(from, to, stepBytes)) {
+      onRows?.(step);
+      await setImmediate();
+      signal?.throwIfAborted();
+    }
+    using copy = new DatabaseSync(to);
+    copy.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
+    for (const [height, last] of importChainFile(copy, from, stepBytes)) {
+      onHeight?.(height, last);
+      if (height % BLOCKS_AT_ONCE === 0) await setImmediate();
+      signal?.throwIfAborted();
+    }
+  } catch (cause) {
+    signal?.throwIfAborted();
+    throw new StorageError('write-failed', { cause });
+  }
+}
+
+/**
+ * Reads the highest block of a copy that `copyLedger` made. It reads in place, and leaves no files behind.
+ */
+export function readLedgerHead(file: string): StoredBlock | undefined {
+  const database = openReadOnly(file, { isAtRest: true });
+  try {
+    const row = database.prepare('SELECT * FROM blocks ORDER BY height DESC LIMIT 1').get();
+    if (row === undefined) return undefined;
+    const { height, block, certificate } = row;
+    if (typeof height === 'number' && block instanceof Uint8Array && certificate instanceof Uint8Array)
+      return { height, block, certificate };
+    throw new StorageError('read-failed', { facts: { column: 'blob' } });
+  } finally {
+    database.close();
+  }
+}
+
+/**
+ * Returns SQLite's description of the damage in a database that nobody is writing; undefined if it is intact.
+ */
+export function checkDatabaseIntegrity(file: string): string | undefined {
+  try {
+    const database = openReadOnly(file, { isAtRest: true });
+    try {
+      const [found] = Object.values(database.prepare('PRAGMA quick_check(1)').get() ?? {});
+      return found === 'ok' ? undefined : String(found).split('\n')[0];
+    } finally {
+      database.close();
+    }
+  } catch (error) {
+    return error instanceof Error ? error.message : 'not readable';
+  }
+}
+
+/**
+ * Returns a file's size and SHA-256 (hex). With `to`, it also durably copies exactly the hashed bytes there.
+ */
+export async function hashFile(
+  path: string,
+  {
+    signal,
+    onBytes,
+    to,
+  }: { signal?: AbortSignal | undefined; onBytes?: (bytes: number) => void; to?: string | undefined } = {},
+): Promise<{ bytes: number; sha256: string }> {
+  const hash = createHash('sha256');
+  let bytes = 0;
+  await using handle = await open(path, 'r');
+  await using copy = to === undefined ? undefined : await open(to, 'w', 0o600);
+  for await (const chunk of readChunks(handle)) {
+    signal?.throwIfAborted();
+    hash.update(chunk);
+    await copy?.writeFile(chunk);
+    bytes += chunk.length;
+    onBytes?.(bytes);
+  }
+  await copy?.sync();
+  return { bytes, sha256: hash.digest('hex') };
+}
+
+/** Bad sectors read as zeros, so that they cost only what is in them. */
+async function* readChunks(handle: FileHandle): AsyncGenerator<Uint8Array> {
+  for (let [at, slowUntil] = [0, 0]; ;) {
+    const chunk = new Uint8Array(at < slowUntil ? SECTOR_BYTES : CHUNK_BYTES);
+    let length: number;
+    try {
+      length = (await handle.read(chunk, 0, chunk.length, at)).bytesRead;
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      if (at >= slowUntil) {
+        slowUntil = at + CHUNK_BYTES;
+        continue;
+      }
+      length = Math.min(SECTOR_BYTES, (await handle.stat()).size - at);
+    }
+    if (length <= 0) return;
+    at += length;
+    yield chunk.subarray(0, length);
+  }
+}
+
+async function syncFile(path: string): Promise<void> {
+  const handle = await open(path, 'r+');
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}

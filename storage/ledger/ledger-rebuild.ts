@@ -1,0 +1,152 @@
+import { linkSync, renameSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { ChainFile, findChainFile } from './chain-file.ts';
+import { asDatabaseDamage, DamageError } from '../damage.ts';
+import { syncDirectoryNow } from '../files/durable-file.ts';
+import { DATABASE_FILE, migrate, PAGE_BYTES } from './ledger-schema.ts';
+import {
+  CHECKED_TABLES,
+  isRowIntact,
+  verifyRow,
+  withChecksum,
+  type CheckedTable,
+  type Row,
+} from '../sqlite/row-checksum.ts';
+import { removeCopy } from './row-copy.ts';
+import { decodeRows, type PrivateRow } from './row-log.ts';
+
+/** The last damaged database is set aside until the node is complete, since a damaged row may be one that the chain cannot restore. */
+export const DAMAGED_DATABASE_FILE = 'damaged.sqlite';
+const REBUILT_FILE = 'rebuilt.sqlite';
+const CHAIN_TABLES = ['blocks', 'changes', 'state', 'base'] as const;
+
+export interface RebuildOptions {
+  /** Namespaces that the chain cannot restore. Their intact rows are kept, and all other private rows are dropped. */
+  readonly keep: readonly string[];
+  /** Rows to add, given the height of the chain. */
+  readonly rowsAt: (height: number) => readonly PrivateRow[];
+}
+
+/**
+ * Replaces the database of a closed ledger by one without derived rows. It is written as a new file, because SQLite cannot
+ * delete from a malformed table. A crash leaves the old database or the new one.
+ * @throws DamageError if the chain itself is damaged; nothing has changed then
+ */
+export function rebuildLedgerDatabase(directory: string, options: RebuildOptions): void {
+  const [file, rebuilt] = [join(directory, DATABASE_FILE), join(directory, REBUILT_FILE)];
+  const aside = join(directory, DAMAGED_DATABASE_FILE);
+  removeCopy(rebuilt);
+  try {
+    writeRebuilt(directory, options);
+    rmSync(aside, { force: true });
+    linkSync(file, aside);
+  } catch (error) {
+    removeCopy(rebuilt);
+    throw error;
+  }
+  // Closing has emptied the log if the database was readable. It must never be replayed into the new file.
+  for (const suffix of ['-wal', '-shm']) rmSync(`${file}${suffix}`, { force: true });
+  syncDirectoryNow(directory);
+  renameSync(rebuilt, file);
+  syncDirectoryNow(directory);
+}
+
+function writeRebuilt(directory: string, { keep, rowsAt }: RebuildOptions): void {
+  using old = new DatabaseSync(join(directory, DATABASE_FILE));
+  using fresh = createEmptyDatabase(join(directory, REBUILT_FILE));
+  fresh.exec('BEGIN');
+  copyLocalRows(old, fresh, keep, rowsAt(copyChain(directory, old, fresh)));
+  fresh.exec('COMMIT');
+}
+
+export function createEmptyDatabase(file: string): DatabaseSync {
+  const database = new DatabaseSync(file);
+  database.exec(`PRAGMA page_size = ${PAGE_BYTES}; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON`);
+  migrate(database);
+  return database;
+}
+
+/** Copies the intact private rows of the given namespaces, and adds others. */
+export function copyLocalRows(
+  old: DatabaseSync,
+  fresh: DatabaseSync,
+  keep: readonly string[],
+  added: readonly PrivateRow[],
+): void {
+  const insert = fresh.prepare('INSERT OR REPLACE INTO private VALUES (?, ?, ?, ?)');
+  const remove = fresh.prepare('DELETE FROM private WHERE room = ? AND key = ?');
+  const write = ([namespace, key, value]: PrivateRow): void =>
+    void (value === null ? remove.run(namespace, key) : insert.run(...withChecksum(namespace, key, value)));
+  tryScan(old, 'private', (row) => {
+    if (keep.includes(String(row['room'])) && isRowIntact('private', row))
+      write([row['room'], row['key'], row['value']] as PrivateRow);
+  });
+  tryScan(old, 'recent', (entry) => {
+    if (!isRowIntact('recent', entry)) return;
+    for (const row of decodeRows(entry['rows'] as Uint8Array)) if (keep.includes(row[0])) write(row);
+  });
+  added.forEach(write);
+  fresh.exec('UPDATE row_counts SET private = (SELECT count(*) FROM private)');
+}
+
+/** Returns the height of the chain. */
+function copyChain(directory: string, old: DatabaseSync, fresh: DatabaseSync): number {
+  const numberOf = (sql: string): number => Number(Object.values(fresh.prepare(sql).get() ?? {})[0]);
+  const chainFile = findChainFile(directory);
+  const inFile = chainFile === undefined ? 0 : indexChainFile(chainFile, fresh);
+  let known = 0;
+  tryScan(old, 'positions', (row) => {
+    if (isRowIntact('positions', row)) known = Math.max(known, Number(row['height']));
+  });
+  if (inFile < known)
+    throw new DamageError({ part: 'chain', file: chainFile ?? directory, place: `after block ${inFile}` });
+
+  const damaged = CHAIN_TABLES.find((table) => {
+    const insert = fresh.prepare(
+      `INSERT OR REPLACE INTO ${table} VALUES (${'?, '.repeat(CHECKED_TABLES[table].columns.length)}?)`,
+    );
+    return !tryScan(old, table, (row) => insert.run(...Object.values(verifyRow(old, table, row))));
+  });
+  if (damaged !== undefined) {
+    const isFileComplete = inFile > 0 && numberOf('SELECT count(*) FROM positions') === inFile;
+    if (!isFileComplete)
+      throw new DamageError({
+        part: 'chain',
+        file: join(directory, DATABASE_FILE),
+        place: `table ${damaged}`,
+      });
+    for (const table of CHAIN_TABLES) fresh.exec(`DELETE FROM ${table}`);
+  }
+  return Math.max(inFile, numberOf('SELECT max(height) FROM blocks'));
+}
+
+/** Records the position of each block in the file, and returns the last height. */
+function indexChainFile(path: string, fresh: DatabaseSync): number {
+  fresh.prepare('INSERT INTO chain_file VALUES (?, ?)').run(...withChecksum(basename(path)));
+  const insert = fresh.prepare('INSERT INTO positions VALUES (?, ?, ?)');
+  const file = new ChainFile(path, 'r+');
+  try {
+    file.syncNow();
+    let last = 0;
+    for (const [height, position] of file.positions()) {
+      insert.run(...withChecksum(height, position));
+      last = height;
+    }
+    return last;
+  } finally {
+    file.close();
+  }
+}
+
+/** Visits the rows of a table in order, and returns false if damage ended the scan. */
+export function tryScan(database: DatabaseSync, table: CheckedTable, visit: (row: Row) => unknown): boolean {
+  try {
+    const columns = CHECKED_TABLES[table].columns.join(', ');
+    for (const row of database.prepare(`SELECT ${columns}, checksum FROM ${table}`).iterate()) visit(row);
+    return true;
+  } catch (error) {
+    if (asDatabaseDamage(error, '') instanceof DamageError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,112 @@
+/** Copies the part of a ledger that can still be trusted, for a restore or a repair that cannot take all of it. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { ChainFile, findChainFile, sizeOf, type ChainEntry } from './chain-file.ts';
+import { asDatabaseDamage, DamageError } from '../damage.ts';
+import { syncDirectoryNow } from '../files/durable-file.ts';
+import { copyLocalRows, createEmptyDatabase, tryScan, type RebuildOptions } from './ledger-rebuild.ts';
+import { DATABASE_FILE } from './ledger-schema.ts';
+import { isRowIntact, verifyRow, withChecksum, type CheckedTable, type Row } from '../sqlite/row-checksum.ts';
+
+const NONE = new Uint8Array(0);
+
+interface SalvageOptions extends RebuildOptions {
+  /** Asked for each readable block, oldest first. A refusal ends the chain before that block. */
+  readonly accepts: (entry: ChainEntry) => boolean;
+}
+
+/**
+ * Writes a new ledger to the empty directory `to`, with the longest run of intact blocks and no derived rows. It yields each
+ * height that it has copied, and returns the last one, or 0 if no state can be rebuilt. The ledger must have checksums.
+ */
+export function* salvageLedger(from: string, to: string, options: SalvageOptions): Generator<number, number> {
+  mkdirSync(to, { recursive: true, mode: 0o700 });
+  const [file, chainFile] = [join(from, DATABASE_FILE), findChainFile(from)];
+  using resources = new DisposableStack();
+  const old = resources.use(new DatabaseSync(existsSync(file) ? file : ':memory:'));
+  const chain = chainFile && resources.adopt(new ChainFile(chainFile, 'r'), (it) => it.close());
+  const fresh = resources.use(createEmptyDatabase(join(to, DATABASE_FILE)));
+  fresh.exec('BEGIN');
+  const base = copyBaseState(old, fresh);
+  const changesEnd = endOfIntactChanges(old);
+  const [blocks, changes] = [
+    fresh.prepare('INSERT INTO blocks VALUES (?, ?, ?, ?)'),
+    fresh.prepare('INSERT INTO changes VALUES (?, ?, ?)'),
+  ];
+  let [reached, position] = [0, 0];
+  for (let height = 1; ; height += 1) {
+    const at = Number(intactRow(old, 'positions', height)?.['position'] ?? position);
+    const filed = chain ? chain.read(at, height) : undefined;
+    if (filed) position = at + sizeOf(filed);
+    const entry = filed ?? (height <= Math.max(base, changesEnd) ? entryInTables(old, height) : undefined);
+    if (entry === undefined || !options.accepts(entry)) {
+      // The state does not depend on the blocks below its base, which the node fetches again.
+      if (height < base) continue;
+      break;
+    }
+    blocks.run(...withChecksum(height, entry.block, entry.certificate));
+    if (height > base && entry.changes.length > 0) changes.run(...withChecksum(height, entry.changes));
+    yield (reached = height);
+  }
+  if (reached < base) return 0;
+  copyLocalRows(old, fresh, options.keep, options.rowsAt(reached));
+  fresh.exec('COMMIT');
+  syncDirectoryNow(to);
+  return reached;
+}
+
+/** Returns the height of the state from which the chain's changes start; see `StateRows.baseHeight`. */
+function copyBaseState(old: DatabaseSync, fresh: DatabaseSync): number {
+  const insert = fresh.prepare('INSERT OR REPLACE INTO state VALUES (?, ?, ?)');
+  let rows = 0;
+  const isIntact = tryScan(old, 'state', (row) => {
+    insert.run(...Object.values(verifyRow(old, 'state', row)));
+    rows += 1;
+  });
+  const base = isIntact && rows > 0 ? tryGet(old, BASE_HEIGHT)?.['height'] : undefined;
+  if (typeof base === 'number') {
+    fresh.prepare('INSERT INTO base VALUES (?, ?)').run(...withChecksum(base));
+    return base;
+  }
+  // The changes of the first blocks may all be there. The caller's comparison of the state root decides.
+  fresh.exec('DELETE FROM state');
+  return 0;
+}
+
+const BASE_HEIGHT = `SELECT coalesce(
+  (SELECT height FROM base), (SELECT min(height) - 1 FROM changes), (SELECT max(height) FROM blocks)
+) AS height`;
+
+/** A block that changed nothing has no row, so a damaged row casts doubt on every height after the last intact one. */
+function endOfIntactChanges(old: DatabaseSync): number {
+  let last = 0;
+  const isIntact = tryScan(
+    old,
+    'changes',
+    (row) => (last = Number(verifyRow(old, 'changes', row)['height'])),
+  );
+  return isIntact ? Infinity : last;
+}
+
+function entryInTables(old: DatabaseSync, height: number): ChainEntry | undefined {
+  const { block, certificate } = intactRow(old, 'blocks', height) ?? {};
+  const changes = intactRow(old, 'changes', height)?.['rows'] ?? NONE;
+  if (block instanceof Uint8Array && certificate instanceof Uint8Array && changes instanceof Uint8Array)
+    return { height, block, certificate, changes };
+  return undefined;
+}
+
+function intactRow(old: DatabaseSync, table: CheckedTable, height: number): Row | undefined {
+  const row = tryGet(old, `SELECT * FROM ${table} WHERE height = ?`, height);
+  return row && isRowIntact(table, row) ? row : undefined;
+}
+
+function tryGet(old: DatabaseSync, sql: string, ...values: number[]): Row | undefined {
+  try {
+    return old.prepare(sql).get(...values);
+  } catch (error) {
+    if (asDatabaseDamage(error, '') instanceof DamageError) return undefined;
+    throw error;
+  }
+}
