@@ -40,7 +40,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     records: '/patient/records',
     record: { path: '/patient/records', follow: '/patient/records/' },
     'heart-rate': '/patient/series/8867-4',
-    add: '/patient/add',
+    add: '/patient/records?form=reading',
     messages: '/patient/messages/{alice-berg}',
     'who-has-seen': '/patient/accesses',
     sharing: '/patient/sharing',

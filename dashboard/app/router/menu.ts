@@ -48,11 +48,10 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
       icon: 'record',
       pages: [
         page('/patient/records', 'patient.records.title'),
-        page('/patient/add', 'patient.add.title'),
         page('/patient/devices', 'patient.devices.title'),
         page('/patient/download', 'patient.download.title'),
       ],
-      owns: ['/patient/series', '/patient/entries', '/patient/sealed'],
+      owns: ['/patient/series', '/patient/sealed'],
     },
     single('/patient/messages', 'shell.menu.messages', 'message'),
     {

@@ -1,4 +1,10 @@
 import type { Redirect } from './route.ts';
 
 /** Addresses of earlier releases. Bookmarks and e-mails still lead to them. */
-export const REDIRECTS: readonly Redirect[] = [];
+export const REDIRECTS: readonly Redirect[] = [
+  { path: '/patient/add', to: '/patient/records?form=reading' },
+  { path: '/patient/entries/:kind', to: '/patient/records?form=:kind' },
+  { path: '/patient/wards/:patient/entries/:kind', to: '/patient/wards/:patient?form=:kind' },
+  { path: '/doctor/patients/:patient/entries/:kind', to: '/doctor/patients/:patient?form=:kind' },
+  { path: '/doctor/patients/:patient/note', to: '/doctor/patients/:patient?form=note' },
+];

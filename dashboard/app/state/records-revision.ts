@@ -4,6 +4,13 @@ import { recentBlocks } from './network.ts';
 /** Counts up some moments after a block in which somebody wrote: pages of measured values ask again, so a wearable's are live. */
 export const recordsRevision = signal(0);
 
+/** Counts the writes from this window. An open chart reads its data again at once. */
+export const chartRevision = signal(0);
+
+export function refreshChart(): void {
+  chartRevision.value += 1;
+}
+
 const CALM_MS = 1_500;
 const PAUSE_MS = 10_000;
 let timer = 0;

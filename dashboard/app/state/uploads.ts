@@ -3,6 +3,7 @@ import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import type { UploadResult } from '../worker/patient/uploads.ts';
+import { refreshChart } from './records-revision.ts';
 import { session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 
@@ -104,6 +105,7 @@ async function send(
     noted.delete(id);
     void rememberUpload(id, undefined);
     change(id, { state: 'done', written });
+    refreshChart();
   } catch (error) {
     // A lock ends it without a fault: it goes on when the person is back.
     const isFault = error instanceof CallError && error.code !== 'aborted';

@@ -6,7 +6,7 @@ import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import { connectionState } from './network.ts';
 import { session } from './session.ts';
 import { tasksRevision } from './tasks.ts';
-import { recordsRevision } from './records-revision.ts';
+import { chartRevision, recordsRevision } from './records-revision.ts';
 
 export type CallState<T> =
   | { kind: 'loading'; step?: ProgressStep; reload: () => void }
@@ -21,6 +21,9 @@ const NEWS = /home|requests|doctors|queue|emergenc|contact|shared$|\.patients|\.
 
 /** What is asked again when something was written. */
 const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|\.alerts/;
+
+/** The calls that make up a chart; see `refreshChart`. */
+const CHART = /^record\.(holds|latest|list)$|^contact\.appointments$|^team\.care$/;
 
 /** What a call fails with while the window is locked, or when its session has just ended. */
 export const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);
@@ -91,7 +94,13 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
       window.clearTimeout(timer);
       controller.abort();
     };
-  }, [key, round, NEWS.test(name) ? tasksRevision.value : 0, writes.current]);
+  }, [
+    key,
+    round,
+    NEWS.test(name) ? tasksRevision.value : 0,
+    CHART.test(name) ? chartRevision.value : 0,
+    writes.current,
+  ]);
   /** The cause of the failure is gone, so its message goes at once. */
   const recover = (): void => {
     [isMissed.current, isUnreached.current] = [false, false];

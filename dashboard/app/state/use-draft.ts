@@ -1,109 +1,156 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { call } from '../worker/rpc/call.ts';
+/** The state of a form, kept as a sealed draft in this browser until the form is sent or discarded. */
+import { signal } from '@preact/signals';
+import { useEffect, useMemo } from 'preact/hooks';
+import { bindFields, type FieldBinder, type TextKey } from '../design/forms/form.tsx';
 import type { DraftValues } from '../worker/browser-store/drafts.ts';
+import { call } from '../worker/rpc/call.ts';
+import { decodeDraft, encodeDraft } from './draft-encoding.ts';
 import { requestPersistentStorage } from './persist-storage.ts';
 import { session } from './session.ts';
 
-/** Not at every key, and soon enough that little is lost. */
-const SAVE_AFTER_MS = 600;
-/** Beside the fields of a draft that was being sent: no answer came, and it may have arrived. */
-const SENT = ' sent';
-
-export interface DraftState {
-  /** When what is shown was typed, and whether it may have arrived; undefined unless it was brought back. */
-  restored: { atMs: number; mayBeSent: boolean } | undefined;
-  /**
-   * It is on its way: from now on nobody can say of it that it was not sent, until something is typed again.
-   * @returns the id of this submission, which is the same when the draft is sent again
-   */
-  sending(): Promise<string>;
-  /** The form was sent, or is to be begun anew: nothing of it stays. */
-  drop(): void;
+/** One attempt to send a form. Sending the same values again gives the same submission, so nothing is stored twice. */
+export interface Submission {
+  id: string;
+  /** When these values were first sent. An untouched time field stands for this moment. */
+  nowMs: number;
 }
 
-const isBlank = (values: DraftValues): boolean => Object.values(values).every((text) => text.trim() === '');
+export interface FormState<V> {
+  values: V;
+  set: (part: Partial<V>) => void;
+  /** The props that tie a text field to the value of the same name. */
+  bind: FieldBinder<TextKey<V>>;
+  /** Set when the values came from a stored draft. `mayBeSent`: it was sent, and no answer arrived. */
+  restored: { atMs: number; mayBeSent: boolean } | undefined;
+  /** Call before sending: records in the draft that it may have arrived. */
+  sending: () => Promise<Submission>;
+  /** Deletes the draft and returns to the initial values. */
+  clear: () => void;
+}
 
 /**
- * Keeps what is typed into a form, sealed by the worker, and brings it back after a reload. `values` has only what the
- * person typed: empty, when there is nothing to keep.
+ * Owns all the values of a form, and restores them after navigation, a reload or a lock. Values must survive JSON: use
+ * null, not undefined, for "nothing chosen". Keep passphrases, card secrets and files out of it.
+ *
+ * @param name identifies the draft; include the patient and the edited record
+ * @param upgrade converts a draft that an earlier release stored under other field names
  */
-export function useDraft<V extends DraftValues>(
-  form: string,
-  values: V,
-  restore: (values: Partial<V>) => void,
-): DraftState {
-  const [restored, setRestored] = useState<DraftState['restored']>();
-  /** Nothing is written before it is known what was there, nor after the form was sent. */
-  const phase = useRef<'looking' | 'keeping' | 'sent'>('looking');
-  const unsaved = useRef<(() => void) | undefined>(undefined);
-  /** As it was when it was sent. */
-  const sent = useRef('');
-  const submission = useRef<string>(undefined);
-  const text = JSON.stringify(values);
-  const last = useRef(text);
-  last.current = text;
+export function useDraft<V extends object>(
+  name: string,
+  initial: V,
+  upgrade: (stored: DraftValues) => DraftValues = (stored) => stored,
+): FormState<V> {
+  const draft = useMemo(() => new Draft(name, initial), [name]);
+  draft.initial = initial;
+  const isSignedIn = session.value.kind === 'signed-in';
   useEffect(() => {
-    phase.current = 'looking';
-    let isCurrent = true;
-    const begun = last.current;
-    void call('draft.load', { form })
-      .catch(() => null)
-      .then((draft) => {
-        if (!isCurrent) return;
-        phase.current = 'keeping';
-        // Who has begun to type anew wants that, not what was before.
-        if (last.current !== begun) return unsaved.current?.();
-        if (draft === null) return;
-        const { [SENT]: mark, ...typed } = draft.values;
-        const mayBeSent = mark !== undefined;
-        // Earlier releases stored a constant mark.
-        if (mark !== SENT) submission.current = mark;
-        if (mayBeSent) sent.current = JSON.stringify({ ...(JSON.parse(begun) as V), ...typed });
-        setRestored({ atMs: draft.savedAtMs, mayBeSent });
-        restore(typed as Partial<V>);
-      });
+    if (isSignedIn) void draft.resume(upgrade);
+  }, [draft, isSignedIn]);
+  useEffect(() => {
+    document.addEventListener('visibilitychange', draft.flush);
     return () => {
-      isCurrent = false;
+      document.removeEventListener('visibilitychange', draft.flush);
+      draft.flush();
     };
-  }, [form]);
-  useEffect(() => {
-    if (phase.current === 'sent' && isBlank(values)) return;
-    const save = (): void => {
-      if (phase.current !== 'keeping' || sent.current === text) return;
-      if (session.value.kind !== 'signed-in') return;
-      // Typed on: the same text again is a new one.
-      sent.current = '';
-      const kept = isBlank(values)
-        ? call('draft.drop', { form })
-        : call('draft.save', { form, values }).then(() => undefined);
-      void kept.then(requestPersistentStorage, () => undefined);
-    };
-    if (phase.current === 'sent') phase.current = 'keeping';
-    unsaved.current = save;
-    const timer = window.setTimeout(() => {
-      // On a slow device it is saved when the look is over.
-      if (phase.current === 'looking') return;
-      unsaved.current = undefined;
-      save();
-    }, SAVE_AFTER_MS);
-    return () => window.clearTimeout(timer);
-  }, [text]);
-  // Whoever leaves the page at once has typed it all the same.
-  useEffect(() => () => unsaved.current?.(), []);
-  const sending = async (): Promise<string> => {
-    sent.current = text;
-    const id = (submission.current ??= crypto.randomUUID());
-    if (isBlank(values)) return id;
-    await call('draft.save', { form, values: { ...values, [SENT]: id } }).catch(() => undefined);
-    return id;
+  }, [draft]);
+  const { values, set, sending, clear } = draft;
+  return { values, set, bind: bindFields(values, set), restored: draft.restored.value, sending, clear };
+}
+
+const SAVE_DELAY_MS = 300;
+/** Stored beside the fields while a submission has no answer. The first releases stored the key itself as the id. */
+const SENT_ID = ' sent';
+const SENT_AT = ' sent at';
+
+const signedInId = (): string | undefined => {
+  const now = session.peek();
+  return now.kind === 'signed-in' ? now.person.id : undefined;
+};
+
+class Draft<V extends object> {
+  initial: V;
+  readonly restored = signal<FormState<V>['restored']>(undefined);
+  readonly #name: string;
+  readonly #edits = signal<Partial<V>>({});
+  /** Who opened the form. Somebody else may sign in at the lock screen, and must not inherit the draft. */
+  #owner: string | undefined;
+  #isLoaded = false;
+  #isEdited = false;
+  #isUnsaved = false;
+  #timer = 0;
+  #submissionId: string | undefined;
+  #sentAtMs: number | undefined;
+
+  constructor(name: string, initial: V) {
+    this.#name = name;
+    this.initial = initial;
+    this.#owner = signedInId();
+  }
+
+  get values(): V {
+    return { ...this.initial, ...this.#edits.value };
+  }
+
+  readonly set = (part: Partial<V>): void => {
+    this.#edits.value = { ...this.#edits.peek(), ...part };
+    this.#isEdited = true;
+    this.#isUnsaved = true;
+    this.#sentAtMs = undefined;
+    window.clearTimeout(this.#timer);
+    this.#timer = window.setTimeout(this.flush, SAVE_DELAY_MS);
   };
-  const drop = (): void => {
-    phase.current = 'sent';
-    submission.current = undefined;
-    sent.current = '';
-    unsaved.current = undefined;
-    setRestored(undefined);
-    void call('draft.drop', { form }).catch(() => undefined);
+
+  /** Saves pending edits. While the page is locked they wait for `resume`. */
+  readonly flush = (): void => {
+    if (!this.#isUnsaved || this.#owner === undefined || signedInId() !== this.#owner) return;
+    void this.#store(encodeDraft(this.values, this.initial));
   };
-  return { restored, sending, drop };
+
+  readonly sending = async (): Promise<Submission> => {
+    const id = (this.#submissionId ??= crypto.randomUUID());
+    const nowMs = (this.#sentAtMs ??= Date.now());
+    const fields = encodeDraft(this.values, this.initial);
+    if (Object.keys(fields).length > 0)
+      await this.#store({ ...fields, [SENT_ID]: id, [SENT_AT]: String(nowMs) });
+    return { id, nowMs };
+  };
+
+  readonly clear = (): void => {
+    this.#edits.value = {};
+    this.restored.value = undefined;
+    this.#isEdited = true;
+    this.#submissionId = undefined;
+    this.#sentAtMs = undefined;
+    void this.#store({});
+  };
+
+  /** Runs whenever the keys become available: loads the stored draft once, and saves what a lock held back. */
+  async resume(upgrade: (stored: DraftValues) => DraftValues): Promise<void> {
+    this.#owner ??= signedInId();
+    this.flush();
+    if (this.#isLoaded) return;
+    const draft = await call('draft.load', { form: this.#name }).catch(() => undefined);
+    if (draft === undefined) return;
+    this.#isLoaded = true;
+    // Somebody who has already started typing keeps what they typed.
+    if (draft === null || this.#isEdited) return;
+    const { [SENT_ID]: id, [SENT_AT]: sentAt } = draft.values;
+    if (id !== SENT_ID) this.#submissionId = id;
+    if (sentAt !== undefined) this.#sentAtMs = Number(sentAt);
+    this.#edits.value = decodeDraft(upgrade(draft.values), this.initial);
+    this.restored.value = { atMs: draft.savedAtMs, mayBeSent: id !== undefined };
+  }
+
+  async #store(values: DraftValues): Promise<void> {
+    this.#isUnsaved = false;
+    const form = this.#name;
+    try {
+      if (Object.keys(values).length === 0) return await call('draft.drop', { form });
+      await call('draft.save', { form, values });
+      requestPersistentStorage();
+    } catch {
+      // The page was locked meanwhile; `resume` tries again.
+      this.#isUnsaved = true;
+    }
+  }
 }

@@ -127,7 +127,7 @@ await measure('then the first screen of the chart', openChart);
 await measure('sign in again, to the home page', signIn, AFTER_SIGN_IN_MS);
 await measure('then the first screen of the chart', openChart);
 
-await navigateInApp(page, `/doctor/patients/${patient}/note`);
+await navigateInApp(page, `/doctor/patients/${patient}?form=note`);
 await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Review');
 await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Eats well.');
 await measure('save a note', async () => {

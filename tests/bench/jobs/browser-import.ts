@@ -26,8 +26,7 @@ export async function importInBrowser(
   const browser = cleanup.use(await launchChromium({ resolve: `MAP north.localhost 127.0.0.1:${port}` }));
   const page = await browser.newPage({ baseURL: north.dashboardUrl, locale: 'en-GB' });
   await signInToHome(page, ACCOUNT, 'patient');
-  await navigateInApp(page, '/patient/add');
-  await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+  await navigateInApp(page, '/patient/records?form=import');
   const entries = records.map(({ resource }) => `{"resource":${new TextDecoder().decode(resource)}}`);
   const buffer = Buffer.from(`{"resourceType":"Bundle","type":"collection","entry":[${entries.join()}]}`);
   await page.locator('#import').setInputFiles({ name: 'history.json', mimeType: 'application/json', buffer });

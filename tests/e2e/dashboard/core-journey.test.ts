@@ -100,7 +100,7 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
   });
 
   it('she writes a reading and sees it plotted', async () => {
-    await load('/patient/add');
+    await load('/patient/records?form=reading');
     await browser.type(field('patient.reading.systolic'), '128');
     await browser.type(field('patient.reading.diastolic'), '82');
     await press('patient.reading.add');
@@ -154,7 +154,7 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
   });
 
   it('the doctor writes a note and finds it by a search', async () => {
-    await load(`${chart}/note`);
+    await load(`${chart}?form=note`);
     await browser.type(field('doctor.note.name'), 'Telephone call');
     await browser.type(field('doctor.note.text'), 'Palpitations in the evening.');
     await press('doctor.note.action');

@@ -172,7 +172,7 @@ describe('a doctor in charge', () => {
     await ask('8310-5=38..37');
     await page.getByText(uiText('error.input-invalid.range-reversed.message')).waitFor();
 
-    await navigateInApp(page, `/doctor/patients/${patient}/note`);
+    await navigateInApp(page, `/doctor/patients/${patient}?form=note`);
     await page.getByLabel(uiText('doctor.note.name')).fill('Telephone call');
     await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Palpitations in the evening.');
     await page.getByRole('button', { name: uiText('doctor.note.action') }).click();

@@ -30,8 +30,7 @@ it('imports a folder under the content policy, and finds the text of its PDFs', 
   const origins = new Set<string>();
   page.context().on('request', (request) => origins.add(new URL(request.url()).origin));
   const start = page.getByRole('button', { name: uiText('patient.import.start') });
-  await navigateInApp(page, '/patient/add');
-  await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+  await navigateInApp(page, '/patient/records?form=import');
   await page.locator('#import-folder').setInputFiles(folder);
   await page.getByRole('row', { name: /Rheumatology letter.*You can search its text/ }).waitFor();
   await page.getByRole('row', { name: /IMG_.*\(estimated\)/ }).waitFor();
@@ -66,8 +65,7 @@ it('undoes the import after a reload, and says that a correction stays', async (
   await page.reload();
   await signInWithForm(page, 'maria-folder-import', PATIENT_PASSPHRASE);
   await page.waitForURL((url) => url.pathname.startsWith('/patient'));
-  await navigateInApp(page, '/patient/add');
-  await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+  await navigateInApp(page, '/patient/records?form=import');
   await page.getByRole('button', { name: uiText('patient.import.undo') }).click();
   await page.getByRole('button', { name: uiText('patient.import.last.erase') }).click();
   await page.getByText(/changed after the import: 1/).waitFor();

@@ -144,7 +144,7 @@ describe('a form that was not sent', () => {
     await all.maria.care.acceptAssignment(all.alice.keys.id);
     await all.alice.account.addPassphrase({ name: 'alice', passphrase: PATIENT_PASSPHRASE });
     ({ page } = await all.fixture.window());
-    note = `/doctor/patients/${toHex(all.maria.keys.id)}/note`;
+    note = `/doctor/patients/${toHex(all.maria.keys.id)}?form=note`;
     await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
   });
@@ -247,7 +247,7 @@ describe('a form that was not sent', () => {
   it('goes when it was sent', async () => {
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
-    await navigateInApp(page, '/patient/add');
+    await navigateInApp(page, '/patient/records?form=reading');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('121');
     await eventually(() => countOf(page, 'drafts')).toBe(1);
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('79');

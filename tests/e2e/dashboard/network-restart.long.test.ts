@@ -28,7 +28,7 @@ describe('the pages after the network was restored', () => {
 
     const before = await fixture.window('north');
     await signInToHome(before, 'maria', 'patient');
-    await navigateAndWait(before, '/patient/add');
+    await navigateAndWait(before, '/patient/records?form=reading');
     await before.getByLabel(uiText('patient.reading.systolic')).fill('128');
     await before.getByLabel(uiText('patient.reading.diastolic')).fill('82');
     await before.getByRole('button', { name: uiText('patient.reading.add') }).click();

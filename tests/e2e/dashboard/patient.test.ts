@@ -88,7 +88,7 @@ describe('the patient’s home', () => {
 
 describe('adding', () => {
   it('names each problem of a reading, leads to its field, and sends nothing', async () => {
-    await open('/patient/add', 'Add');
+    await open('/patient/records?form=reading', 'My record');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('1200');
     await button(uiText('patient.reading.add')).click();
     const summary = page.locator('.error-summary');
@@ -98,7 +98,7 @@ describe('adding', () => {
       'Diastolic pressure: enter a number',
     ]);
     await summary.locator('a').last().click();
-    expect(await page.evaluate(() => document.activeElement?.id)).toBe('second');
+    expect(await page.evaluate(() => document.activeElement?.id)).toBe('diastolic');
   });
 
   it('seals a reading, which is then on the pages of the record, as plot and as table', async () => {
@@ -118,8 +118,7 @@ describe('adding', () => {
   });
 
   it('shows a picture from memory, in its own type, and what the nodes see of it', async () => {
-    await open('/patient/add', 'Add');
-    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
+    await open('/patient/records?form=document', 'My record');
     await page.locator('#file').setInputFiles({ name: 'dot.png', mimeType: 'image/png', buffer: PNG });
     await page.getByLabel(uiText('patient.document.name')).fill('Photo of a mole');
     await button(uiText('patient.document.add')).click();
@@ -149,8 +148,7 @@ describe('adding', () => {
       '2026-10-09 08:00,70',
       '2026-10-09T08:00:00Z,seventy',
     ].join('\n');
-    await open('/patient/add', 'Add');
-    await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+    await open('/patient/records?form=import', uiText('entry.import.title'));
     await page
       .locator('#import')
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });

@@ -118,12 +118,12 @@ describe('what people type into a browser', () => {
       .getByRole('button', { name: uiText('patient.doctors.accept') })
       .click();
     await page.getByText(uiText('design.commit.agreed')).waitFor();
-    await navigateInApp(page, '/patient/add');
+    await navigateInApp(page, '/patient/records?form=reading');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('128');
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('82');
     await button(page, uiText('patient.reading.add'));
     await page.getByText(uiText('patient.reading.added')).waitFor();
-    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
+    await navigateInApp(page, '/patient/records?form=document');
     const buffer = Buffer.from(`${typed.word('content')} in a file`);
     const name = `${typed.word('file')}.txt`;
     await page.locator('#file').setInputFiles({ name, mimeType: 'text/plain', buffer });
@@ -148,7 +148,7 @@ describe('what people type into a browser', () => {
     const page = await window();
     await signInWithForm(page, DOCTOR, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
-    await navigateInApp(page, `/doctor/patients/${patient}/note`);
+    await navigateInApp(page, `/doctor/patients/${patient}?form=note`);
     await page.getByLabel(uiText('doctor.note.name')).fill(typed.word('heading'));
     await page
       .getByLabel(uiText('doctor.note.text'), { exact: true })

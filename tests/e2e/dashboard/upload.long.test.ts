@@ -54,8 +54,7 @@ describe('a document of 40 MB in the browser', () => {
       if (sent > BLOCKS_BEFORE_PAUSE) await pressed.promise;
       await route.continue();
     });
-    await navigateInApp(page, '/patient/add');
-    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
+    await navigateInApp(page, '/patient/records?form=document');
     await page.locator('#file').setInputFiles(file);
     await page.getByLabel(uiText('patient.document.name')).fill('Scan of the knee');
     await button(uiText('patient.document.add')).click();
@@ -106,8 +105,7 @@ describe('a document of 40 MB in the browser', () => {
 
   it('is known when it is chosen again: nothing is sent', async () => {
     const blocks = all.fixture.blocksAt();
-    await navigateInApp(page, '/patient/add');
-    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
+    await navigateInApp(page, '/patient/records?form=document');
     await page.locator('#file').setInputFiles(file);
     await page.getByLabel(uiText('patient.document.name')).fill('The same');
     await button(uiText('patient.document.add')).click();
@@ -173,7 +171,7 @@ describe('a file from elsewhere', () => {
   it('is said to hold what people call it, not types of FHIR', async () => {
     const allergy = { resourceType: 'AllergyIntolerance', id: 'a', patient: { reference: 'Patient/p' } };
     const buffer = Buffer.from(JSON.stringify({ ...allergy, code: { text: 'Peanuts' } }));
-    await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+    await navigateInApp(page, '/patient/records?form=import');
     await page.locator('#import').setInputFiles({ name: 'a.json', mimeType: 'application/json', buffer });
     await expect.poll(() => page.getByRole('rowheader').allInnerTexts()).toEqual(['Allergies']);
   });
@@ -182,8 +180,8 @@ describe('a file from elsewhere', () => {
 describe('with the keyboard alone', () => {
   const add = async (way: string): Promise<void> => {
     await keyboardUser(page).menu(uiText('shell.menu.record'));
-    await keyboardUser(page).follow(uiText('patient.home.add'));
-    await pressKeyOn(page.getByRole('tab', { name: way }));
+    await pressKeyOn(page.getByRole('button', { name: uiText('clinical.add'), exact: true }));
+    await page.getByRole('menuitem', { name: way }).press('Enter');
   };
 
   it('a file about somebody else is stored only once she says so, and is taken out again', async () => {
@@ -203,7 +201,7 @@ describe('with the keyboard alone', () => {
       const init = { patient: all.maria.keys.id, categories: CATEGORIES, keywords: 'latex' };
       return (await all.maria.records.search(init)).hits.length;
     };
-    await add(uiText('patient.add.import'));
+    await add(uiText('entry.menu.import'));
     await attach(uiText('patient.import.file'), { name: 'gwen.ndjson', mimeType: 'text/plain', buffer });
     await hear(uiText('patient.import.others'));
     expect(await button(uiText('patient.import.start')).count()).toBe(0);
@@ -215,7 +213,7 @@ describe('with the keyboard alone', () => {
     await hear(uiText('patient.import.done'));
     expect(await stored()).toBe(1);
     // After the page was left.
-    await add(uiText('patient.add.import'));
+    await add(uiText('entry.menu.import'));
     await press(uiText('patient.import.undo'));
     await press(uiText('patient.import.last.erase'));
     await page.getByText(uiText('patient.import.undone')).waitFor();
@@ -225,7 +223,7 @@ describe('with the keyboard alone', () => {
   it('a PDF is added, found among her documents, opened and saved', async () => {
     const { attach, type, press, follow, menu, hear } = keyboardUser(page);
     const buffer = Buffer.from(letterPdf('Letter', ['All is well.']));
-    await add(uiText('patient.add.document'));
+    await add(uiText('entry.menu.document'));
     await attach(uiText('patient.document.file'), {
       name: 'letter.pdf',
       mimeType: 'application/pdf',
@@ -285,8 +283,7 @@ const keptDrafts = (): Promise<number> =>
   );
 
 async function openDocuments(): Promise<void> {
-  await navigateInApp(page, '/patient/add');
-  await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
+  await navigateInApp(page, '/patient/records?form=document');
 }
 
 /** The window is loaded anew: nothing is left in it, and the person signs in again. */

@@ -108,8 +108,7 @@ describe('a hostile text', () => {
     const faults = await visitAll(watched, [...pathsOf('patient', ids), ...more, ...records]);
     expect([...faults, ...(await watched.visit('/patient/records', uiText('record.timeline')))]).toEqual([]);
     const { page } = watched;
-    await navigateInApp(page, '/patient/add');
-    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
+    await navigateInApp(page, '/patient/records?form=document');
     const name = '<img src=x onerror=xss()>.txt';
     await page
       .locator('#file')
@@ -118,8 +117,7 @@ describe('a hostile text', () => {
     await page.getByRole('button', { name: uiText('patient.document.add') }).click();
     await page.getByRole('link', { name: uiText('patient.document.open') }).click();
     await page.getByRole('heading', { level: 1, name: xssPayload('typed title') }).waitFor();
-    await navigateInApp(page, '/patient/add');
-    await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+    await navigateInApp(page, '/patient/records?form=import');
     const table = `time,heart rate\n2026-10-01T08:00:00Z,"${XSS_CORPUS.replaceAll('"', '""')}"\n2026-10-01T09:00:00Z,71\n`;
     const file = { name: `${xssPayload('file')}.csv`.replaceAll('/', ''), mimeType: 'text/csv' };
     await page.locator('#import').setInputFiles({ ...file, buffer: Buffer.from(table) });

@@ -49,7 +49,7 @@ function readingsPhrase(
 }
 
 /** `120/80 mmHg`. */
-export const latestValuePhrase = ({ ucum, readings }: LatestValue): Phrase =>
+export const latestValuePhrase = ({ ucum, readings }: Pick<LatestValue, 'ucum' | 'readings'>): Phrase =>
   readingsPhrase(readings, ucum, '/');
 
 const datePhrase = ({ written, timeMs }: { readonly written?: string; readonly timeMs: number }): Phrase => ({

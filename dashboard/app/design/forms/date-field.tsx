@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { dateText, minuteText } from '../../i18n/format.ts';
 import { useFieldAria, FieldWrapper, type FieldProps } from './field.tsx';
 
@@ -16,6 +17,8 @@ export function DateField(
     min?: string;
     max?: string;
     withTime?: boolean;
+    /** Shown after the input. */
+    children?: ComponentChildren;
   },
 ) {
   const written = longDateText(props.value, props.withTime === true);
@@ -36,6 +39,7 @@ export function DateField(
             {written}
           </bdi>
         )}
+        {props.children}
       </div>
     </FieldWrapper>
   );

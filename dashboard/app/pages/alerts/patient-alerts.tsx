@@ -15,33 +15,33 @@ interface PatientAlertsProps {
   patient?: string;
   /** The ward's name, on a page that is about several people. */
   name?: string;
-  /** Shows only the alert that this record belongs to, if it raised one. */
-  record?: string;
+  /** Shows only the alerts that these records raised. */
+  records?: readonly string[] | undefined;
 }
 
 /**
  * A patient's urgent values: what to do, who has been told, and who has seen them. It also invites her to turn on alert e-mails
  * until she has decided. It renders nothing when there is nothing to say.
  */
-export function PatientAlerts({ patient = '', name, record }: PatientAlertsProps) {
+export function PatientAlerts({ patient = '', name, records }: PatientAlertsProps) {
   const state = useCall('chart.alerts', { patient });
   if (state.kind === 'loading') return null;
   // Her own home page explains this once, with the remedy.
-  if (isLockedOut(state) && patient === '' && record === undefined) return null;
+  if (isLockedOut(state) && patient === '' && records === undefined) return null;
   if (state.kind === 'failed')
     return state.error.code === 'no-access' ? null : (
       <ErrorMessage error={state.error} onRetry={state.reload} />
     );
   const view = state.value;
-  const alerts = view.alerts.filter(({ records }) => record === undefined || records.includes(record));
+  const alerts = view.alerts.filter((alert) => records?.some((id) => alert.records.includes(id)) ?? true);
   const open = alerts.filter(({ seenBy }) => seenBy === null);
   const seen = alerts.filter(({ seenBy }) => seenBy !== null);
   const titled = (title: string): string => (name === undefined ? title : t('ward.titled', { name, title }));
-  const isInvited = view.hasDoctor && !view.isChosen && (record === undefined || open.length > 0);
+  const isInvited = view.hasDoctor && !view.isChosen && (records === undefined || open.length > 0);
   return (
     <>
       {open.length === 0 ? null : (
-        <div class="urgent-box" role="alert" ref={record === undefined ? null : reveal}>
+        <div class="urgent-box" role="alert" ref={records === undefined ? null : reveal}>
           <Panel title={titled(t('urgent.patient.title'))} icon="urgent">
             <AlertRows alerts={open} />
             <p>

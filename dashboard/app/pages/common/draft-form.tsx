@@ -2,57 +2,48 @@ import { useState } from 'preact/hooks';
 import type { ComponentChildren } from 'preact';
 import { DraftNotice, Form, SubmitRow, type ButtonKind, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
-import { useDraft } from '../../state/use-draft.ts';
+import type { FormState } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
-import type { DraftValues } from '../../worker/browser-store/drafts.ts';
 import { ActionStatus } from './action-status.tsx';
 
-interface DraftFormProps<N extends CallName, V extends DraftValues> {
-  /** What sends it. */
+interface DraftFormProps<N extends CallName, V> {
+  /** From `useDraft`. */
+  form: FormState<V>;
+  /** The worker call that sends the form. */
   call: N;
-  /** Names the draft: one for each thing that can be written to. */
-  draft: string;
-  /** What the person typed; empty texts when there is nothing to keep. */
-  typed: V;
-  /** Puts a draft back into the form; nothing of it when the person lets it go. */
-  restore: (typed: Partial<V>) => void;
   check: () => FieldError[];
-  input: (submission: string) => InputOf<N>;
-  onSent: (output: OutputOf<N>) => void;
-  /** On the button that sends it, and while that is done. */
+  /** Both arguments stay the same when unchanged values are sent again. `nowMs` stands for an untouched time. */
+  input: (submission: string, nowMs: number) => InputOf<N>;
+  onSent: (output: OutputOf<N>, input: InputOf<N>) => void;
+  /** The label of the submit button. */
   action: string;
   kind?: ButtonKind;
+  /** Shown while the form is being sent. */
   working: string;
-  /** Beside that button. */
+  /** Shown beside the submit button. */
   more?: ComponentChildren;
   children: ComponentChildren;
 }
 
-/**
- * A form that is not lost: what was typed stays in this browser until it was sent, comes back after a reload, and stays in its
- * fields when sending fails.
- */
-export function DraftForm<N extends CallName, V extends DraftValues>(props: DraftFormProps<N, V>) {
-  const { restore } = props;
+/** A form that is sent with one worker call. Its draft is kept until that call succeeds. */
+export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
+  const { form } = props;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const send = useAction(props.call);
-  const draft = useDraft(props.draft, props.typed, restore);
   const submit = async (): Promise<void> => {
     const found = props.check();
     setProblems(found);
     if (found.length > 0) return;
-    const sent = await send.run(props.input(await draft.sending()));
+    const { id, nowMs } = await form.sending();
+    const input = props.input(id, nowMs);
+    const sent = await send.run(input);
     if (sent === undefined) return;
-    draft.drop();
-    props.onSent(sent);
-  };
-  const discard = (): void => {
-    restore({});
-    draft.drop();
+    form.clear();
+    props.onSent(sent, input);
   };
   return (
     <Form isCompact onSubmit={submit} problems={problems}>
-      <DraftNotice restored={draft.restored} onDiscard={discard} />
+      <DraftNotice restored={form.restored} onDiscard={form.clear} />
       {props.children}
       <ActionStatus of={send} working={props.working} />
       <SubmitRow label={props.action} kind={props.kind ?? 'primary'} isBusy={send.isRunning}>

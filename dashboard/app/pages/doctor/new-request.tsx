@@ -13,6 +13,7 @@ import {
 } from '../../design/index.ts';
 import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import type { RequestRecipient } from '../../worker/doctor/requests.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -69,8 +70,9 @@ function Asked(about: About) {
 }
 
 function AskForm(props: About & { asked: RequestRecipient[] }) {
-  const [to, setTo] = useState<string>();
-  const [message, setMessage] = useState('');
+  const form = useDraft(`request:${props.patient}`, { to: '', message: '' });
+  const { message } = form.values;
+  const to = props.asked.find(({ id }) => id === form.values.to)?.id;
   if (props.asked.length === 0) return <EmptyState title={t('doctor.request.nobody')} />;
   const check = (): FieldError[] => [
     ...fieldErrorIf(to === undefined, 'to', t('doctor.request.to.missing')),
@@ -79,9 +81,7 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
   return (
     <DraftForm
       call="doctor.request-access"
-      draft={`request:${props.patient}`}
-      typed={{ message }}
-      restore={(typed) => setMessage(typed.message ?? '')}
+      form={form}
       check={check}
       input={() => ({ patient: props.patient, name: props.name, to: to ?? '', message })}
       onSent={({ height }) => props.onSent(height)}
@@ -92,7 +92,7 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
         name="to"
         label={t('doctor.request.to')}
         value={to}
-        onChange={setTo}
+        onChange={(next) => form.set({ to: next })}
         choices={props.asked.map(({ id, name, kind, home, speciality }) => ({
           value: id,
           label:
@@ -105,11 +105,9 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
         }))}
       />
       <TextArea
-        name="message"
+        {...form.bind('message')}
         label={t('doctor.request.message')}
         hint={t('doctor.request.message.hint')}
-        value={message}
-        onInput={setMessage}
         lengthMax={2000}
       />
     </DraftForm>

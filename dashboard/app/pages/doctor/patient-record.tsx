@@ -6,7 +6,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { Registration } from '../desk/registration.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
-import { chartLocation } from '../record/chart-location.ts';
+import { chartLocation, formPath } from '../record/chart-location.ts';
 import { isStaff } from '../../state/session.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { CareTeams, ClosureNotice } from '../team/care-teams.tsx';
@@ -52,7 +52,7 @@ export function Page({ parameters }: PageProps) {
         {t('record.more')}
       </MenuButton>
       {!may('write') ? null : isSummary ? (
-        <Link to={`${chart.base}/note`} kind="primary" icon="note">
+        <Link to={formPath(chart.base, 'note')} kind="primary" icon="note">
           {t('doctor.note.title')}
         </Link>
       ) : (

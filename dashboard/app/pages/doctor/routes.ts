@@ -1,11 +1,5 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
-import {
-  entryFormRoute,
-  loadEncryptedViewPage,
-  loadMessagesPage,
-  loadRecordPage,
-  loadSeriesPage,
-} from '../record/routes.ts';
+import { loadEncryptedViewPage, loadMessagesPage, loadRecordPage, loadSeriesPage } from '../record/routes.ts';
 
 const page = routeFactory('doctor');
 
@@ -14,9 +8,7 @@ const clinicianRoutes = [
   page('', 'doctor.home.title', () => import('./home.tsx')),
   page('/patients/:patient', 'doctor.patient.title', () => import('./patient-record.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
-  page('/patients/:patient/note', 'doctor.note.title', () => import('./add-note.tsx')),
   page('/patients/:patient/records/:id', 'doctor.record.title', loadRecordPage),
-  entryFormRoute('/patients/:patient', 'doctor'),
   page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
   page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
   page('/ward', 'team.list.title', () => import('../team/ward-list.tsx')),

@@ -1,4 +1,3 @@
-import { useState } from 'preact/hooks';
 import type { ComponentChildren } from 'preact';
 import { matchesAllergen } from '#client/clinical';
 import { CheckboxesField, fieldErrorIf, Notice, type FieldError } from '../../design/index.ts';
@@ -15,9 +14,12 @@ export interface AllergyCheck {
 }
 
 /** Compares a medicine's name with the recorded allergies. A confirmation holds only for the name that it was given for. */
-export function useAllergyCheck(patient: string, medicine: string): AllergyCheck {
+export function useAllergyCheck(
+  patient: string,
+  medicine: string,
+  confirmed: { value: string; onChange: (value: string) => void },
+): AllergyCheck {
   const state = useCall('entry.allergens', { patient });
-  const [confirmed, setConfirmed] = useState<string>();
   if (medicine.trim() === '') return { problems: [], warning: null };
   if (state.kind === 'loading')
     return { problems: [{ field: 'name', text: t('entry.check.loading') }], warning: null };
@@ -29,7 +31,7 @@ export function useAllergyCheck(patient: string, medicine: string): AllergyCheck
   if (matches.length === 0 && isComplete) return { problems: [], warning: null };
   const subject = JSON.stringify([medicine, matches]);
   return {
-    problems: fieldErrorIf(confirmed !== subject, FIELD, t('entry.check.unconfirmed')),
+    problems: fieldErrorIf(confirmed.value !== subject, FIELD, t('entry.check.unconfirmed')),
     warning: (
       <Notice tone="halt" title={t(matches.length > 0 ? 'entry.check.match' : 'entry.check.incomplete')}>
         {matches.map((text) => (
@@ -40,8 +42,8 @@ export function useAllergyCheck(patient: string, medicine: string): AllergyCheck
         <CheckboxesField
           name={FIELD}
           label={t('entry.check.question')}
-          values={confirmed === subject ? ['yes'] : []}
-          onChange={(chosen) => setConfirmed(chosen.length > 0 ? subject : undefined)}
+          values={confirmed.value === subject ? ['yes'] : []}
+          onChange={(chosen) => confirmed.onChange(chosen.length > 0 ? subject : '')}
           choices={[{ value: 'yes', label: t('entry.check.confirm') }]}
         />
       </Notice>

@@ -1,27 +1,16 @@
-import { useState } from 'preact/hooks';
-import {
-  bindFields,
-  DateField,
-  fieldErrorIf,
-  TextArea,
-  TextField,
-  type FieldError,
-} from '../../design/index.ts';
-import { session } from '../../state/session.ts';
+import { DateField, fieldErrorIf, TextArea, TextField, type FieldError } from '../../design/index.ts';
+import { lastPerson } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { InputOf, OutputOf } from '../../worker/calls.ts';
+import { useDraft } from '../../state/use-draft.ts';
+import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { localNow, parseTypedNumber, withLocalOffset } from '../common/parse-input.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import type { ChartFormProps } from './chart-forms.ts';
+import { SavedNotice } from './saved-notice.tsx';
 
 type Entry = OutputOf<'entry.appointment'>;
-type SaveResult = OutputOf<'entry.save-appointment'>;
-
-interface AppointmentFormProps {
-  locator: InputOf<'entry.appointment'>;
-  onWritten: (written: SaveResult) => void;
-}
 
 /** As it is typed: the start without a zone, where the person is. */
 type Typed = Record<keyof Entry, string>;
@@ -29,19 +18,18 @@ type Typed = Record<keyof Entry, string>;
 const MINUTES_MAX = 24 * 60;
 
 /** A new appointment, or one that is changed. */
-export function AppointmentForm(props: AppointmentFormProps) {
-  const now = session.value;
-  // Most write down their own.
-  const who = now.kind === 'signed-in' && now.person.role === 'doctor' ? now.person.name : '';
-  return props.locator.record === '' ? (
+export function AppointmentForm(props: ChartFormProps) {
+  // A doctor usually books her own appointments.
+  const who = lastPerson.value?.role === 'doctor' ? lastPerson.value.name : '';
+  return props.record === '' ? (
     <Form {...props} initial={{ what: '', start: '', minutes: '30', who, place: '', note: '' }} />
   ) : (
     <Change {...props} />
   );
 }
 
-function Change(props: AppointmentFormProps) {
-  const state = useCall('entry.appointment', props.locator);
+function Change(props: ChartFormProps) {
+  const state = useCall('entry.appointment', { patient: props.chart.chartRef.patient, record: props.record });
   return (
     <CallResult state={state}>
       {(entry) => <Form {...props} initial={typedOf(entry)} stored={entry.start} />}
@@ -69,16 +57,17 @@ function problemsOf({ what, start, minutes }: Typed, before: string): FieldError
   ];
 }
 
-/** `stored`: the start as it was written, which stays when nobody changes it. */
+/** `stored`: the start as it was written, which is kept unless somebody changes it. */
 function Form({
-  locator,
+  chart,
+  record,
   initial,
   stored,
-  onWritten,
-}: AppointmentFormProps & { initial: Typed; stored?: string }) {
-  const [typed, setTyped] = useState(initial);
-  const bind = bindFields(typed, (part) => setTyped((before) => ({ ...before, ...part })));
-  const isTyped = Object.entries(initial).some(([field, text]) => typed[field as keyof Typed] !== text);
+  onSaved,
+}: ChartFormProps & { initial: Typed; stored?: string }) {
+  const locator = { patient: chart.chartRef.patient, record };
+  const form = useDraft(`appointment:${locator.patient}:${record}`, initial);
+  const { values: typed, bind } = form;
   const input = () => {
     const isMoved = stored === undefined || typed.start !== initial.start;
     const start = isMoved ? withLocalOffset(typed.start) : stored;
@@ -87,12 +76,10 @@ function Form({
   return (
     <DraftForm
       call="entry.save-appointment"
-      draft={`appointment:${locator.patient}:${locator.record}`}
-      typed={isTyped ? typed : { what: '', start: '', minutes: '', who: '', place: '', note: '' }}
-      restore={(draft) => setTyped({ ...initial, ...draft })}
+      form={form}
       check={() => problemsOf(typed, initial.start)}
       input={input}
-      onSent={onWritten}
+      onSent={(written) => onSaved(<SavedNotice written={written} />)}
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >

@@ -1,56 +1,36 @@
-import { useState } from 'preact/hooks';
+/** The forms for laboratory results, vaccinations, blood groups and next of kin. */
 import type { ComponentChildren } from 'preact';
 import { ANALYTES, unitText, type BloodGroup, type ChartEntry } from '#client/clinical';
-import {
-  bindFields,
-  DateField,
-  fieldErrorIf,
-  RadiosField,
-  SelectField,
-  TextField,
-  type FieldError,
-} from '../../design/index.ts';
-import type { FormResult } from '../../worker/record/write-records.ts';
+import { fieldErrorIf, RadiosField, SelectField, TextField, type FieldError } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
+import { useDraft, type FormState } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
-import { localNow, withLocalOffset } from '../common/parse-input.ts';
+import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
+import type { ChartFormProps } from './chart-forms.ts';
 import { parseLimit, parseResultValue } from './parse-result.ts';
+import { SavedNotice } from './saved-notice.tsx';
 
-interface FormProps {
-  patient: string;
-  onWritten: (written: FormResult) => void;
-}
+const draftName = ({ chart }: ChartFormProps, kind: ChartEntry['kind']): string =>
+  `entry:${chart.chartRef.patient}:${kind}`;
 
-function useValues<V extends Record<string, string>>(make: () => V) {
-  const [initial] = useState(make);
-  const [values, setValues] = useState(initial);
-  const set = (part: Partial<V>): void => setValues((before) => ({ ...before, ...part }));
-  const isTyped = Object.keys(initial).some((name) => values[name] !== initial[name]);
-  const draft = {
-    typed: (isTyped ? values : {}) as Record<string, string>,
-    restore: (typed: Partial<Record<string, string>>) => setValues({ ...initial, ...typed }),
-  };
-  return { values, set, draft, bind: bindFields(values, set) };
-}
-
-function EntryForm(
-  props: FormProps & {
-    draft: ReturnType<typeof useValues>['draft'];
-    kind: ChartEntry['kind'];
+function EntryForm<V>(
+  props: ChartFormProps & {
+    form: FormState<V>;
     check: () => FieldError[];
-    entry: () => ChartEntry;
+    entry: (nowMs: number) => ChartEntry;
+    isInSummary?: boolean;
     children: ComponentChildren;
   },
 ) {
-  const { patient } = props;
+  const { patient } = props.chart.chartRef;
+  const summary = props.isInSummary === true ? { summaryOf: patient } : {};
   return (
     <DraftForm
+      form={props.form}
       call="entry.add"
-      draft={`entry:${patient}:${props.kind}`}
-      {...props.draft}
       check={props.check}
-      input={(submission) => ({ patient, entry: props.entry(), submission })}
-      onSent={props.onWritten}
+      input={(submission, nowMs) => ({ patient, entry: props.entry(nowMs), submission })}
+      onSent={(written) => props.onSaved(<SavedNotice written={written} {...summary} />)}
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >
@@ -60,7 +40,6 @@ function EntryForm(
 }
 
 const isBlank = (text: string): boolean => text.trim() === '';
-const isPast = (local: string): boolean => local !== '' && local <= localNow(Date.now());
 
 const OTHER_TEST = 'other';
 const TESTS = ANALYTES.map(({ name }) => name).toSorted((a, b) => a.localeCompare(b, 'en'));
@@ -68,17 +47,20 @@ const unitsOf = (test: string): string[] =>
   Object.keys(ANALYTES.find(({ name }) => name === test)?.units ?? {});
 const FLAGS = ['', 'A', 'AA'] as const;
 
-export function ResultForm(props: FormProps) {
-  const { values, set, draft, bind } = useValues(() => ({
-    test: '',
-    name: '',
-    value: '',
-    unit: '',
-    low: '',
-    high: '',
-    flag: '',
-    when: localNow(Date.now()),
-  }));
+const EMPTY_RESULT = {
+  test: '',
+  name: '',
+  value: '',
+  unit: '',
+  low: '',
+  high: '',
+  flag: '',
+  when: null as string | null,
+};
+
+export function ResultForm(props: ChartFormProps) {
+  const form = useDraft(draftName(props, 'result'), EMPTY_RESULT);
+  const { values, set, bind } = form;
   const { test, name, unit, when } = values;
   const isOther = test === OTHER_TEST;
   const flag = FLAGS.find((one) => one === values.flag) ?? '';
@@ -97,9 +79,9 @@ export function ResultForm(props: FormProps) {
       t('entry.result.unit.missing'),
     ),
     ...fieldErrorIf(!((low ?? -Infinity) <= (high ?? Infinity)), 'low', t('entry.result.range.wrong')),
-    ...fieldErrorIf(!isPast(when), 'when', t('entry.date.wrong')),
+    ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.date.wrong')),
   ];
-  const entry = (): ChartEntry => ({
+  const entry = (nowMs: number): ChartEntry => ({
     kind: 'result',
     test: isOther ? name : test,
     value: '',
@@ -108,14 +90,14 @@ export function ResultForm(props: FormProps) {
     low,
     high,
     flag,
-    effective: withLocalOffset(when),
+    effective: timeOrNow(when, nowMs),
   });
   // Where a test has several units, none is preselected: the wrong one changes the meaning of the number.
   const choose = (next: string): void =>
     set({ test: next, unit: unitsOf(next).length === 1 ? (unitsOf(next)[0] ?? '') : '' });
   const none = { value: '', label: t('entry.choose') };
   return (
-    <EntryForm {...props} kind="result" {...{ draft, check, entry }}>
+    <EntryForm {...props} {...{ form, check, entry }}>
       <SelectField
         name="test"
         label={t('record.results.test')}
@@ -162,27 +144,34 @@ export function ResultForm(props: FormProps) {
         onChange={(next) => set({ flag: next })}
         options={FLAGS.map((value) => ({ value, label: t(`entry.result.flag.${value || 'none'}`) }))}
       />
-      <DateField {...bind('when')} label={t('entry.result.when')} withTime />
+      <NowField
+        name="when"
+        label={t('entry.result.when')}
+        value={when}
+        onChange={(next) => set({ when: next })}
+        withTime
+      />
     </EntryForm>
   );
 }
 
-export function VaccinationForm(props: FormProps) {
-  const { values, draft, bind } = useValues(() => ({
+export function VaccinationForm(props: ChartFormProps) {
+  const form = useDraft(draftName(props, 'vaccination'), {
     vaccine: '',
-    date: localNow(Date.now()).slice(0, 10),
+    date: null as string | null,
     lot: '',
-  }));
+  });
+  const { values, set, bind } = form;
   const check = (): FieldError[] => [
     ...fieldErrorIf(isBlank(values.vaccine), 'vaccine', t('entry.name.missing')),
-    ...fieldErrorIf(!isPast(values.date), 'date', t('entry.date.wrong')),
+    ...fieldErrorIf(!isNowOrPast(values.date), 'date', t('entry.date.wrong')),
   ];
   return (
     <EntryForm
       {...props}
-      kind="vaccination"
-      {...{ draft, check }}
-      entry={() => ({ kind: 'vaccination', ...values })}
+      isInSummary
+      {...{ form, check }}
+      entry={(nowMs) => ({ kind: 'vaccination', ...values, date: dateOrToday(values.date, nowMs) })}
     >
       <TextField
         {...bind('vaccine')}
@@ -190,7 +179,12 @@ export function VaccinationForm(props: FormProps) {
         hint={t('entry.vaccination.name.hint')}
         lengthMax={200}
       />
-      <DateField {...bind('date')} label={t('entry.vaccination.date')} />
+      <NowField
+        name="date"
+        label={t('entry.vaccination.date')}
+        value={values.date}
+        onChange={(date) => set({ date })}
+      />
       <TextField
         {...bind('lot')}
         label={t('entry.vaccination.lot')}
@@ -204,14 +198,15 @@ export function VaccinationForm(props: FormProps) {
 
 const BLOOD_GROUPS: readonly BloodGroup[] = ['A+', 'A-', 'B+', 'B-', 'AB+', 'AB-', 'O+', 'O-'];
 
-export function BloodGroupForm(props: FormProps) {
-  const { values, set, draft } = useValues(() => ({ group: '' }));
+export function BloodGroupForm(props: ChartFormProps) {
+  const form = useDraft(draftName(props, 'blood-group'), { group: '' });
+  const { values, set } = form;
   const group = BLOOD_GROUPS.find((one) => one === values.group);
   return (
     <EntryForm
       {...props}
-      kind="blood-group"
-      draft={draft}
+      isInSummary
+      form={form}
       check={() => fieldErrorIf(group === undefined, 'group', t('entry.blood-group.missing'))}
       entry={() => ({ kind: 'blood-group', group: values.group as BloodGroup })}
     >
@@ -232,15 +227,16 @@ export function BloodGroupForm(props: FormProps) {
   );
 }
 
-export function ContactForm(props: FormProps) {
-  const { values, draft, bind } = useValues(() => ({ name: '', relationship: '', phone: '' }));
+export function ContactForm(props: ChartFormProps) {
+  const form = useDraft(draftName(props, 'contact'), { name: '', relationship: '', phone: '' });
+  const { values, bind } = form;
   const check = (): FieldError[] => [
     ...fieldErrorIf(isBlank(values.name), 'name', t('entry.name.missing')),
     ...fieldErrorIf(isBlank(values.relationship), 'relationship', t('entry.contact.relationship.missing')),
     ...fieldErrorIf(!/(\p{Nd}\P{Nd}*){3}/u.test(values.phone), 'phone', t('entry.contact.phone.missing')),
   ];
   return (
-    <EntryForm {...props} kind="contact" {...{ draft, check }} entry={() => ({ kind: 'contact', ...values })}>
+    <EntryForm {...props} isInSummary {...{ form, check }} entry={() => ({ kind: 'contact', ...values })}>
       <TextField {...bind('name')} label={t('entry.contact.name')} lengthMax={200} />
       <TextField
         {...bind('relationship')}

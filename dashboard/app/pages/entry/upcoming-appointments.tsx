@@ -5,6 +5,7 @@ import { dateText, dayText, minuteText, partialDateText } from '../../i18n/forma
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { formPath } from '../record/chart-location.ts';
 
 /** Appointments that lie ahead, and a way to one more. `patient`: hex, empty for one's own; `base`: where the pages of the record are. */
 export function UpcomingAppointments(props: {
@@ -22,7 +23,7 @@ export function UpcomingAppointments(props: {
   if (state.kind !== 'ready') return null;
   const title = formatPhrase({ word: 'section.appointments' });
   const add = (
-    <Link to={`${base}/entries/appointment`} label={`${t('clinical.add')}: ${title}`}>
+    <Link to={formPath(base, 'appointment')} label={`${t('clinical.add')}: ${title}`}>
       {t('clinical.add')}
     </Link>
   );

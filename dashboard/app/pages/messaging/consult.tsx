@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { Button, fieldErrorIf, Tag, TextArea } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
@@ -76,19 +77,17 @@ export function ConsultPanel({ grant, name, isRunning, record }: ConsultProps) {
 
 function ConsultForm(props: { grant: string; name: string; after: string; onSent: () => void }) {
   const { grant, name, after } = props;
-  const [text, setText] = useState('');
+  const form = useDraft(`advice:${grant}`, { text: '' });
+  const { text } = form.values;
   const [isSent, setSent] = useState(false);
   const field = `advice-${grant.slice(0, 16)}`;
   return (
     <DraftForm
       call="contact.send-advice"
-      draft={`advice:${grant}`}
-      typed={{ text }}
-      restore={(typed) => setText(typed.text ?? '')}
+      form={form}
       check={() => fieldErrorIf(text.trim() === '', field, t('contact.text.missing'))}
       input={() => ({ grant, text, after })}
       onSent={() => {
-        setText('');
         setSent(true);
         props.onSent();
       }}
@@ -97,11 +96,10 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
       more={<span role="status">{isSent && text === '' ? t('contact.advice.sent') : null}</span>}
     >
       <TextArea
+        {...form.bind('text')}
         name={field}
         label={t('contact.advice.text', { name })}
         hint={t('contact.advice.readers')}
-        value={text}
-        onInput={setText}
         rows={3}
         lengthMax={LENGTH_MAX}
       />

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { CommitNotice, fieldErrorIf, TextArea } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 
 /** As many characters as a message may have. */
@@ -17,23 +18,21 @@ export function MessageForm(props: {
   onSent: () => void;
 }) {
   const { person, patient, role, answers } = props;
-  const [text, setText] = useState('');
+  const form = useDraft(`message:${patient}${person}`, { text: '' });
+  const { text } = form.values;
   const [height, setHeight] = useState<number>();
   const type = (typed: string): void => {
-    setText(typed);
+    form.set({ text: typed });
     setHeight(undefined);
   };
   return (
     <>
       <DraftForm
         call="contact.send"
-        draft={`message:${patient}${person}`}
-        typed={{ text }}
-        restore={(typed) => setText(typed.text ?? '')}
+        form={form}
         check={() => fieldErrorIf(text.trim() === '', 'message', t('contact.text.missing'))}
         input={() => ({ person, patient, text, answers })}
         onSent={(sent) => {
-          setText('');
           setHeight(sent.height);
           props.onSent();
         }}

@@ -86,7 +86,7 @@ function FirstSteps({ hasNoReadings }: { hasNoReadings: boolean }) {
     [
       ['emergency', 'emergency', '/patient/emergency', isUndecided],
       ['doctor', 'condition', '/patient/doctors', hasNoDoctor],
-      ['record', 'add', '/patient/add', hasNoReadings && (isUndecided || hasNoDoctor)],
+      ['record', 'add', '/patient/records?form=reading', hasNoReadings && (isUndecided || hasNoDoctor)],
     ] as const
   ).filter(([, , , isOpen]) => isOpen);
   return steps.length === 0 ? null : (

@@ -27,8 +27,8 @@ export function Page() {
   const step = claim.kind === 'ready' ? claim.value : null;
   const actions = (
     <>
-      <Link to="/patient/add" kind="secondary" icon="add">
-        {t('patient.home.add')}
+      <Link to="/patient/records?form=reading" kind="secondary" icon="add">
+        {t('entry.reading.title')}
       </Link>
       <Link to="/patient/records" kind="primary">
         {t('patient.home.records')}

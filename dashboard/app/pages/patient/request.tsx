@@ -1,5 +1,4 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
 import {
   CommitNotice,
   fieldErrorIf,
@@ -14,6 +13,7 @@ import {
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -94,7 +94,8 @@ function Facts({ request }: { request: RequestView }) {
 }
 
 function Answer({ request, onRefused }: { request: RequestView; onRefused: OnCommitted }) {
-  const [reason, setReason] = useState('');
+  const form = useDraft(`refusal:${request.id}`, { reason: '' });
+  const { reason } = form.values;
   const check = (): FieldError[] =>
     fieldErrorIf(reason.trim() === '', 'reason', t('sharing.request.reason.wrong'));
   return (
@@ -110,9 +111,7 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: OnCom
       <Panel title={t('sharing.request.refuse')}>
         <DraftForm
           call="patient.refuse"
-          draft={`refusal:${request.id}`}
-          typed={{ reason }}
-          restore={(typed) => setReason(typed.reason ?? '')}
+          form={form}
           check={check}
           input={() => ({ id: request.id, reason })}
           onSent={onRefused}
@@ -121,11 +120,9 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: OnCom
           working={t('design.commit.waiting')}
         >
           <TextArea
-            name="reason"
+            {...form.bind('reason')}
             label={t('sharing.request.reason')}
             hint={t('sharing.request.reason.hint')}
-            value={reason}
-            onInput={setReason}
             lengthMax={1000}
           />
         </DraftForm>

@@ -1,11 +1,5 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
-import {
-  entryFormRoute,
-  loadEncryptedViewPage,
-  loadMessagesPage,
-  loadRecordPage,
-  loadSeriesPage,
-} from '../record/routes.ts';
+import { loadEncryptedViewPage, loadMessagesPage, loadRecordPage, loadSeriesPage } from '../record/routes.ts';
 
 const page = routeFactory('patient');
 
@@ -18,9 +12,6 @@ export const patientRoutes: PageRoute[] = [
   page('/series/:code', 'record.series.title', loadSeriesPage),
   page('/messages', 'patient.messages.title', loadMessagesPage),
   page('/messages/:person', 'patient.messages.title', loadMessagesPage),
-  page('/add', 'patient.add.title', () => import('./add-record.tsx')),
-  entryFormRoute('', 'patient'),
-  entryFormRoute('/wards/:patient', 'patient'),
   page('/accesses', 'patient.accesses.title', () => import('./audit-log.tsx')),
   page('/accesses/:position', 'patient.line.title', () => import('./audit-entry.tsx')),
   page('/sharing', 'patient.sharing.title', () => import('./shares.tsx')),

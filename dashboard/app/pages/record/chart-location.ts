@@ -1,6 +1,7 @@
 import { t } from '../../i18n/translate.ts';
 import { currentPath } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
+import type { ChartFormKind } from '../entry/chart-forms.ts';
 import type { ChartRef } from '../../worker/record/resolve-access.ts';
 
 /** Whose record a page shows, to whom, and where the other pages of it are. A colleague reads under a share. */
@@ -25,8 +26,12 @@ export function chartLocation({ patient = '', grant }: PageProps['parameters']):
 export const patientBase = (ward: string): string => chartLocation({ patient: ward }).base;
 
 /** The chart's own page. */
-export const chartPath = ({ reader, base }: ChartLocation): string =>
-  reader === 'patient' ? '/patient/records' : base;
+export const chartPath = ({ base }: Pick<ChartLocation, 'base'>): string =>
+  base === '/patient' ? '/patient/records' : base;
+
+/** The chart with a form open beside it. `record` is the hex id of the record that the form acts on. */
+export const formPath = (base: string, kind: ChartFormKind, record?: string): string =>
+  `${chartPath({ base })}?form=${kind}${record === undefined ? '' : `&record=${record}`}`;
 
 /** The `back` link of a page below the chart. */
 export const backToChart = (chart: ChartLocation) => ({ to: chartPath(chart), label: t('entry.back') });

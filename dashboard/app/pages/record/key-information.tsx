@@ -5,7 +5,9 @@ import type { KeyInformationSectionView, MissingReason } from '../../worker/reco
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { mayEnter } from '../entry/add-menu.tsx';
+import { isStaff } from '../../state/session.ts';
+import type { ChartFormKind } from '../entry/chart-forms.ts';
+import { formPath } from './chart-location.ts';
 
 const SHOWN_FIRST = 8;
 /** The sections in the order shown, with their icons. Any other follows them. */
@@ -35,7 +37,7 @@ const rankOf = ({ section }: KeyInformationSectionView): number =>
 const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-disputed'];
 
 /** The form that an empty section offers. */
-const ENTRY_FORMS = new Map([
+const ENTRY_FORMS = new Map<string, ChartFormKind>([
   ['allergies', 'allergy'],
   ['drugs', 'drug'],
   ['conditions', 'condition'],
@@ -81,8 +83,12 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
   const form = ENTRY_FORMS.get(section);
   // An empty section of a share has a gap, so only those who may write get the link.
   const add =
-    base === undefined || form === undefined || !mayEnter(form) || gap !== null || items.length > 0 ? null : (
-      <Link to={`${base}/entries/${form}`} label={`${t('clinical.add')}: ${title}`}>
+    base === undefined ||
+    form === undefined ||
+    (form === 'drug' && isStaff()) ||
+    gap !== null ||
+    items.length > 0 ? null : (
+      <Link to={formPath(base, form)} label={`${t('clinical.add')}: ${title}`}>
         {t('clinical.add')}
       </Link>
     );

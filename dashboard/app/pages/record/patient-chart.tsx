@@ -2,13 +2,14 @@ import './chart.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { GapNotice, Panel, ProofStatus, Tabs } from '../../design/index.ts';
+import { GapNotice, Panel, PatientBanner, ProofStatus, Tabs } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { MissingLimitsNotice } from '../alerts/missing-limits.tsx';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
+import { useOpenForm, Workspace, type OpenForm } from '../entry/workspace.tsx';
 import { ChartHeader } from './chart-header.tsx';
 import { CheckpointNote } from './checkpoint-note.tsx';
 import { KeyHelp } from './key-helpers.tsx';
@@ -16,14 +17,15 @@ import { LastNote } from './last-note.tsx';
 import { KeyInformationSections } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { LabResults } from './measurements/lab-results.tsx';
+import { ObservationTable } from './measurements/observation-table.tsx';
+import { RecordBanner } from './record-banner.tsx';
 import { RECORDS_PER_PAGE } from './record-rows.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { FilteredRecords, RecordList } from './record-list.tsx';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { Vitals } from './measurements/vitals.tsx';
 
-/** Somebody's record, the same for herself, her doctor, her guardian and a colleague with a share. */
-export function PatientChart(props: {
+interface PatientChartProps {
   chart: ChartLocation;
   /** All that the reader may open, where that is not all. */
   categories?: readonly string[];
@@ -37,8 +39,19 @@ export function PatientChart(props: {
   notices?: ComponentChildren;
   /** Buttons in the header. */
   actions?: ComponentChildren;
-}) {
-  const { chart, categories, tabs = [], isSummary = false } = props;
+}
+
+/** A patient's record, the same for herself, her doctor, her guardian and a colleague with a share. */
+export function PatientChart(props: PatientChartProps) {
+  const { chart } = props;
+  const open = useOpenForm(chart);
+  if (open?.form.isFullPage !== true) return <Chart {...props} open={open} />;
+  const banner = chart.reader === 'patient' ? null : <RecordBanner patient={chart.chartRef.patient} />;
+  return <Workspace key={open.key} {...{ chart, open, banner }} />;
+}
+
+function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
+  const { chart, open, categories, tabs = [], isSummary = false } = props;
   const [isWhole, setWhole] = useState(false);
   const state = useCall('record.holds', { ...chart.chartRef, ...(isWhole && { isWhole }) });
   const isLong = useIsReadingLongLog(state);
@@ -54,6 +67,7 @@ export function PatientChart(props: {
         ];
   const timeline = () => <RecordList chart={chart} categories={categories} />;
   const banner = state.kind === 'ready' ? state.value.banner : props.loadingBanner;
+  const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <>
       {banner === undefined ? null : <ChartHeader banner={banner} actions={props.actions} />}
@@ -108,6 +122,14 @@ export function PatientChart(props: {
       {isLong ? (
         <NewestRecords input={{ ...chart.chartRef, count: RECORDS_PER_PAGE }} base={chart.base} />
       ) : null}
+      {open === undefined || isRefused ? null : (
+        <Workspace
+          key={open.key}
+          {...{ chart, open }}
+          name={banner?.name}
+          banner={banner && <PatientBanner banner={banner} />}
+        />
+      )}
     </>
   );
 }
@@ -125,14 +147,15 @@ function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformat
       <KeyInformationSections sections={cards} gap={banner.gap} base={base} />
       <div class="stack">
         <RecordAccessGuard state={latest} chart={chart}>
-          {({ vitals, results, proof }) => {
+          {({ vitals, observations, results, proof }) => {
             const isComplete = proof.gap === undefined;
             return (
               <>
                 {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
                 {isShared && vitals.length === 0 ? null : (
-                  <Vitals vitals={vitals} base={base} isComplete={isComplete} />
+                  <Vitals vitals={vitals} base={base} isComplete={isComplete} mayAdd={!isShared} />
                 )}
+                {observations === undefined ? null : <ObservationTable {...observations} base={base} />}
                 <LabResults results={results} base={base} caption={t('record.results.latest')} />
                 {isShared || results.length > 0 ? null : (
                   <Panel title={t('record.results.latest')} icon="laboratory">

@@ -3,12 +3,13 @@ import { Button, CommitNotice, Link } from '../../design/index.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { t } from '../../i18n/translate.ts';
-import type { ChartLocation } from './chart-location.ts';
+import type { ChartFormKind } from '../entry/chart-forms.ts';
+import { formPath, type ChartLocation } from './chart-location.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { isStaff } from '../../state/session.ts';
 
 /** Types that a form can correct. */
-const FORMS: Readonly<Record<string, string>> = {
+const FORMS: Readonly<Record<string, ChartFormKind>> = {
   AllergyIntolerance: 'allergy',
   Condition: 'condition',
   MedicationStatement: 'drug',
@@ -36,7 +37,7 @@ export function RecordActions(props: { chart: ChartLocation; record: string; rea
   return (
     <div class="actions no-print">
       {form === undefined ? null : (
-        <Link kind="secondary" to={`${base}/entries/${form}?record=${record}`}>
+        <Link kind="secondary" to={formPath(base, form, record)}>
           {t(type !== 'Appointment' ? 'entry.correct' : isOff ? 'entry.book-again' : 'entry.change')}
         </Link>
       )}

@@ -1,5 +1,5 @@
 import * as home from './home.ts';
-import { addMeasurement } from '../record/write-records.ts';
+import { addObservations } from '../record/measurements/add-observations.ts';
 import { eraseEntry } from './erase.ts';
 import * as uploads from './uploads.ts';
 import * as imports from './import.ts';
@@ -27,7 +27,7 @@ export const patientCalls = {
   'patient.home': home.getPatientHome,
   /** How much waits for her, by the page where it is. */
   'patient.waiting': home.countPatientTasks,
-  'patient.add-reading': addMeasurement,
+  'patient.add-reading': addObservations,
   'patient.add-document': uploads.uploadDocument,
   'patient.erase': eraseEntry,
   'patient.pause-upload': uploads.setUploadPaused,

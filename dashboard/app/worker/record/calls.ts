@@ -5,6 +5,7 @@ import { getKeyHelpers } from './key-helpers.ts';
 import { getKeyInformation, getLatestMeasurements, listRecordsById } from './read-handlers.ts';
 import { buildRecordList, newestRecordRows, type RecordListInput } from './record-list.ts';
 import { encryptedView, recordView } from './record-view.ts';
+import { assessObservations } from './measurements/add-observations.ts';
 import { loadSeriesPlots } from './measurements/series.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 import { getTrend } from './measurements/lab-results.ts';
@@ -23,6 +24,7 @@ export const recordCalls = {
   'record.holds': getKeyInformation,
   'record.key-helpers': getKeyHelpers,
   'record.latest': getLatestMeasurements,
+  'record.assess-observations': assessObservations,
   'record.list': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
     buildRecordList(await requireReadAccess(context, input), input, context.part),
   /** Of the same list, while a long log is being read for it. */

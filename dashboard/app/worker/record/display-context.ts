@@ -10,18 +10,21 @@ import { tryLoadPatientIdentity } from './patient-identity.ts';
 
 const TYPES_WITH_VALUES: ReadonlySet<string | undefined> = new Set(['Observation', 'DiagnosticReport']);
 
-/** Everything of this patient that was opened in this sign-in, with her age and urgent limits if `records` hold values. */
+/** Everything of this patient that was opened in this sign-in, with her age and urgent limits if `records` hold values or `hasValues` is set. */
 export async function loadDisplayContext(
   chart: ChartAccess,
   records: readonly OpenedRecord[],
-  { isFirstLook = false } = {},
+  { isFirstLook = false, hasValues = false } = {},
 ): Promise<RecordContext> {
   const { share } = chart;
   const byId = new Map(openedRecordCache(chart));
   for (const record of records) byId.set(toHex(record.hit.recordId), record);
   const all = [...byId.values()];
   const context = buildDisplayContext(all, await patientIdentity(chart, all));
-  if (!records.some((record) => TYPES_WITH_VALUES.has(parseRecordResource(record)?.resourceType)))
+  if (
+    !hasValues &&
+    !records.some((record) => TYPES_WITH_VALUES.has(parseRecordResource(record)?.resourceType))
+  )
     return context;
   const [limits = {}, person] = await Promise.all([
     loadOwnLimits(chart),

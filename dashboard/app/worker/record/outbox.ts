@@ -40,14 +40,14 @@ export interface PendingWrite {
 const inTurn = async <T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> =>
   await ('locks' in navigator ? navigator.locks.request('outbox', { signal }, work) : work());
 
-/** @returns the first record if the network has confirmed it */
+/** @returns the records if the network has confirmed them */
 export async function saveThroughOutbox(
   { client, patient, options }: ChartAccess,
   records: readonly UploadRecord[],
   key: string | undefined,
 ) {
   const result = await inTurn(options.signal, () => client.outbox.save({ patient, records, key }, options));
-  if (result.kind === 'stored') return result.records[0];
+  if (result.kind === 'stored') return result.records;
   const nonce = result.records[0]?.nonce;
   return (
     nonce &&

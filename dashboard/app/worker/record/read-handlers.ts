@@ -17,6 +17,7 @@ import { recordRows, type RecordListRow } from './record-list.ts';
 import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
 import { latestVitals, toSeriesRecord, type VitalView } from './measurements/vitals.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
+import { observationSets, type ObservationSet } from './measurements/observation-sets.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 import { repairKeysInBackground } from './key-helpers.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
@@ -24,12 +25,16 @@ import { refreshSummaryInBackground } from './refresh-summary.ts';
 const LATEST_MONTHS = 2;
 /** Under a share: some days of a wearable. */
 const LATEST_OF_DEVICE = 12;
+/** A day of hourly observations. */
+const OBSERVATION_SETS_MAX = 24;
 
 const KEY_INFORMATION_CACHE_KEY = { name: RECORD_VIEW_NAMES.keyInformation, program: import.meta.url };
 const LATEST_CACHE_KEY = { name: RECORD_VIEW_NAMES.latest, program: import.meta.url };
 
 interface LatestView {
   vitals: VitalView[];
+  /** The newest observation sets, and how many older ones of these months are left out. Views cached by earlier releases lack it. */
+  observations?: { sets: ObservationSet[]; earlier: number };
   results: LabResultView[];
   proof: ProofView;
 }
@@ -55,8 +60,14 @@ async function latestOf(chart: ChartAccess): Promise<LatestView> {
     (await share?.limitDeviceHits(hits, LATEST_OF_DEVICE, options)) ?? hits,
   );
   const displayContext = await loadDisplayContext(chart, records);
+  const series = seriesOf(records.map(toSeriesRecord), displayContext);
+  const sets = observationSets(series);
   return {
-    vitals: latestVitals(seriesOf(records.map(toSeriesRecord), displayContext)),
+    vitals: latestVitals(series),
+    observations: {
+      sets: sets.slice(0, OBSERVATION_SETS_MAX),
+      earlier: Math.max(0, sets.length - OBSERVATION_SETS_MAX),
+    },
     results: labResultViews(records, displayContext),
     proof: withUnavailable(await searchProofView(client, found, options), chart),
   };

@@ -1,11 +1,8 @@
 import { toHex } from '#crypto';
 import { ClientError, resourceRecord, type UploadedRecord, type UploadRecord } from '#client/sdk';
-import { encodeResource, measure, measureBloodPressure, measuredSignOf } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
-import type { WorkerContext } from '../rpc/context.ts';
-import { patientReference, type ChartAccess } from './chart-access.ts';
+import type { ChartAccess } from './chart-access.ts';
 import { saveThroughOutbox, type PendingWrite } from './outbox.ts';
-import { isClinician, requireWriteAccess, type WriteTarget } from './resolve-access.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** What became of something that was written. */
@@ -43,8 +40,13 @@ export async function saveForm(
   return toWriteResult(chart, written);
 }
 
+interface StoredForm extends WriteResult {
+  /** The hex ids of all records of a new entry; `id` is the first. */
+  records?: string[];
+}
+
 /** The outcome of a write that can wait in the outbox. */
-export type FormResult = WriteResult | PendingWrite;
+export type FormResult = StoredForm | PendingWrite;
 
 export interface FormInput {
   /** Identifies one sending of a form. It is kept with the draft, so sending that again after a reload stores nothing twice. */
@@ -58,38 +60,11 @@ export async function saveOrQueue(
   make: () => readonly UploadRecord[],
 ): Promise<FormResult> {
   const result = await saveThroughOutbox(chart, make(), input.submission && JSON.stringify(input));
-  return result !== undefined && 'pending' in result ? result : toWriteResult(chart, result);
-}
-
-export interface MeasurementInput extends WriteTarget, FormInput {
-  /** LOINC; `85354-9` takes both pressures. */
-  code: string;
-  value: number;
-  /** Diastolic pressure. */
-  second?: number;
-  unit?: string;
-  /** With zone. */
-  effective: string;
-}
-
-export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<FormResult> {
-  const chart = await requireWriteAccess(context, input.patient ?? '');
-  return await saveOrQueue(chart, input, () => {
-    const resource = measurementResource(chart, input, isClinician(context));
-    return [toUploadRecord(chart, { bytes: encodeResource(resource), resource })];
-  });
-}
-
-function measurementResource(chart: ChartAccess, input: MeasurementInput, isByDoctor: boolean) {
-  const subject = patientReference(chart);
-  const id = crypto.randomUUID();
-  const performer = `${isByDoctor ? 'Practitioner' : 'Patient'}/${toHex(chart.client.keys.id)}`;
-  const init = { id, subject, effective: input.effective, performer };
-  if (input.code === '85354-9')
-    return measureBloodPressure({ value: input.value }, { value: input.second ?? Number.NaN }, init);
-  const sign = measuredSignOf(input.code);
-  if (sign === undefined) throw new ClientError('input-invalid', { what: 'measure' });
-  return measure(sign, { value: input.value, unit: input.unit }, init);
+  if (result !== undefined && 'pending' in result) return result;
+  return {
+    ...toWriteResult(chart, result?.[0]),
+    records: result?.map(({ recordId }) => toHex(recordId)) ?? [],
+  };
 }
 
 /** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */

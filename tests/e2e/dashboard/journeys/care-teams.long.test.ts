@@ -47,7 +47,7 @@ async function openCareTeams(page: Page): Promise<void> {
 }
 
 async function writeNote(page: Page, title: string): Promise<void> {
-  await navigateAndWait(page, `${chart}/note`);
+  await navigateAndWait(page, `${chart}?form=note`);
   await page.locator('#note-title').fill(title);
   await page.locator('#note-text').fill('Comfortable.');
   await click(page, uiText('doctor.note.action'));
@@ -116,7 +116,7 @@ it('lets her doctor record an allergy and consent to alerts, and refer her with 
   await see(gpPage, 'Vogel, Erna');
   await inspect(gpPage, 'my-patients-search');
   chart = await admit(gpPage, card);
-  await navigateAndWait(gpPage, `${chart}/entries/allergy`);
+  await navigateAndWait(gpPage, `${chart}?form=allergy`);
   await gpPage.locator('#name').fill('Penicillin');
   await click(gpPage, uiText('entry.save'));
   await see(gpPage, uiText('entry.done'));
@@ -150,7 +150,7 @@ it('shows the night nurse her allergy and the letter, and nothing that is for do
 it('lets the nurse acknowledge an urgent result', async () => {
   await navigateAndWait(nursePage, '/doctor');
   consultantPage = await signIn('noor', 'east');
-  await navigateAndWait(consultantPage, `${chart}/entries/result`);
+  await navigateAndWait(consultantPage, `${chart}?form=result`);
   await consultantPage.locator('#test').selectOption('Potassium');
   await consultantPage.locator('#value').fill('7.1');
   await consultantPage.locator('#unit').selectOption('mmol/L');

@@ -103,7 +103,7 @@ async function phr(...args: string[]): Promise<{ code: number | null; out: strin
 
 async function writeNote(page: Page, patient: PhrClient, text: string): Promise<void> {
   await navigateAndWait(page, '/doctor/patients');
-  await navigateAndWait(page, `${chartOf(patient)}/note`);
+  await navigateAndWait(page, `${chartOf(patient)}?form=note`);
   await page.getByLabel(uiText('doctor.note.name')).fill('Night round');
   await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill(text);
   await press(page, uiText('doctor.note.action'));
@@ -226,7 +226,7 @@ describe('during the cut', () => {
       await shown(ward, 'outbox.pending.text').waitFor();
       expect(await shown(ward, 'doctor.note.done').count()).toBe(0);
     }
-    await navigateAndWait(ward, `${chartOf(maria)}/entries/reading`);
+    await navigateAndWait(ward, `${chartOf(maria)}?form=reading`);
     await ward.getByLabel(uiText('patient.reading.systolic')).fill('225');
     await ward.getByLabel(uiText('patient.reading.diastolic')).fill('130');
     await press(ward, uiText('patient.reading.add'));
@@ -297,7 +297,7 @@ describe('after the cut', () => {
     await Promise.all([ward.waitForRequest('**/api/v1/receipts'), writeNote(ward, maria, 'Slept well.')]);
     await ward.goto('about:blank');
     await ward.context().unrouteAll();
-    await ward.goto(`${chartOf(maria)}/note`);
+    await ward.goto(`${chartOf(maria)}?form=note`);
     await expect.poll(() => count(maria, 'DocumentReference'), WAIT).toBe(2);
     await shown(ward, 'clinical.draft.discard').waitFor();
     await press(ward, uiText('doctor.note.action'));

@@ -28,7 +28,7 @@ afterAll(async () => time?.close());
 async function addReading(): Promise<void> {
   const page = await time.window('north');
   await signInToHome(page, 'pia', 'patient');
-  await navigateAndWait(page, '/patient/add');
+  await navigateAndWait(page, '/patient/records?form=reading');
   await typeInto(page.getByLabel(uiText('patient.reading.systolic')), '128');
   await typeInto(page.getByLabel(uiText('patient.reading.diastolic')), '82');
   await press(page, uiText('patient.reading.add'));

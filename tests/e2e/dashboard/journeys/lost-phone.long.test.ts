@@ -73,7 +73,7 @@ describe('a lost phone', () => {
     ({ id, code } = applied);
     await time.nodes.administrators('north')[0].people.approve(fromHex(id));
     await waitForApproval(page, 'patient');
-    await navigateAndWait(page, '/patient/add');
+    await navigateAndWait(page, '/patient/records?form=reading');
     await typeInto(page.getByLabel(uiText('patient.reading.systolic')), '128');
     await typeInto(page.getByLabel(uiText('patient.reading.diastolic')), '82');
     await press(page, uiText('patient.reading.add'));
@@ -226,7 +226,7 @@ describe('a lost phone', () => {
     await of(owner)
       .getByRole('link', { name: /Blood pressure\s*128\/82/ })
       .waitFor();
-    await navigateAndWait(of(owner), '/patient/add');
+    await navigateAndWait(of(owner), '/patient/records?form=reading');
     await typeInto(of(owner).getByLabel(uiText('patient.reading.systolic')), '131');
     await typeInto(of(owner).getByLabel(uiText('patient.reading.diastolic')), '84');
     await press(of(owner), uiText('patient.reading.add'));

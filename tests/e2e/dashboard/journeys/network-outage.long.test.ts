@@ -80,7 +80,7 @@ describe('a network that stops while a form is filled', () => {
   it('says so in words, and does not take a letter of what was typed', async () => {
     reading = await openWindow(fixture, 'north');
     await signInToHome(reading, 'alice', 'doctor');
-    await navigateAndWait(alice, `/doctor/patients/${patient}/note`);
+    await navigateAndWait(alice, `/doctor/patients/${patient}?form=note`);
     await typeInto(alice.getByLabel(uiText('doctor.note.name')), TITLE);
     await typeInto(alice.getByLabel(uiText('doctor.note.text'), { exact: true }), TEXT);
     await fixture.kill('south', 'west');

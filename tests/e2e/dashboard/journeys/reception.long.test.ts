@@ -101,7 +101,7 @@ it('lets the receptionist enrol, admit and find patients', async () => {
 
 it('tells her why a chart does not open, and lets her discharge', async () => {
   const chart = `/doctor/patients/${toHex(visitor.patient)}`;
-  for (const path of [`${chart}/note`, chart]) {
+  for (const path of [`${chart}?form=note`, chart]) {
     await navigateAndWait(desk, path);
     await see(desk, uiText('team.reception.no-chart'));
   }

@@ -89,7 +89,7 @@ describe('from registration to the end of a delegation', () => {
   });
 
   it('the patient adds readings, and her doctor finds them by a word begun, with the proof in plain words', async () => {
-    await navigateAndWait(of(maria), '/patient/add');
+    await navigateAndWait(of(maria), '/patient/records?form=reading');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.systolic')), '148');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.diastolic')), '96');
     await press(of(maria), uiText('patient.reading.add'));

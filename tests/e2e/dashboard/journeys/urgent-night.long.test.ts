@@ -142,7 +142,7 @@ describe('a pulse of 192 at night', () => {
     await press(page, uiText('urgent.limits.save'));
     await page.getByText(uiText('urgent.limits.saved')).waitFor();
     expect(await axeViolations(page)).toEqual([]);
-    await navigateAndWait(patientPage, '/patient/add');
+    await navigateAndWait(patientPage, '/patient/records?form=reading');
     await typeInto(patientPage.getByLabel(uiText('patient.reading.systolic')), '155');
     await typeInto(patientPage.getByLabel(uiText('patient.reading.diastolic')), '85');
     await press(patientPage, uiText('patient.reading.add'));

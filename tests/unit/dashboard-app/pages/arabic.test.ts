@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { latestValuePhrase, MEASURED, unitName, type Phrase } from '#client/clinical';
-import { MANUAL_MEASURES } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
+import { MANUAL_MEASURES } from '../../../../dashboard/app/pages/entry/observation-fields.ts';
 import { fileSizeText, timeText } from '../../../../dashboard/app/i18n/format.ts';
 import { formatPhrase } from '../../../../dashboard/app/i18n/format-phrase.ts';
 import { currentLocale, listText } from '../../../../dashboard/app/i18n/locale.ts';

@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { validateMeasurement } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
+import {
+  EMPTY_OBSERVATIONS,
+  typedReadings,
+  validateObservations,
+} from '../../../../dashboard/app/pages/entry/observation-fields.ts';
 import {
   countShareCompartments,
   defaultShare,
@@ -24,9 +28,8 @@ import {
 const nowMs = Date.UTC(2026, 10, 22, 12);
 
 describe('a reading that is typed in', () => {
-  const form = { code: '8310-5', value: '36,6', second: '', when: localNow(nowMs) } as const;
   const fields = (part: object): string[] =>
-    validateMeasurement({ ...form, ...part }, nowMs).map(({ field }) => field);
+    validateObservations({ ...EMPTY_OBSERVATIONS, ...part }).map(({ field }) => field);
 
   it('is a number in the ways that people write one, and nothing else', () => {
     expect(['36,6', ' 36.6 ', '٣٦٫٦', '0.5'].map(parseTypedNumber)).toEqual([36.6, 36.6, 36.6, 0.5]);
@@ -34,14 +37,21 @@ describe('a reading that is typed in', () => {
       expect(parseTypedNumber(text), text).toBeNaN();
   });
 
-  it('must lie within what a body has, and not in the future', () => {
-    expect(fields({})).toEqual([]);
-    expect(fields({ value: '366' })).toEqual(['value']);
-    expect(fields({ when: '2027-01-01T10:00' })).toEqual(['when']);
-    expect(fields({ when: '' })).toEqual(['when']);
-    expect(fields({ code: '85354-9', value: '120', second: '' })).toEqual(['second']);
-    expect(fields({ code: '85354-9', value: '84', second: '138' })).toEqual(['second']);
-    expect(fields({ code: '85354-9', value: '138', second: '84' })).toEqual([]);
+  it('must lie within what a body can have, and a blood pressure needs both parts', () => {
+    expect(fields({ temperature: '36,6' })).toEqual([]);
+    expect(fields({ temperature: '366', pulse: '70' })).toEqual(['temperature']);
+    expect(fields({ systolic: '120' })).toEqual(['diastolic']);
+    expect(fields({ diastolic: '80' })).toEqual(['systolic']);
+    expect(fields({ systolic: '84', diastolic: '138' })).toEqual(['diastolic']);
+    expect(fields({ systolic: '138', diastolic: '84' })).toEqual([]);
+  });
+
+  it('skips empty fields, and needs at least one value', () => {
+    expect(fields({ pulse: ' ' })).toEqual(['systolic']);
+    expect(typedReadings({ ...EMPTY_OBSERVATIONS, systolic: '138', diastolic: '84', oxygen: '٩٦' })).toEqual([
+      { code: '85354-9', value: 138, second: 84 },
+      { code: '2708-6', value: 96 },
+    ]);
   });
 
   it('keeps the zone of the place where it was taken', () => {

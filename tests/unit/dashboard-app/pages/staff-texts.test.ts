@@ -8,7 +8,8 @@ import { hasTranslation, loadStaffTexts } from '../../../../dashboard/app/i18n/t
 const APP = fileURLToPath(new URL('../../../../dashboard/app/', import.meta.url));
 const STAFF_ROUTES = /pages\/(administrator|auditor|doctor|researcher)\/routes\.ts$/;
 const STATIC_IMPORT = /^(?:import|export) (?!type )[^;]*?from '(\.[^']+\.tsx?)'/gm;
-const DYNAMIC_IMPORT = /import\('(\.[^']+\.tsx?)'\)/g;
+/** `withStaffTexts` loads the staff texts together with the module. */
+const DYNAMIC_IMPORT = /(?<!withStaffTexts\()import\('(\.[^']+\.tsx?)'\)/g;
 
 const captures = (source: string, pattern: RegExp): string[] =>
   [...source.matchAll(pattern)].map(([, captured = '']) => captured);

@@ -90,7 +90,7 @@ it('chart entries are valid FHIR, and malformed ones are refused', () => {
 
 it('a doctor writes results, readings, vaccinations, files, imports and notes, and the patient reads them', async () => {
   const { own, doctor, stranger, patient, section } = await openChart();
-  const reading = { patient, code: '85354-9', value: 150, second: 95, effective };
+  const reading = { patient, readings: [{ code: '85354-9', value: 150, second: 95 }], effective };
   const upload = { patient, upload: 'u', title: 'Scan', date: effective, file: new File(['x'], 'a.dcm') };
   const file = new File(
     [JSON.stringify({ resourceType: 'Condition', id: 'c', code: { text: 'Gout' } })],

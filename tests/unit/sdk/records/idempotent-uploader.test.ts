@@ -3,7 +3,7 @@ import { createClient, type PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { sendChatMessage } from '../../../../dashboard/app/worker/messaging/conversation.ts';
 import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
-import { addMeasurement } from '../../../../dashboard/app/worker/record/write-records.ts';
+import { addObservations } from '../../../../dashboard/app/worker/record/measurements/add-observations.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
@@ -69,11 +69,16 @@ it('a form that is saved again after a lost answer makes one record, for patient
     }) as unknown as WorkerContext;
   const [maria, alice] = [onBadLine(clinic.maria), onBadLine(clinic.alice)];
   const before = await count(maria);
-  const reading = { submission: '1', code: '8867-4', value: 61, effective: '2026-11-22T08:00:00+01:00' };
+  const reading = {
+    submission: '1',
+    patient: '',
+    readings: [{ code: '8867-4', value: 61 }],
+    effective: '2026-11-22T08:00:00+01:00',
+  };
   lost = 1;
   // The outbox finds the record on the ledger, although the answer is lost.
-  await addMeasurement(contextOf(maria), reading);
-  await addMeasurement(contextOf(maria), reading);
+  await addObservations(contextOf(maria), reading);
+  await addObservations(contextOf(maria), reading);
   expect(await count(maria)).toBe(before + 1);
   const patient = Buffer.from(maria.keys.id).toString('hex');
   const note = { submission: '2', patient, title: 'Amlodipine', text: '5 mg each morning' };

@@ -26,6 +26,7 @@ const EVENTS = { groups: [], concerning: '', institution: '', fromMs: null, toMs
 const [OWN, HERS, PAGE] = [{ patient: '' }, { patient: '$olga' }, { limit: 50 }];
 const SHARED = { ...HERS, grant: '$grant' };
 const NONE = undefined;
+const PULSE = { ...OWN, readings: [{ code: '8867-4', value: 70 }], effective: '2027-11-02T08:00:00Z' };
 
 export const PAGE_BUDGETS: readonly Page[] = [
   ['olga', 'patient.home', NONE, 60, 600],
@@ -34,6 +35,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'ward.alerts-open', OWN, 10, 70],
   ['then', 'alerts.emails', OWN, 10, 70],
   ['then', 'record.latest', OWN, 20, 160],
+  ['then', 'record.assess-observations', PULSE, 10, 80],
   ['then', 'record.newest', { ...OWN, count: 60 }, 20, 110],
   ['then', 'record.list', { ...OWN, count: 60 }, 30, 500],
   ['then', 'record.series', { ...OWN, code: '8867-4', days: 366 }, 20, 110],
@@ -151,13 +153,7 @@ const NEW = { ...OWN, record: '' };
  * existing data.
  */
 export const WRITE_BUDGETS: readonly Page[] = [
-  [
-    'olga',
-    'patient.add-reading',
-    { code: '8867-4', value: 70, effective: '2027-11-02T08:00:00Z' },
-    40,
-    5_500,
-  ],
+  ['olga', 'patient.add-reading', PULSE, 40, 5_500],
   ['then', 'entry.save', { ...NEW, entry: { ...ALLERGY, isOver: false, isNone: false } }, 50, 400],
   ['then', 'entry.strike', { ...OWN, record: '$record' }, 50, 260],
   ['then', 'entry.save-appointment', { ...NEW, entry: { ...VISIT, who: '', place: '', note: '' } }, 30, 170],

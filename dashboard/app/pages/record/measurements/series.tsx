@@ -76,7 +76,7 @@ function Results({ page, canAdd, onEmpty }: { page: SeriesPage; canAdd: boolean;
           {canAdd ? (
             <>
               <p>{t('record.series.empty.text')}</p>
-              <Link to="/patient/add">{t('patient.home.add')}</Link>
+              <Link to="/patient/records?form=reading">{t('entry.reading.title')}</Link>
             </>
           ) : null}
         </EmptyState>

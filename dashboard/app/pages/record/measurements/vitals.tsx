@@ -1,18 +1,30 @@
 import '../record.css';
 import './vitals.css';
-import { Icon, Link, Literal, Panel, ResultFlags, Time, UncheckedNote } from '../../../design/index.ts';
+import { Link, Literal, Panel, ResultFlags, Time, UncheckedNote } from '../../../design/index.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
+import { formPath } from '../chart-location.ts';
 import { Sparkline } from './sparkline.tsx';
 
 /** `base`: where the series are. */
-export function Vitals(props: { vitals: readonly VitalView[]; base: string; isComplete: boolean }) {
+export function Vitals(props: {
+  vitals: readonly VitalView[];
+  base: string;
+  isComplete: boolean;
+  mayAdd?: boolean;
+}) {
   const { vitals, base, isComplete } = props;
   const all = vitals.length < 2 ? null : <Link to={`${base}/series/all`}>{t('record.latest.all')}</Link>;
+  const actions = (
+    <span class="vitals-actions no-print">
+      {all}
+      {props.mayAdd === true ? <Link to={formPath(base, 'reading')}>{t('entry.reading.title')}</Link> : null}
+    </span>
+  );
   return (
-    <Panel title={t('record.latest')} icon="vital-signs" actions={all}>
+    <Panel title={t('record.latest')} icon="vital-signs" actions={actions}>
       {vitals.length === 0 ? (
         <p class="soft">
           {t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}. {t('record.latest.empty.text')}
@@ -44,13 +56,7 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
         usual={hasReferenceRange(code) ? usual : undefined}
       />
       <span class="vital-time soft small">
-        <Time atMs={timeMs} />{' '}
-        {origin === 'sensed' ? (
-          <span title={t('record.origin.sensed')}>
-            <Icon name="device" />
-            <span class="hidden">{t('record.origin.sensed')}</span>
-          </span>
-        ) : null}
+        <Time atMs={timeMs} /> {origin === 'sensed' ? <span>{t('record.origin.sensed')}</span> : null}
       </span>
       {doubted === 0 ? null : (
         <span class="soft small">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>

@@ -1,0 +1,59 @@
+/** A date or time that means "now" until somebody changes it. Its value is null while it is untouched. */
+import { useEffect, useState } from 'preact/hooks';
+import { Button, DateField } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { localNow, withLocalOffset } from './parse-input.ts';
+
+const TICK_MS = 5_000;
+/** Allows for a minute that is typed just before it begins. */
+const AHEAD_MS_MAX = 60_000;
+
+export function NowField(props: {
+  name: string;
+  label: string;
+  value: string | null;
+  onChange: (value: string | null) => void;
+  withTime?: boolean;
+}) {
+  const { name, label, value, onChange, withTime = false } = props;
+  const [nowMs, setNowMs] = useState(Date.now);
+  useEffect(() => {
+    // The clock stands still while the field has the focus, or it would overwrite half-typed digits.
+    const timer = setInterval(() => document.activeElement?.id !== name && setNowMs(Date.now()), TICK_MS);
+    return () => clearInterval(timer);
+  }, [name]);
+  const reset = (): void => {
+    setNowMs(Date.now());
+    onChange(null);
+    document.getElementById(name)?.focus();
+  };
+  const unit = withTime ? 'time' : 'date';
+  return (
+    <DateField
+      {...{ name, label, withTime }}
+      {...(value === null && { hint: t(`design.now.${unit}`) })}
+      value={value ?? (withTime ? localNow(nowMs) : dateOrToday(null, nowMs))}
+      onInput={onChange}
+    >
+      {value === null ? null : (
+        <Button kind="quiet" onClick={reset}>
+          {t(`design.now.${unit}.reset`)}
+        </Button>
+      )}
+    </DateField>
+  );
+}
+
+/** The value of a `NowField` with time, as a FHIR dateTime with this browser's offset. */
+export function timeOrNow(value: string | null, nowMs: number): string {
+  const seconds = String(new Date(nowMs).getSeconds()).padStart(2, '0');
+  return withLocalOffset(value ?? `${localNow(nowMs)}:${seconds}`);
+}
+
+/** The value of a `NowField` without time, as a FHIR date. */
+export const dateOrToday = (value: string | null, nowMs: number): string =>
+  value ?? localNow(nowMs).slice(0, 10);
+
+/** False for a value that is incomplete or in the future. */
+export const isNowOrPast = (value: string | null): boolean =>
+  value === null || (value !== '' && value <= localNow(Date.now() + AHEAD_MS_MAX));

@@ -1,0 +1,133 @@
+/** The registry of the forms that open beside a chart, at `?form=KIND` (see `formPath` and `Workspace`). */
+import type { ComponentChildren, ComponentType } from 'preact';
+import type { IconName } from '../../design/index.ts';
+import type { TranslationKey } from '../../i18n/catalogue-en.ts';
+import { loadStaffTexts } from '../../i18n/translate.ts';
+import { isStaff } from '../../state/session.ts';
+import type { ChartLocation } from '../record/chart-location.ts';
+
+export interface ChartFormProps {
+  chart: ChartLocation;
+  /** The hex id of the record that the form acts on; empty for a new entry. */
+  record: string;
+  /** Replaces the form with its confirmation, and refreshes the chart. */
+  onSaved: (confirmation: ComponentChildren) => void;
+}
+
+export interface ChartForm {
+  title: TranslationKey;
+  /** The title when the form edits an existing record. */
+  editTitle?: TranslationKey;
+  load: () => Promise<ComponentType<ChartFormProps>>;
+  /** Its entry in the Add menu, which follows the order of the registry. */
+  menu?: { label: TranslationKey; icon: IconName };
+  /** Who may use it; by default everybody who can write to the chart. */
+  isFor?: (chart: ChartLocation) => boolean;
+  /** Its confirmation offers "Add another". */
+  isRepeatable?: true;
+  /** It takes the place of the chart, which is not read meanwhile. */
+  isFullPage?: true;
+}
+
+const isClinician = ({ reader }: ChartLocation): boolean => reader === 'doctor';
+
+/** For a form that uses the texts in `i18n/en/staff/`. */
+const withStaffTexts = async <T>(module: Promise<T>): Promise<T> =>
+  (await Promise.all([module, loadStaffTexts()]))[0];
+
+const keyInformation = () => import('./key-information-forms.tsx');
+const chartEntries = () => import('./chart-entry-forms.tsx');
+
+export const CHART_FORMS = {
+  note: {
+    title: 'doctor.note.title',
+    load: async () => (await withStaffTexts(import('./note-form.tsx'))).NoteForm,
+    menu: { label: 'entry.menu.note', icon: 'note' },
+    isFor: isClinician,
+  },
+  reading: {
+    title: 'entry.reading.title',
+    load: async () => (await import('./observations-form.tsx')).ObservationsForm,
+    menu: { label: 'entry.menu.reading', icon: 'vital-signs' },
+    isRepeatable: true,
+  },
+  result: {
+    title: 'entry.result.title',
+    load: async () => (await chartEntries()).ResultForm,
+    menu: { label: 'entry.menu.result', icon: 'laboratory' },
+    isFor: isClinician,
+    isRepeatable: true,
+  },
+  drug: {
+    title: 'entry.drug.title',
+    editTitle: 'entry.correct.title',
+    load: async () => (await keyInformation()).MedicineForm,
+    menu: { label: 'entry.menu.drug', icon: 'medication' },
+    // Nurses do not prescribe.
+    isFor: () => !isStaff(),
+    isRepeatable: true,
+  },
+  allergy: {
+    title: 'entry.allergy.title',
+    editTitle: 'entry.correct.title',
+    load: async () => (await keyInformation()).AllergyForm,
+    menu: { label: 'entry.menu.allergy', icon: 'allergy' },
+    isRepeatable: true,
+  },
+  'no-allergies': {
+    title: 'entry.no-allergies.title',
+    load: async () => (await keyInformation()).NoAllergiesForm,
+    menu: { label: 'entry.menu.no-allergies', icon: 'check' },
+  },
+  condition: {
+    title: 'entry.condition.title',
+    editTitle: 'entry.correct.title',
+    load: async () => (await keyInformation()).ConditionForm,
+    menu: { label: 'entry.menu.condition', icon: 'condition' },
+    isRepeatable: true,
+  },
+  vaccination: {
+    title: 'entry.vaccination.title',
+    load: async () => (await chartEntries()).VaccinationForm,
+    menu: { label: 'entry.menu.vaccination', icon: 'immunization' },
+    isRepeatable: true,
+  },
+  'blood-group': {
+    title: 'entry.blood-group.title',
+    load: async () => (await chartEntries()).BloodGroupForm,
+    menu: { label: 'entry.menu.blood-group', icon: 'blood-group' },
+  },
+  contact: {
+    title: 'entry.contact.title',
+    load: async () => (await chartEntries()).ContactForm,
+    menu: { label: 'entry.menu.contact', icon: 'people' },
+    isRepeatable: true,
+  },
+  appointment: {
+    title: 'entry.appointment.title',
+    editTitle: 'entry.correct.title',
+    load: async () => (await import('./appointment-form.tsx')).AppointmentForm,
+    menu: { label: 'entry.menu.appointment', icon: 'appointment' },
+    isRepeatable: true,
+  },
+  document: {
+    title: 'entry.document.title',
+    load: async () => (await import('../patient/add-document.tsx')).AddDocument,
+    menu: { label: 'entry.menu.document', icon: 'document' },
+  },
+  import: {
+    title: 'entry.import.title',
+    load: async () => (await import('../patient/import/import-file.tsx')).ImportFile,
+    menu: { label: 'entry.menu.import', icon: 'upload' },
+    // Its tables need the width, and a chart beside it would be read again after every batch.
+    isFullPage: true,
+  },
+} as const satisfies Record<string, ChartForm>;
+
+export type ChartFormKind = keyof typeof CHART_FORMS;
+
+export const isChartFormKind = (kind: string): kind is ChartFormKind => Object.hasOwn(CHART_FORMS, kind);
+
+/** Whether the reader may use a form. A colleague who reads under a share may use none. */
+export const mayUseForm = ({ isFor }: ChartForm, chart: ChartLocation): boolean =>
+  chart.reader !== 'colleague' && (isFor?.(chart) ?? true);

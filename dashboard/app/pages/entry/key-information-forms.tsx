@@ -1,0 +1,198 @@
+/** The forms for allergies, conditions and medicines. */
+import { useEffect } from 'preact/hooks';
+import {
+  CheckboxesField,
+  Notice,
+  RadiosField,
+  TextArea,
+  TextField,
+  type FieldError,
+} from '../../design/index.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useDraft, type FormState } from '../../state/use-draft.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { DraftForm } from '../common/draft-form.tsx';
+import { localNow } from '../common/parse-input.ts';
+import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
+import type { ChartFormProps } from './chart-forms.ts';
+import { SavedNotice } from './saved-notice.tsx';
+
+type Entry = OutputOf<'entry.read'>;
+/** `confirmedWarning`: the allergy warning that the writer has read. */
+type EntryState = FormState<Entry & { confirmedWarning: string }>;
+
+const SEVERITIES = ['', 'mild', 'moderate', 'severe'] as const;
+const EMPTY = {
+  name: '',
+  detail: '',
+  severity: '',
+  since: '',
+  isOver: false,
+  note: '',
+  isNone: false,
+} as const;
+
+const formOf = (kind: Entry['kind']) => (props: ChartFormProps) =>
+  props.record === '' ? <EntryForm {...props} initial={{ ...EMPTY, kind }} /> : <Correction {...props} />;
+
+export const AllergyForm = formOf('allergy');
+export const ConditionForm = formOf('condition');
+export const MedicineForm = formOf('drug');
+
+/** Nobody may state that there are no allergies while one is, or may be, on record. */
+export function NoAllergiesForm(props: ChartFormProps) {
+  const has = useCall('entry.has', { patient: props.chart.chartRef.patient, kind: 'allergy' });
+  return (
+    <CallResult state={has}>
+      {(hasAllergies) =>
+        hasAllergies ? (
+          <Notice tone="halt" {...titleAndText('entry.no-allergies.refused')} />
+        ) : (
+          <EntryForm {...props} record="" initial={{ ...EMPTY, kind: 'allergy', isNone: true }} />
+        )
+      }
+    </CallResult>
+  );
+}
+
+function Correction(props: ChartFormProps) {
+  const state = useCall('entry.read', { patient: props.chart.chartRef.patient, record: props.record });
+  return <CallResult state={state}>{(entry) => <EntryForm {...props} initial={entry} />}</CallResult>;
+}
+
+/** Arabic digits are digits too. */
+const plainDate = (text: string): string =>
+  text.trim().replaceAll(/[٠-٩]/g, (digit) => String(digit.charCodeAt(0) - 0x660));
+
+function problemsOf({ name, since, isNone }: Entry): FieldError[] {
+  const date = plainDate(since);
+  const isDate = /^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.test(date);
+  const isPast = date <= localNow(Date.now()).slice(0, date.length);
+  return [
+    ...(isNone || name.trim() !== '' ? [] : [{ field: 'name', text: t('entry.name.missing') }]),
+    ...(isNone || date === '' || (isDate && isPast)
+      ? []
+      : [{ field: 'since', text: t('entry.since.wrong') }]),
+  ];
+}
+
+function EntryForm({ initial, ...props }: ChartFormProps & { initial: Entry }) {
+  const name = `entry:${props.chart.chartRef.patient}:${props.record}:${initial.isNone ? 'none' : initial.kind}`;
+  const form = useDraft(name, { ...initial, confirmedWarning: '' });
+  const Body = initial.kind === 'drug' ? CheckedFormBody : FormBody;
+  return <Body {...props} form={form} />;
+}
+
+/** Compares a medicine with the recorded allergies. */
+function CheckedFormBody(props: ChartFormProps & { form: EntryState }) {
+  const { name, isOver, isNone, confirmedWarning } = props.form.values;
+  const allergyCheck = useAllergyCheck(props.chart.chartRef.patient, isOver || isNone ? '' : name, {
+    value: confirmedWarning,
+    onChange: (next) => props.form.set({ confirmedWarning: next }),
+  });
+  return <FormBody {...props} allergyCheck={allergyCheck} />;
+}
+
+function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: AllergyCheck }) {
+  const { form, record, allergyCheck } = props;
+  const { patient } = props.chart.chartRef;
+  const { confirmedWarning: _, ...values } = form.values;
+  const { kind, name, detail, since, note, isNone } = values;
+  const entry = isNone ? { ...EMPTY, kind, isNone } : { ...values, since: plainDate(since) };
+  return (
+    <DraftForm
+      form={form}
+      call="entry.save"
+      check={() => [...problemsOf(values), ...(allergyCheck?.problems ?? [])]}
+      input={(submission) => ({ patient, record, entry, submission })}
+      onSent={(written) => props.onSaved(<SavedNotice written={written} summaryOf={patient} />)}
+      action={t('entry.save')}
+      working={t('design.commit.waiting')}
+    >
+      <p class="hint">{t(record === '' ? 'entry.lead' : 'entry.correct.lead')}</p>
+      {isNone ? null : <Fields form={form} allergyCheck={allergyCheck} />}
+      {record === '' && name + detail + note === '' ? <NoneKnown patient={patient} form={form} /> : null}
+    </DraftForm>
+  );
+}
+
+/** Offers "none known" while the record has no entry of this kind. */
+function NoneKnown({ patient, form: { values, set } }: { patient: string; form: EntryState }) {
+  const { kind, isNone } = values;
+  const has = useCall('entry.has', { patient, kind });
+  const hasEntries = has.kind === 'ready' && has.value;
+  useEffect(() => {
+    // An entry may have been added since this draft was ticked.
+    if (hasEntries && isNone) set({ isNone: false });
+  }, [hasEntries, isNone]);
+  if (!isNone && (has.kind !== 'ready' || hasEntries)) return null;
+  return (
+    <CheckboxesField
+      name="none"
+      label={t('entry.none')}
+      values={isNone ? ['none'] : []}
+      onChange={(chosen) => set({ isNone: chosen.length > 0 })}
+      choices={[{ value: 'none', label: t(`entry.${kind}.none`) }]}
+    />
+  );
+}
+
+function Fields({ form, allergyCheck }: { form: EntryState; allergyCheck: AllergyCheck | undefined }) {
+  const { values: entry, set, bind } = form;
+  const { kind } = entry;
+  return (
+    <>
+      <TextField
+        {...bind('name')}
+        label={t(`entry.${kind}.name`)}
+        hint={t(`entry.${kind}.name.hint`)}
+        lengthMax={200}
+      />
+      {allergyCheck === undefined ? null : (
+        <div class="stack">
+          <div aria-live="assertive">{allergyCheck.warning}</div>
+          <p class="soft small">{t('entry.check.limits')}</p>
+        </div>
+      )}
+      {kind === 'condition' ? null : (
+        <TextField
+          {...bind('detail')}
+          label={t(`entry.${kind}.detail`)}
+          hint={t(`entry.${kind}.detail.hint`)}
+          isOptional
+          lengthMax={400}
+        />
+      )}
+      {kind === 'allergy' ? (
+        <RadiosField
+          name="severity"
+          label={t('entry.severity')}
+          value={entry.severity}
+          onChange={(severity) => set({ severity })}
+          choices={SEVERITIES.map((value) => ({
+            value,
+            label: t(value === '' ? 'entry.severity.unknown' : `entry.severity.${value}`),
+          }))}
+        />
+      ) : null}
+      <TextField
+        {...bind('since')}
+        label={t('entry.since')}
+        hint={t('entry.since.hint')}
+        width="short"
+        isOptional
+        lengthMax={10}
+      />
+      <CheckboxesField
+        name="over"
+        label={t('entry.state')}
+        values={entry.isOver ? ['over'] : []}
+        onChange={(chosen) => set({ isOver: chosen.length > 0 })}
+        choices={[{ value: 'over', label: t(`entry.${kind}.over`) }]}
+      />
+      <TextArea {...bind('note')} label={t('entry.note')} rows={3} isOptional lengthMax={1000} />
+    </>
+  );
+}

@@ -1,0 +1,45 @@
+import { fieldErrorIf, Link, TextArea, TextField } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { useDraft } from '../../state/use-draft.ts';
+import { DraftForm } from '../common/draft-form.tsx';
+import type { ChartFormProps } from './chart-forms.ts';
+import { SavedNotice } from './saved-notice.tsx';
+
+/** A clinician's note. */
+export function NoteForm({ chart, onSaved }: ChartFormProps) {
+  const { patient } = chart.chartRef;
+  const form = useDraft(`note:${patient}`, { title: '', text: '' });
+  const { title, text } = form.values;
+  return (
+    <DraftForm
+      form={form}
+      call="doctor.add-note"
+      check={() => [
+        ...fieldErrorIf(title.trim() === '', 'note-title', t('doctor.note.name.missing')),
+        ...fieldErrorIf(text.trim() === '', 'note-text', t('doctor.note.text.missing')),
+      ]}
+      input={(submission) => ({ patient, title, text, submission })}
+      onSent={(written) =>
+        onSaved(
+          <SavedNotice written={written} title={t('doctor.note.done')}>
+            <p>
+              <Link to={`${chart.base}/records/${written.id}`}>{t('doctor.note.open')}</Link>
+            </p>
+          </SavedNotice>,
+        )
+      }
+      action={t('doctor.note.action')}
+      working={t('doctor.note.working')}
+    >
+      <p class="hint">{t('doctor.note.lead')}</p>
+      <TextField {...form.bind('title')} name="note-title" label={t('doctor.note.name')} lengthMax={120} />
+      <TextArea
+        {...form.bind('text')}
+        name="note-text"
+        label={t('doctor.note.text')}
+        rows={10}
+        lengthMax={20_000}
+      />
+    </DraftForm>
+  );
+}

@@ -1,0 +1,36 @@
+import type { ComponentChildren } from 'preact';
+import { CommitStatus, Notice } from '../../design/index.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { FormResult } from '../../worker/record/write-records.ts';
+import { PendingWriteNotice } from '../common/pending-write.tsx';
+
+/** The confirmation of a chart form: the entry is saved, or it waits in the outbox. */
+export function SavedNotice(props: {
+  written: FormResult;
+  title?: string;
+  /** The patient, if the entry belongs in her emergency summary. */
+  summaryOf?: string;
+  /** Shown only once the entry is saved. */
+  children?: ComponentChildren;
+}) {
+  const { written, title = t('entry.done'), summaryOf } = props;
+  if ('pending' in written) return <PendingWriteNotice {...written} />;
+  return (
+    <>
+      <Notice tone="good" title={title}>
+        <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
+        {props.children}
+      </Notice>
+      {summaryOf === undefined ? null : <OutdatedSummaryNotice patient={summaryOf} />}
+    </>
+  );
+}
+
+/** Warns when a doctor in an emergency would not yet see the new entry. */
+function OutdatedSummaryNotice({ patient }: { patient: string }) {
+  const state = useCall('entry.misses-summary', { patient });
+  return state.kind === 'ready' && state.value ? (
+    <Notice tone="wait" {...titleAndText('entry.missed')} />
+  ) : null;
+}

@@ -1,0 +1,164 @@
+/** The panel that shows a form beside the chart. On a narrow screen it takes the chart's place. */
+import './workspace.css';
+import { signal } from '@preact/signals';
+import type { ComponentChildren, ComponentType } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { Button, ErrorMessage, FocusOnMount, Icon, Literal, Loading, Notice } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
+import { connectionState } from '../../state/network.ts';
+import { refreshChart } from '../../state/records-revision.ts';
+import { CallError } from '../../worker/rpc/call-error.ts';
+import { chartPath, type ChartLocation } from '../record/chart-location.ts';
+import {
+  CHART_FORMS,
+  isChartFormKind,
+  mayUseForm,
+  type ChartForm,
+  type ChartFormProps,
+} from './chart-forms.ts';
+
+/** The form that the address names. */
+export interface OpenForm {
+  /** Differs for each form and edited record. */
+  key: string;
+  form: ChartForm;
+  record: string;
+  close: () => void;
+}
+
+/** Reads `?form=` and `&record=`. Call it in a component that stays mounted while forms open and close. */
+export function useOpenForm(chart: ChartLocation): OpenForm | undefined {
+  const query = new URLSearchParams(currentQuery.value);
+  const kind = query.get('form') ?? '';
+  const record = query.get('record') ?? '';
+  const key = isChartFormKind(kind) ? `${kind} ${record}` : '';
+  const visit = useRef({ key, isFromChart: false, opener: null as Element | null });
+  const before = visit.current;
+  if (before.key !== key) {
+    const isFromChart = before.key === '';
+    visit.current = { key, isFromChart, opener: isFromChart ? document.activeElement : before.opener };
+  }
+  useLayoutEffect(() => {
+    if (key === '' && before.key !== '') returnFocus(visit.current.opener);
+  }, [key]);
+  if (!isChartFormKind(kind)) return undefined;
+  // Closing undoes the step that opened the form, so that Back then leaves the chart.
+  const close = (): void =>
+    visit.current.isFromChart ? history.back() : navigate(chartPath(chart), 'replace');
+  return { key, form: CHART_FORMS[kind], record, close };
+}
+
+/** The same breakpoint as in `workspace.css`. */
+const wideScreen = matchMedia('(min-width: 64rem)');
+const isWideScreen = signal(wideScreen.matches);
+wideScreen.addEventListener('change', ({ matches }) => (isWideScreen.value = matches));
+
+export function Workspace(props: {
+  chart: ChartLocation;
+  open: OpenForm;
+  /** The patient's name, shown while the chart is beside the form. */
+  name?: string | undefined;
+  /** The patient's banner, shown while the form hides the chart. */
+  banner: ComponentChildren;
+}) {
+  const { chart, open, name = '' } = props;
+  const { form, record, close } = open;
+  const isSheet = form.isFullPage === true || !isWideScreen.value;
+  const Heading = isSheet ? 'h1' : 'h2';
+  const heading = useRef<HTMLHeadingElement>(null);
+  useLayoutEffect(() => {
+    // After the router, which focuses the heading of a new page.
+    queueMicrotask(() => {
+      if (isSheet) window.scrollTo(0, 0);
+      heading.current?.focus({ preventScroll: true });
+    });
+  }, []);
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const isInDialog = event.target instanceof Element && event.target.closest('dialog') !== null;
+    // A full-page form holds chosen files, which no draft can keep.
+    if (event.key !== 'Escape' || event.isComposing || isInDialog || form.isFullPage) return;
+    if (!event.defaultPrevented && !event.repeat) close();
+  };
+  return (
+    <section
+      class={`workspace no-print ${isSheet ? 'is-sheet' : 'is-beside'}`}
+      aria-labelledby="workspace-title"
+      onKeyDown={onKeyDown}
+    >
+      <div class="workspace-panel">
+        <div class="workspace-head">
+          <div>
+            <Heading id="workspace-title" ref={heading} tabIndex={-1}>
+              {t(record === '' ? form.title : (form.editTitle ?? form.title))}
+            </Heading>
+            {isSheet || name === '' ? null : (
+              <p class="soft">
+                <Literal>{name}</Literal>
+              </p>
+            )}
+          </div>
+          <Button kind="quiet" onClick={close}>
+            <Icon name="close" />
+            {t('entry.close')}
+          </Button>
+        </div>
+        {isSheet ? props.banner : null}
+        {mayUseForm(form, chart) ? (
+          <Content chart={chart} open={open} />
+        ) : (
+          <Notice tone="wait" title={t('entry.unavailable')} />
+        )}
+      </div>
+    </section>
+  );
+}
+
+function Content({ chart, open: { form, record, close } }: { chart: ChartLocation; open: OpenForm }) {
+  const { Form, hasFailed, retry } = useFormComponent(form);
+  const [saved, setSaved] = useState<{ confirmation: ComponentChildren }>();
+  const onSaved = (confirmation: ComponentChildren): void => {
+    setSaved({ confirmation });
+    refreshChart();
+  };
+  const addAnother = (): void => {
+    setSaved(undefined);
+    document.getElementById('workspace-title')?.focus();
+  };
+  if (saved !== undefined)
+    return (
+      <FocusOnMount>
+        {saved.confirmation}
+        <div class="actions">
+          <Button onClick={close}>{t('entry.finish')}</Button>
+          {form.isRepeatable && record === '' ? (
+            <Button kind="secondary" icon="add" onClick={addAnother}>
+              {t('entry.another')}
+            </Button>
+          ) : null}
+        </div>
+      </FocusOnMount>
+    );
+  if (Form !== undefined) return <Form chart={chart} record={record} onSaved={onSaved} />;
+  if (!hasFailed) return <Loading />;
+  return <ErrorMessage error={new CallError({ code: 'unreachable', facts: {} })} onRetry={retry} />;
+}
+
+/** Loads a form's code, and tries again when the connection returns. */
+function useFormComponent(form: ChartForm) {
+  const [state, setState] = useState<{ Form?: ComponentType<ChartFormProps>; hasFailed?: true }>({});
+  const retry = (): void => {
+    form.load().then(
+      (Form) => setState({ Form }),
+      () => setState((before) => ({ ...before, hasFailed: true })),
+    );
+  };
+  useEffect(retry, [connectionState.value]);
+  return { ...state, retry };
+}
+
+/** The control that opened the form may be gone, such as the Add link of a section that is no longer empty. */
+function returnFocus(opener: Element | null): void {
+  const isThere = opener instanceof HTMLElement && opener.isConnected && opener !== document.body;
+  (isThere ? opener : document.querySelector<HTMLElement>('main h1'))?.focus();
+}

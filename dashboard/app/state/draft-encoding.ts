@@ -1,0 +1,30 @@
+/** Converts a form's values to and from the map of strings that the worker seals. */
+import type { DraftValues } from '../worker/browser-store/drafts.ts';
+
+/** Marks a field that is stored as JSON. Texts are stored as they are, as in every release. */
+const JSON_SUFFIX = ' json';
+
+/** Encodes the fields that differ from `initial`, so that an untouched default is computed afresh on restore. */
+export function encodeDraft<V extends object>(values: V, initial: V): DraftValues {
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([name, value]: [string, unknown]): [string, string][] => {
+      const json = JSON.stringify(value ?? null);
+      if (json === JSON.stringify(initial[name as keyof V] ?? null)) return [];
+      return [typeof value === 'string' ? [name, value] : [name + JSON_SUFFIX, json]];
+    }),
+  );
+}
+
+/** Decodes a draft. Fields that the form does not have, or that have another type now, are left out. */
+export function decodeDraft<V extends object>(stored: DraftValues, initial: V): Partial<V> {
+  return Object.fromEntries(
+    Object.entries(initial).flatMap(([name, first]: [string, unknown]): [string, unknown][] => {
+      const json = stored[name + JSON_SUFFIX];
+      const value: unknown = json === undefined ? stored[name] : JSON.parse(json);
+      if (value === undefined) return [];
+      if (value === null) return [[name, null]];
+      const isSameType = typeof value === typeof first && Array.isArray(value) === Array.isArray(first);
+      return isSameType || first === null || first === undefined ? [[name, value]] : [];
+    }),
+  ) as Partial<V>;
+}

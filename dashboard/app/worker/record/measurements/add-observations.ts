@@ -1,0 +1,77 @@
+/** Saves a set of vital signs that somebody typed in, and compares it with the patient's limits. */
+import { toHex } from '#crypto';
+import { ClientError } from '#client/sdk';
+import {
+  BLOOD_PRESSURE_PANEL,
+  encodeResource,
+  measure,
+  measureBloodPressure,
+  measuredSignOf,
+  seriesOf,
+} from '#client/clinical';
+import type { WorkerContext } from '../../rpc/context.ts';
+import { patientReference, type ChartAccess } from '../chart-access.ts';
+import { loadDisplayContext } from '../display-context.ts';
+import { isClinician, requireWriteAccess } from '../resolve-access.ts';
+import { saveOrQueue, toUploadRecord, type FormInput, type FormResult } from '../write-records.ts';
+import { observationSets, type ObservationValue } from './observation-sets.ts';
+
+export interface TypedReading {
+  /** LOINC; the panel's code for a blood pressure. */
+  code: string;
+  /** In the sign's own unit. */
+  value: number;
+  /** The diastolic pressure. */
+  second?: number;
+}
+
+export interface ObservationsInput extends FormInput {
+  /** Hex; empty for the writer's own record. */
+  patient: string;
+  readings: readonly TypedReading[];
+  /** A FHIR dateTime with its offset. */
+  effective: string;
+}
+
+/** Writes one Observation for each reading, all in one transaction. */
+export async function addObservations(context: WorkerContext, input: ObservationsInput): Promise<FormResult> {
+  const chart = await requireWriteAccess(context, input.patient);
+  return await saveOrQueue(chart, input, () =>
+    observationResources(context, chart, input).map((resource) =>
+      toUploadRecord(chart, { bytes: encodeResource(resource), resource }),
+    ),
+  );
+}
+
+/** The readings with the flags that the chart gives them. It works for a set that still waits in the outbox too. */
+export async function assessObservations(
+  context: WorkerContext,
+  input: ObservationsInput,
+): Promise<ObservationValue[]> {
+  const chart = await requireWriteAccess(context, input.patient);
+  const records = observationResources(context, chart, input).map((resource) => ({
+    recordId: '',
+    writer: '',
+    isAmended: false,
+    resource,
+  }));
+  const displayContext = await loadDisplayContext(chart, [], { hasValues: true });
+  return observationSets(seriesOf(records, displayContext)).flatMap(({ values }) => values);
+}
+
+function observationResources(context: WorkerContext, chart: ChartAccess, input: ObservationsInput) {
+  if (input.readings.length === 0) throw new ClientError('input-invalid', { what: 'readings' });
+  const performer = `${isClinician(context) ? 'Practitioner' : 'Patient'}/${toHex(chart.client.keys.id)}`;
+  return input.readings.map(({ code, value, second = Number.NaN }) => {
+    const init = {
+      id: crypto.randomUUID(),
+      subject: patientReference(chart),
+      effective: input.effective,
+      performer,
+    };
+    if (code === BLOOD_PRESSURE_PANEL.code) return measureBloodPressure({ value }, { value: second }, init);
+    const sign = measuredSignOf(code);
+    if (sign === undefined) throw new ClientError('input-invalid', { what: 'measure' });
+    return measure(sign, { value }, init);
+  });
+}

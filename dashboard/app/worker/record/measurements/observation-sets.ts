@@ -1,0 +1,83 @@
+/** Observation sets: the vital signs that people entered for one moment. Readings from devices are not part of any. */
+import {
+  BLOOD_PRESSURE_PANEL,
+  DIASTOLIC,
+  latestValuePhrase,
+  SYSTOLIC,
+  type Phrase,
+  type ResultFlag,
+  type Series,
+  type SeriesReading,
+  type UncheckedReason,
+} from '#client/clinical';
+import { vitalRank } from './vitals.ts';
+
+/** One sign of a set, or both parts of its blood pressure. */
+export interface ObservationValue {
+  /** LOINC; the panel's code for a blood pressure. */
+  code: string;
+  /** The hex id of its record. */
+  record: string;
+  /** With its unit. */
+  value: Phrase;
+  /** In the sign's own unit; systolic and diastolic for a blood pressure, with null for a missing part. */
+  numbers: (Pick<SeriesReading, 'value' | 'bound'> | null)[];
+  flags: ResultFlag[];
+  unchecked?: UncheckedReason;
+}
+
+export interface ObservationSet {
+  timeMs: number;
+  /** False if the source gave only a date. */
+  hasClockTime: boolean;
+  /** At most one for each sign, in the order of the vital sign tiles. */
+  values: ObservationValue[];
+}
+
+type SignReading = SeriesReading & { sign: Series['sign'] };
+
+/** Groups readings by time, newest first. A sign that was entered twice for one time starts another set, so none is lost. */
+export function observationSets(series: readonly Series[]): ObservationSet[] {
+  const entered = series.flatMap(({ sign, readings }) =>
+    readings
+      .filter(({ origin, written }) => origin === 'entered' && written !== undefined)
+      .map((one) => ({ ...one, sign })),
+  );
+  return [...Map.groupBy(entered, ({ timeMs }) => timeMs)]
+    .flatMap(([timeMs, readings]) => {
+      const hasClockTime = readings.some(({ written = '' }) => written.includes('T'));
+      const sets: ObservationSet[] = [];
+      for (const parts of Map.groupBy(readings, (one) => `${codeOf(one)} ${one.recordId}`).values()) {
+        const value = valueOf(parts);
+        const set = sets.find(({ values }) => values.every(({ code }) => code !== value.code));
+        if (set === undefined) sets.push({ timeMs, hasClockTime, values: [value] });
+        else set.values.push(value);
+      }
+      for (const { values } of sets) values.sort((a, b) => vitalRank(a.code) - vitalRank(b.code));
+      return sets.toReversed();
+    })
+    .toSorted((a, b) => b.timeMs - a.timeMs);
+}
+
+const codeOf = ({ sign }: SignReading): string =>
+  sign === SYSTOLIC || sign === DIASTOLIC ? BLOOD_PRESSURE_PANEL.code : sign.code;
+
+function valueOf(parts: readonly SignReading[]): ObservationValue {
+  const first = parts[0] as SignReading;
+  const code = codeOf(first);
+  const readings =
+    code === BLOOD_PRESSURE_PANEL.code
+      ? [SYSTOLIC, DIASTOLIC].map((part) => parts.find(({ sign }) => sign === part))
+      : parts;
+  const unchecked = parts.find((one) => one.unchecked)?.unchecked;
+  return {
+    code,
+    record: first.recordId,
+    value: latestValuePhrase({ ucum: first.sign.ucum, readings }),
+    numbers: readings.map((one) =>
+      one ? { value: one.value, ...(one.bound && { bound: one.bound }) } : null,
+    ),
+    flags: [...new Set(parts.flatMap(({ outside }) => outside))],
+    ...(unchecked && { unchecked }),
+  };
+}
