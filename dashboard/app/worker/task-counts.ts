@@ -7,7 +7,7 @@ import type { WorkerContext } from './rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from './emergencies.ts';
 import { countOpenRequests } from './sharing/incoming-requests.ts';
 import { patientsWith } from './record/chart-access.ts';
-import { unreadMessages } from './messaging/unread.ts';
+import { countDoctorUnread } from './messaging/doctor-unread.ts';
 import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts';
 import { newShares } from './doctor/new-shares.ts';
 import { countHomeNotices } from './desk/home-notices.ts';
@@ -28,16 +28,16 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
 }
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
-  const [requests, unread, shares, acts, notices] = await Promise.all([
+  const [requests, conversations, shares, acts, notices] = await Promise.all([
     countDoctorRequests(context),
-    unreadMessages(context),
+    countDoctorUnread(context, { isAutomatic: true }),
     underShares(context),
     countPendingActs(context),
     countHomeNotices(context),
   ]);
   return {
     ...shares,
-    '/doctor/messages': unread,
+    '/doctor/messages': conversations.reduce((sum, { unread }) => sum + unread, 0),
     '/doctor/requests': requests,
     '/doctor/pending': acts,
     '/doctor/card-patients': notices,

@@ -4,7 +4,7 @@ import { callOptions, transaction, type Caller, type WorkerContext } from '../rp
 import { parseHexId } from '../directory.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
-import { alertsOf, pendingAlertKinds, type Alert } from './alerts.ts';
+import { alertsAmong, type Alert } from './alerts.ts';
 
 /** Ids and keys are hex; `person` is whom the decision is about. */
 export type Decision = { person: string } & (
@@ -31,6 +31,26 @@ export const alertCalls = {
   },
   'account.decide': transaction(decide),
 };
+
+/** Loaded on demand, because it brings the care index, which patients do not need. */
+const loadDoctorAlerts = () => import('../doctor/security-alerts.ts');
+
+async function alertsOf(context: WorkerContext): Promise<Alert[]> {
+  const { client, person } = context.signedIn();
+  if (person.role === 'doctor') return await (await loadDoctorAlerts()).doctorAlerts(context);
+  const options = { signal: context.signal };
+  const wards = person.role === 'patient' ? await client.guardians.wards(client.keys.id, options) : [];
+  return await alertsAmong(context, wards);
+}
+
+/** The user's own erasure request is not urgent until it can be completed. */
+async function pendingAlertKinds(context: WorkerContext): Promise<Alert['kind'][]> {
+  const { id, role } = context.signedIn().person;
+  const find = role === 'doctor' ? (await loadDoctorAlerts()).recentDoctorAlerts : alertsOf;
+  return (await find(context))
+    .filter((alert) => alert.kind !== 'erasure' || alert.by !== id || alert.mayComplete)
+    .map(({ kind }) => kind);
+}
 
 /** Names by id, as far as the user may know them. A suspended account can read none. */
 async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promise<Record<string, string>> {

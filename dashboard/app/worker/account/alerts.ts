@@ -1,15 +1,12 @@
 /** Alerts: recoveries, guardianships, erasure requests and suspensions that concern the user or somebody in their care. */
-import { equalBytes, fromHex, personIdOf, toHex } from '#crypto';
+import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
   inChargeKeys,
   isCaredFor,
   OBJECTION_WINDOW_MS,
-  readCount,
   readErasureRequests,
   readerKeys,
-  readFormerDoctors,
   readGuardianships,
-  readItem,
   readPerson,
   readRecoveredHeight,
   readRecovery,
@@ -25,16 +22,7 @@ import {
 import { recoveryKeyFingerprint } from './recovery-request.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { reuse, stateMark } from '../cache/reuse.ts';
-import { careIndex, type CareIndex } from '../care/care-index.ts';
-import {
-  erasureWindowMs,
-  followState,
-  listGuardianships,
-  mapConcurrently,
-  type PhrClient,
-} from '#client/sdk';
-import { currentInstitutions } from '../institutions.ts';
+import { erasureWindowMs, followState, listGuardianships } from '#client/sdk';
 import { isRenewalDue } from '../guardianships.ts';
 
 /** Ids and keys are hex. `person` is whom the alert is about. */
@@ -92,21 +80,8 @@ interface Subject {
   rules: number;
 }
 
-export async function alertsOf(context: WorkerContext): Promise<Alert[]> {
-  const { client, person } = context.signedIn();
-  const options = { signal: context.signal };
-  if (person.role === 'patient')
-    return await alertsAmong(context, await client.guardians.wards(client.keys.id, options));
-  if (person.role !== 'doctor') return await alertsAmong(context, []);
-  const index = await careIndex(context);
-  // The index notices only within a week that a guardian has lost her keys.
-  const listed = index.patients.filter(({ facts }) => facts.hasSecurityNotice ?? facts.expiresMs);
-  const unlisted = await unlistedPatients(context, index);
-  return await alertsAmong(context, [...listed.map(({ id }) => fromHex(id)), ...unlisted]);
-}
-
 /** The alerts about the user and these people. */
-async function alertsAmong(context: WorkerContext, people: readonly Uint8Array[]): Promise<Alert[]> {
+export async function alertsAmong(context: WorkerContext, people: readonly Uint8Array[]): Promise<Alert[]> {
   const alerts = await findAlerts(context, people);
   const heights = alerts.flatMap((alert) => (alert.kind === 'suspension' ? alert.height : []));
   const timeOf = await blockTimesAt(context.signedIn().client, heights, { signal: context.signal });
@@ -116,89 +91,10 @@ async function alertsAmong(context: WorkerContext, people: readonly Uint8Array[]
   );
 }
 
-/** The user's own erasure request is not urgent until it can be completed. */
-export async function pendingAlertKinds(context: WorkerContext): Promise<Alert['kind'][]> {
-  const { id, role } = context.signedIn().person;
-  const alerts = await (role === 'doctor' ? recentDoctorAlerts(context) : alertsOf(context));
-  return alerts
-    .filter((alert) => alert.kind !== 'erasure' || alert.by !== id || alert.mayComplete)
-    .map(({ kind }) => kind);
-}
-
-/** Runs after every block. Objections have at least a week, so what no change list announces may be an hour late. */
-async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[]> {
-  const { client } = context.signedIn();
-  const { id: me } = client.keys;
-  const [index, own] = await Promise.all([careIndex(context), stateMark(client, [stateKeys.recovery(me)])]);
-  const flagged = index.patients.filter(({ facts }) => facts.hasSecurityNotice);
-  const left = index.patients.filter(({ facts }) => facts.isClosed ?? facts.own?.mayObject);
-  const ties = [...index.teams, ...left].map(({ id }) => id).join();
-  const unlisted = await reuse(client, { name: 'unlisted patients', mark: ties }, () =>
-    unlistedPatients(context, index),
-  );
-  const mark = [
-    own,
-    ...unlisted.map((id) => toHex(id)),
-    ...flagged.map(({ id, facts }) => id + facts.revision),
-  ];
-  return await reuse(client, { name: 'security notices', mark: mark.join() }, () =>
-    alertsAmong(context, [...flagged.map(({ id }) => fromHex(id)), ...unlisted]),
-  );
-}
-
-/** Patients for whom a doctor may object, although they are not on her change lists. */
-async function unlistedPatients(
-  { signedIn, signal }: WorkerContext,
-  index: CareIndex,
-): Promise<Uint8Array[]> {
-  const { client } = signedIn();
-  const former = index.patients.flatMap(({ id, facts }) => (facts.own?.mayObject ? [fromHex(id)] : []));
-  const closed =
-    index.teams.length === 0 ? [] : await index.closedRecords(() => closedByColleagues(client, signal));
-  const ofFormerTeams = index.hasFormerTeams ? await formerTeamPatients(client, signal) : [];
-  return [...former, ...closed.map((id) => fromHex(id)), ...ofFormerTeams];
-}
-
-/** A doctor whom an administrator removed from a team can object for its patients for a while. */
-async function formerTeamPatients(client: PhrClient, signal: AbortSignal): Promise<Uint8Array[]> {
-  const { id: me } = client.keys;
-  const itemsOf = (get: Get, list: 'teams-of' | 'team-patients', owner: Uint8Array): Uint8Array[] =>
-    Array.from({ length: readCount(get, list, owner) }, (_, i) => readItem(get, list, owner, i) ?? []).flat();
-  const patients = await followState(
-    client,
-    (get, { timeMs }) =>
-      itemsOf(get, 'teams-of', me)
-        .filter((team) => readFormerDoctors(get, team, timeMs).some(({ doctor }) => equalBytes(doctor, me)))
-        .flatMap((team) => itemsOf(get, 'team-patients', team)),
-    { signal },
-  );
-  if (patients.length === 0) return [];
-  // A practice has thousands of patients, and the directory lists recoveries and guardianships more cheaply.
-  const homes = currentInstitutions(client).map((home) => home.id);
-  const [{ entries }, others] = await Promise.all([
-    client.people.listed(homes, ['recovery', 'guardianship'], { signal }),
-    followState(client, (get) => patients.filter((id) => isSuspendedOrErasing(get, id)), { signal }),
-  ]);
-  return [...others, ...entries.map((entry) => entry.person.id)];
-}
-
-function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {
+export function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {
   // Both entries are read, so that `followState` proves them in one step.
   const [person, requests] = [readPerson(get, id), get(stateKeys.erasureRequests(id))];
   return person?.status === 'suspended' || requests !== undefined;
-}
-
-/** The records that her teams' doctors have closed. The patient into whose record one was merged can ask to erase it. */
-async function closedByColleagues(client: PhrClient, signal: AbortSignal): Promise<string[]> {
-  const members = (await client.teams.mine({ signal })).flatMap((team) => team.members);
-  const closed = await mapConcurrently(
-    members.filter(({ role }) => role === 'doctor'),
-    async ({ person }) => {
-      const { entries } = await client.people.acts(person, { signal });
-      return entries.flatMap(({ kind, about }) => (kind === 'person.close' ? about : []));
-    },
-  );
-  return closed.flat().map((id) => toHex(id));
 }
 
 /** A first, small read sorts out the quiet ones. */

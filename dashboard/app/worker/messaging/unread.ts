@@ -1,38 +1,22 @@
-import { equalBytes, fromHex, toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { readGuardianships, readNextSequence, readPerson, stateKeys } from '#consensus/ledger';
-import {
-  ClientError,
-  isReplaced,
-  mapConcurrently,
-  type CallOptions,
-  type Hit,
-  type PhrClient,
-} from '#client/sdk';
+import { ClientError, isReplaced, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
-import { careIndex, isInCharge } from '../care/care-index.ts';
-import { mapPerClient } from '../cache/per-client.ts';
 import { pairsOfPatient, type ConversationPair } from './pairs.ts';
 
-/** A doctor looks through many patients, of whose records the newest part is here for the list of her home. */
+/** A doctor's count covers only this much of each record, because she has many patients. */
 export const UNREAD_WINDOW_MS = 62 * 86_400_000;
-const FIRST_LOOK_MS = 7 * 86_400_000;
-const SEARCHES_CONCURRENT = 48;
 
 export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
 
 /** A guardian may share a doctor with the patient, so their conversations need read marks of their own. */
 export const readMarkKey = (other: string, ward = ''): string => (ward === '' ? other : `${ward}/${other}`);
 
-/** How much the other side wrote since this person last looked. Nothing is opened for it. */
-export async function countUnread(
-  context: WorkerContext,
-  ward?: Uint8Array,
-  { isAutomatic = false } = {},
-): Promise<UnreadCount[]> {
-  const { client, person } = context.signedIn();
-  if (person.role === 'doctor') return await countForDoctor(context, isAutomatic);
+/** How many messages each doctor has sent since the patient, or her guardian, last looked. Nothing is opened. */
+export async function countUnread(context: WorkerContext, ward?: Uint8Array): Promise<UnreadCount[]> {
+  const { client } = context.signedIn();
   const options = { signal: context.signal, reports: 'openings' } as const;
   const pairs = await pairsOfPatient(context, ward ?? client.keys.id);
   const keyOf = (other: string): string => readMarkKey(other, ward && toHex(ward));
@@ -59,7 +43,7 @@ export async function countUnread(
       const records = byHerSide + readNextSequence(lanes.get, patient, doctor);
       const { height = 0, records: before } = marks.get(keyOf(other)) ?? {};
       if (before === records) return;
-      const found = await look(client, pair, height, options);
+      const found = await summarizeConversation(client, pair, height, options);
       if (found !== undefined) changed.set(keyOf(other), { height, records, ...found });
     }),
   );
@@ -67,54 +51,6 @@ export async function countUnread(
   return pairs.map((pair) => {
     const { unread = 0, newestMs = null } = now.get(keyOf(pair.other)) ?? {};
     return { ...pair, unread, newestMs };
-  });
-}
-
-/** The revisions at which patients' records did not open, so that they are not tried after every block. */
-const unopened = mapPerClient<string>();
-
-/**
- * A doctor's conversations with her own patients and her home teams'. Only charts in which one of the two has written since the
- * last look are searched. That unlocks a team's patient, so an automatic count starts a week before the doctor's first visit.
- */
-async function countForDoctor(context: WorkerContext, isAutomatic: boolean): Promise<UnreadCount[]> {
-  const { client } = context.signedIn();
-  const options = { signal: context.signal, reports: 'openings' } as const;
-  const [index, marks] = await Promise.all([careIndex(context), loadReadMarks(client)]);
-  const patients = index.patients.filter(
-    (one) => isInCharge(one) || index.fullPeriods(one).some(({ untilMs }) => untilMs === null),
-  );
-  const pairOf = (id: string): ConversationPair => ({
-    patient: fromHex(id),
-    doctor: client.keys.id,
-    other: id,
-    isOpen: true,
-  });
-  const due = patients.flatMap((patient) => {
-    const { written: [byHerSide, byDoctor] = [0, 0], writtenMs, revision } = patient.facts;
-    const [mark, records] = [marks.get(patient.id), byHerSide + byDoctor];
-    const needsUnlocking = !isInCharge(patient) && mark === undefined;
-    const isSkipped =
-      records === (mark?.records ?? patient.withoutMessages ?? 0) ||
-      writtenMs < Date.now() - UNREAD_WINDOW_MS ||
-      unopened(client).get(patient.id) === revision ||
-      (needsUnlocking && (byHerSide === 0 || (isAutomatic && writtenMs < index.createdMs - FIRST_LOOK_MS)));
-    return isSkipped ? [] : [{ patient, mark, records, revision }];
-  });
-  const changed = new Map<string, ReadMark>();
-  const search = async ({ patient, mark, records, revision }: (typeof due)[number]): Promise<void> => {
-    const height = mark?.height ?? 0;
-    const found = await look(client, pairOf(patient.id), height, { ...options, known: index.known });
-    if (found === undefined) unopened(client).set(patient.id, revision);
-    else if (mark === undefined && found.newestMs === null) patient.withoutMessages = records;
-    else changed.set(patient.id, { height, records, ...found });
-  };
-  await mapConcurrently(due, search, SEARCHES_CONCURRENT);
-  if (due.length > changed.size) index.save(due.length - changed.size);
-  const now = changed.size === 0 ? marks : await saveReadMarks(client, changed);
-  return patients.flatMap(({ id }) => {
-    const mark = now.get(id);
-    return mark ? [{ ...pairOf(id), unread: mark.unread, newestMs: mark.newestMs }] : [];
   });
 }
 
@@ -132,12 +68,12 @@ async function countWrittenBy(
   return guardians.reduce((sum, { guardian }) => sum + readNextSequence(get, patient, guardian), 0);
 }
 
-/** Of all of them together. */
+/** The patient's unread messages in all her conversations. */
 export const unreadMessages = async (context: WorkerContext): Promise<number> =>
-  (await countUnread(context, undefined, { isAutomatic: true })).reduce((sum, { unread }) => sum + unread, 0);
+  (await countUnread(context)).reduce((sum, { unread }) => sum + unread, 0);
 
-/** Undefined for a record that does not open just now: one hides no other. */
-async function look(
+/** Undefined if the record does not open at the moment, so that one patient cannot hide the others. */
+export async function summarizeConversation(
   client: PhrClient,
   pair: ConversationPair,
   readHeight: number,

@@ -1,0 +1,87 @@
+/** Finds the patients about whom a doctor may have a security alert, without reading all of her patients. */
+import { equalBytes, fromHex, toHex } from '#crypto';
+import { readCount, readFormerDoctors, readItem, stateKeys, type Get } from '#consensus/ledger';
+import { followState, mapConcurrently, type PhrClient } from '#client/sdk';
+import { alertsAmong, isSuspendedOrErasing, type Alert } from '../account/alerts.ts';
+import { reuse, stateMark } from '../cache/reuse.ts';
+import { careIndex, type CareIndex } from '../care/care-index.ts';
+import { currentInstitutions } from '../institutions.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+
+export async function doctorAlerts(context: WorkerContext): Promise<Alert[]> {
+  const index = await careIndex(context);
+  // The index notices only within a week that a guardian has lost her keys.
+  const listed = index.patients.filter(({ facts }) => facts.hasSecurityNotice ?? facts.expiresMs);
+  const unlisted = await unlistedPatients(context, index);
+  return await alertsAmong(context, [...listed.map(({ id }) => fromHex(id)), ...unlisted]);
+}
+
+/** Runs after every block. Objections have at least a week, so what no change list announces may be an hour late. */
+export async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[]> {
+  const { client } = context.signedIn();
+  const { id: me } = client.keys;
+  const [index, own] = await Promise.all([careIndex(context), stateMark(client, [stateKeys.recovery(me)])]);
+  const flagged = index.patients.filter(({ facts }) => facts.hasSecurityNotice);
+  const left = index.patients.filter(({ facts }) => facts.isClosed ?? facts.own?.mayObject);
+  const ties = [...index.teams, ...left].map(({ id }) => id).join();
+  const unlisted = await reuse(client, { name: 'unlisted patients', mark: ties }, () =>
+    unlistedPatients(context, index),
+  );
+  const mark = [
+    own,
+    ...unlisted.map((id) => toHex(id)),
+    ...flagged.map(({ id, facts }) => id + facts.revision),
+  ];
+  return await reuse(client, { name: 'security notices', mark: mark.join() }, () =>
+    alertsAmong(context, [...flagged.map(({ id }) => fromHex(id)), ...unlisted]),
+  );
+}
+
+/** Patients for whom a doctor may object, although they are not on her change lists. */
+async function unlistedPatients(
+  { signedIn, signal }: WorkerContext,
+  index: CareIndex,
+): Promise<Uint8Array[]> {
+  const { client } = signedIn();
+  const former = index.patients.flatMap(({ id, facts }) => (facts.own?.mayObject ? [fromHex(id)] : []));
+  const closed =
+    index.teams.length === 0 ? [] : await index.closedRecords(() => closedByColleagues(client, signal));
+  const ofFormerTeams = index.hasFormerTeams ? await formerTeamPatients(client, signal) : [];
+  return [...former, ...closed.map((id) => fromHex(id)), ...ofFormerTeams];
+}
+
+/** A doctor whom an administrator removed from a team can object for its patients for a while. */
+async function formerTeamPatients(client: PhrClient, signal: AbortSignal): Promise<Uint8Array[]> {
+  const { id: me } = client.keys;
+  const itemsOf = (get: Get, list: 'teams-of' | 'team-patients', owner: Uint8Array): Uint8Array[] =>
+    Array.from({ length: readCount(get, list, owner) }, (_, i) => readItem(get, list, owner, i) ?? []).flat();
+  const patients = await followState(
+    client,
+    (get, { timeMs }) =>
+      itemsOf(get, 'teams-of', me)
+        .filter((team) => readFormerDoctors(get, team, timeMs).some(({ doctor }) => equalBytes(doctor, me)))
+        .flatMap((team) => itemsOf(get, 'team-patients', team)),
+    { signal },
+  );
+  if (patients.length === 0) return [];
+  // A practice has thousands of patients, and the directory lists recoveries and guardianships more cheaply.
+  const homes = currentInstitutions(client).map((home) => home.id);
+  const [{ entries }, others] = await Promise.all([
+    client.people.listed(homes, ['recovery', 'guardianship'], { signal }),
+    followState(client, (get) => patients.filter((id) => isSuspendedOrErasing(get, id)), { signal }),
+  ]);
+  return [...others, ...entries.map((entry) => entry.person.id)];
+}
+
+/** The records that her teams' doctors have closed. The patient into whose record one was merged can ask to erase it. */
+async function closedByColleagues(client: PhrClient, signal: AbortSignal): Promise<string[]> {
+  const members = (await client.teams.mine({ signal })).flatMap((team) => team.members);
+  const closed = await mapConcurrently(
+    members.filter(({ role }) => role === 'doctor'),
+    async ({ person }) => {
+      const { entries } = await client.people.acts(person, { signal });
+      return entries.flatMap(({ kind, about }) => (kind === 'person.close' ? about : []));
+    },
+  );
+  return closed.flat().map((id) => toHex(id));
+}

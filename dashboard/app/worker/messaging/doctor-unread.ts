@@ -1,0 +1,87 @@
+import { fromHex } from '#crypto';
+import { mapConcurrently } from '#client/sdk';
+import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
+import { mapPerClient } from '../cache/per-client.ts';
+import { careIndex, isInCharge } from '../care/care-index.ts';
+import { patientsByName } from '../doctor/known-patients.ts';
+import { patientsWith } from '../record/chart-access.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import type { ConversationPair } from './pairs.ts';
+import { summarizeConversation, UNREAD_WINDOW_MS, type UnreadCount } from './unread.ts';
+
+const FIRST_LOOK_MS = 7 * 86_400_000;
+const SEARCHES_CONCURRENT = 48;
+
+/** A doctor's conversations of the last two months, with the patients' names. `isAutomatic` keeps only unread ones. */
+export async function listDoctorConversations(
+  context: WorkerContext,
+  { isAutomatic }: { isAutomatic: boolean },
+): Promise<(UnreadCount & { name: string })[]> {
+  const counted = await countDoctorUnread(context, { isAutomatic });
+  const listed = counted.filter(({ unread, newestMs }) => (isAutomatic ? unread > 0 : newestMs !== null));
+  if (listed.length === 0) return [];
+  const patients = await patientsByName(
+    context,
+    listed.map(({ other }) => other),
+  );
+  return listed.map((one) => ({ ...one, name: patients.get(one.other)?.name ?? '' }));
+}
+
+/** The revisions at which patients' records did not open, so that they are not tried after every block. */
+const unopened = mapPerClient<string>();
+
+/**
+ * A doctor's conversations with the patients in her care. Only charts in which one of the two has written since the
+ * last look are searched. That unlocks a team's patient, so an automatic count starts a week before the doctor's first visit.
+ */
+export async function countDoctorUnread(
+  context: WorkerContext,
+  { isAutomatic }: { isAutomatic: boolean },
+): Promise<UnreadCount[]> {
+  const { client } = context.signedIn();
+  const options = { signal: context.signal, reports: 'openings' } as const;
+  const [index, marks] = await Promise.all([careIndex(context), loadReadMarks(client)]);
+  const patients = index.patients.filter((one) => isInCharge(one) || index.fullPeriods(one).length > 0);
+  const pairOf = (id: string): ConversationPair => ({
+    patient: fromHex(id),
+    doctor: client.keys.id,
+    other: id,
+    isOpen: true,
+  });
+  const due = patients.flatMap((patient) => {
+    const { written: [byHerSide, byDoctor] = [0, 0], writtenMs, revision } = patient.facts;
+    const [mark, records] = [marks.get(patient.id), byHerSide + byDoctor];
+    const needsUnlocking = !isInCharge(patient) && mark === undefined;
+    const isSkipped =
+      records === (mark?.records ?? patient.withoutMessages ?? 0) ||
+      writtenMs < Date.now() - UNREAD_WINDOW_MS ||
+      unopened(client).get(patient.id) === revision ||
+      (needsUnlocking && (byHerSide === 0 || (isAutomatic && writtenMs < index.createdMs - FIRST_LOOK_MS)));
+    return isSkipped ? [] : [{ patient, mark, records, revision }];
+  });
+  const changed = new Map<string, ReadMark>();
+  const search = async ({ patient, mark, records, revision }: (typeof due)[number]): Promise<void> => {
+    const height = mark?.height ?? 0;
+    const found = await summarizeConversation(client, pairOf(patient.id), height, {
+      ...options,
+      known: index.known,
+    });
+    if (found === undefined) unopened(client).set(patient.id, revision);
+    else if (mark === undefined && found.newestMs === null) patient.withoutMessages = records;
+    else changed.set(patient.id, { height, records, ...found });
+  };
+  await mapConcurrently(due, search, SEARCHES_CONCURRENT);
+  if (due.length > changed.size) index.save(due.length - changed.size);
+  const now = changed.size === 0 ? marks : await saveReadMarks(client, changed);
+  const conversations = patients.flatMap((patient) => {
+    const mark = now.get(patient.id);
+    const isHers = isInCharge(patient) || index.fullPeriods(patient).some(({ untilMs }) => untilMs === null);
+    return mark ? [{ id: patient.id, mark, isHers }] : [];
+  });
+  // A ward's doctor exchanges messages only while her hospital stands in for a home team.
+  const onWard = conversations.flatMap(({ id, isHers }) => (isHers ? [] : id));
+  const permitted = onWard.length === 0 ? new Set() : await patientsWith(context, 'message', onWard);
+  return conversations
+    .filter(({ id, isHers }) => isHers || permitted.has(id))
+    .map(({ id, mark: { unread, newestMs } }) => ({ ...pairOf(id), unread, newestMs }));
+}
