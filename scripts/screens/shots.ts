@@ -60,7 +60,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     patient: '/doctor/patients/{ove-lindqvist}',
     'patient-arabic': { path: '/doctor/patients/{ove-lindqvist}', isArabic: true },
     trends: '/doctor/patients/{ove-lindqvist}/series/all',
-    limits: '/doctor/patients/{ove-lindqvist}/limits',
+    limits: '/doctor/patients/{ove-lindqvist}?form=limits',
     'new-share': '/doctor/delegations/new?patient={ove-lindqvist}',
     messages: '/doctor/messages',
     requests: '/doctor/requests',

@@ -36,6 +36,18 @@ export function ownerResource(patient: Uint8Array, profile: Profile): Authored<'
   };
 }
 
+/**
+ * The Patient resource of somebody enrolled at a desk. It includes the contact details, which the desk takes for her care
+ * team; those of an application are meant for administrators only.
+ */
+export function enrolledResource(patient: Uint8Array, profile: Profile): Authored<'Patient'> {
+  const { contact: value } = profile;
+  if (value === '') return ownerResource(patient, profile);
+  const isPhone = /^[\p{Nd}\s+()./-]+$/u.test(value);
+  const system = isPhone ? 'phone' : /^\S+@\S+$/.test(value) ? 'email' : 'other';
+  return { ...ownerResource(patient, profile), telecom: [{ system, value }] };
+}
+
 /** Whether a Patient resource in the record was built from the account's application. */
 export const isOwner = (resource: Resource, patient: Uint8Array): boolean =>
   resource.resourceType === 'Patient' &&

@@ -17,7 +17,7 @@ import { resumeOrLeaveToSignIn } from '../key-rotation/key-change.ts';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { OWNER_RECORD, ownerResource } from '../people/owner-resource.ts';
+import { enrolledResource, OWNER_RECORD, ownerResource } from '../people/owner-resource.ts';
 import { completeProfile, profileBlock, type Profile, type ProfileInit } from '../people/profile.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -161,7 +161,7 @@ export class Cards {
     const [own] = await this.#records.anchored([recordIdOf(patient, keys.id, nonce)], options);
     if (hit === undefined && own === undefined)
       await this.#records.upload(
-        { patient, records: [{ ...resourceRecord(ownerResource(patient, profile)), nonce }] },
+        { patient, records: [{ ...resourceRecord(enrolledResource(patient, profile)), nonce }] },
         options,
       );
   }

@@ -1,7 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { Button } from './button.tsx';
-import { Icon } from './icon.tsx';
 
 /**
  * Asks for one decision over the page; Escape and the second button leave everything as it was. The focus begins on the
@@ -49,8 +48,8 @@ export function Dialog(props: {
               {props.title}
             </h2>
             {isSheet ? (
-              <Button kind="quiet" label={props.closeLabel} onClick={props.onClose}>
-                <Icon name="close" />
+              <Button kind="quiet" icon="close" onClick={props.onClose}>
+                {props.closeLabel}
               </Button>
             ) : null}
           </div>

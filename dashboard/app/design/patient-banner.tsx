@@ -8,7 +8,7 @@ import { Literal } from './literal.tsx';
 /** Shown on every page of a record: the patient, directives, allergies and blood group. */
 export function PatientBanner({ banner }: { banner: BannerView }) {
   const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
-  const { omittedDirectives, allergyNotes, omittedAllergies, bloodGroup = [] } = banner;
+  const { omittedDirectives, allergyNotes, omittedAllergies, bloodGroup = [], contact } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
@@ -44,6 +44,16 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
           <div>
             <dt>{formatPhrase({ word: 'section.blood-group' })}</dt>
             <dd>{listText(bloodGroup.map(formatPhrase), '; ')}</dd>
+          </div>
+        )}
+        {contact === undefined ? null : (
+          <div>
+            <dt>{t('clinical.banner.contact')}</dt>
+            <dd>
+              <bdi dir="ltr" translate={false}>
+                {contact}
+              </bdi>
+            </dd>
           </div>
         )}
       </dl>

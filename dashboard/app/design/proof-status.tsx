@@ -40,16 +40,16 @@ export function GapNotice({ proof, keyHelp }: { proof: Proof | null; keyHelp?: C
   );
 }
 
-/** A small shield for an answer that is proven complete, with the proof on demand. One with a gap gets a `GapNotice` instead. */
+/** A line for an answer that is proven complete, with the proof on demand. One with a gap gets a `GapNotice` instead. */
 export function ProofStatus({ gap, height, signers, total }: Proof) {
   const proof = { height, signers, total };
   if (gap !== undefined) return null;
   return (
     <>
       <details class="proof-line">
-        <summary title={t('design.proof')}>
+        <summary>
           <Icon name="verified" />
-          <span class="proof-name">{t('design.proof')}</span>
+          {t('design.proof')}
         </summary>
         {t('design.proof.details', proof)}
       </details>

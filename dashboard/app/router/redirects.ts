@@ -7,4 +7,5 @@ export const REDIRECTS: readonly Redirect[] = [
   { path: '/patient/wards/:patient/entries/:kind', to: '/patient/wards/:patient?form=:kind' },
   { path: '/doctor/patients/:patient/entries/:kind', to: '/doctor/patients/:patient?form=:kind' },
   { path: '/doctor/patients/:patient/note', to: '/doctor/patients/:patient?form=note' },
+  { path: '/doctor/patients/:patient/limits', to: '/doctor/patients/:patient?form=limits' },
 ];

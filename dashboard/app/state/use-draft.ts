@@ -1,6 +1,6 @@
 /** The state of a form, kept as a sealed draft in this browser until the form is sent or discarded. */
-import { signal } from '@preact/signals';
-import { useEffect, useMemo } from 'preact/hooks';
+import { signal, type Signal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
 import { bindFields, type FieldBinder, type TextKey } from '../design/forms/form.tsx';
 import type { DraftValues } from '../worker/browser-store/drafts.ts';
 import { call } from '../worker/rpc/call.ts';
@@ -32,15 +32,18 @@ export interface FormState<V> {
  * Owns all the values of a form, and restores them after navigation, a reload or a lock. Values must survive JSON: use
  * null, not undefined, for "nothing chosen". Keep passphrases, card secrets and files out of it.
  *
- * @param name identifies the draft; include the patient and the edited record
+ * @param name identifies the draft; include the patient and the edited record. Pass null until a patient is chosen: what
+ * is entered meanwhile is not stored, and moves into that patient's draft.
  * @param upgrade converts a draft that an earlier release stored under other field names
  */
 export function useDraft<V extends object>(
-  name: string,
+  name: string | null,
   initial: V,
   upgrade: (stored: DraftValues) => DraftValues = (stored) => stored,
 ): FormState<V> {
-  const draft = useMemo(() => new Draft(name, initial), [name]);
+  const current = useRef<Draft<V>>(undefined);
+  if (current.current?.name !== name) current.current = new Draft(name, initial, current.current);
+  const draft = current.current;
   draft.initial = initial;
   const isSignedIn = session.value.kind === 'signed-in';
   useEffect(() => {
@@ -70,19 +73,23 @@ const signedInId = (): string | undefined => {
 class Draft<V extends object> {
   initial: V;
   readonly restored = signal<FormState<V>['restored']>(undefined);
-  readonly #name: string;
-  readonly #edits = signal<Partial<V>>({});
+  readonly name: string | null;
+  readonly #edits: Signal<Partial<V>>;
   /** Who opened the form. Somebody else may sign in at the lock screen, and must not inherit the draft. */
   #owner: string | undefined;
   #isLoaded = false;
-  #isEdited = false;
-  #isUnsaved = false;
+  #isEdited: boolean;
+  #isUnsaved: boolean;
   #timer = 0;
   #submissionId: string | undefined;
   #sentAtMs: number | undefined;
 
-  constructor(name: string, initial: V) {
-    this.#name = name;
+  constructor(name: string | null, initial: V, previous: Draft<V> | undefined) {
+    const edits = previous?.name === null ? previous.#edits.peek() : {};
+    this.#edits = signal(edits);
+    this.#isEdited = Object.keys(encodeDraft({ ...initial, ...edits }, initial)).length > 0;
+    this.#isUnsaved = this.#isEdited;
+    this.name = name;
     this.initial = initial;
     this.#owner = signedInId();
   }
@@ -128,8 +135,8 @@ class Draft<V extends object> {
   async resume(upgrade: (stored: DraftValues) => DraftValues): Promise<void> {
     this.#owner ??= signedInId();
     this.flush();
-    if (this.#isLoaded) return;
-    const draft = await call('draft.load', { form: this.#name }).catch(() => undefined);
+    if (this.#isLoaded || this.name === null) return;
+    const draft = await call('draft.load', { form: this.name }).catch(() => undefined);
     if (draft === undefined) return;
     this.#isLoaded = true;
     // Somebody who has already started typing keeps what they typed.
@@ -143,7 +150,8 @@ class Draft<V extends object> {
 
   async #store(values: DraftValues): Promise<void> {
     this.#isUnsaved = false;
-    const form = this.#name;
+    const form = this.name;
+    if (form === null) return;
     try {
       if (Object.keys(values).length === 0) return await call('draft.drop', { form });
       await call('draft.save', { form, values });

@@ -1,5 +1,5 @@
 import './alerts.css';
-import { useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { SILENCE_HOURS_MAX } from '#consensus/ledger';
 import {
   unitText,
@@ -13,12 +13,7 @@ import {
   Button,
   CommitStatus,
   fieldErrorIf,
-  Form,
-  Link,
-  Literal,
   Notice,
-  PageLayout,
-  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -26,13 +21,13 @@ import { measurementName } from '../../i18n/clinical-names.ts';
 import { numberText } from '../../i18n/format.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
-import type { PageProps } from '../../router/route.ts';
-import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import type { LimitsView } from '../../worker/alerts/calls.ts';
-import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { DraftForm } from '../common/draft-form.tsx';
 import { parseTypedNumber } from '../common/parse-input.ts';
+import type { ChartFormProps } from '../entry/chart-forms.ts';
 
 const SIDES = ['low', 'high'] as const;
 const SILENCE = 'silence';
@@ -51,8 +46,8 @@ function nameOf(code: string): string {
 
 const typedOf = (limits: PatientLimits): Typed =>
   Object.fromEntries(
-    Object.entries(limits).flatMap(([code, range]) =>
-      SIDES.map((side) => [fieldOf(code, side), String(range[side] ?? '')]),
+    URGENT_MEASURES.flatMap(({ code }) =>
+      SIDES.map((side) => [fieldOf(code, side), String(limits[code]?.[side] ?? '')]),
     ),
   );
 
@@ -82,54 +77,28 @@ function parseLimits(
 }
 
 /** A doctor adjusts the values at which one patient's readings raise an alert. */
-export function Page({ parameters: { patient = '' } }: PageProps) {
-  const banner = useCall('doctor.whose', { patient });
-  const limits = useCall('alerts.limits', { patient });
-  return (
-    <PageLayout title={t('urgent.limits.title')} lead={t('urgent.limits.lead')}>
-      {banner.kind === 'ready' ? (
-        <h2>
-          <Literal>{banner.value.name}</Literal>
-        </h2>
-      ) : null}
-      <CallResult state={limits}>
-        {(view) => <LimitsForm patient={patient} view={view} onSaved={limits.reload} />}
-      </CallResult>
-    </PageLayout>
-  );
+export function LimitsForm(props: ChartFormProps) {
+  const limits = useCall('alerts.limits', { patient: props.chart.chartRef.patient });
+  return <CallResult state={limits}>{(view) => <Limits {...props} view={view} />}</CallResult>;
 }
 
-function LimitsForm({ patient, view, onSaved }: { patient: string; view: LimitsView; onSaved: () => void }) {
+function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView }) {
+  const { patient } = chart.chartRef;
   const { defaults, own } = view;
-  const [typed, setTyped] = useState<Typed>({
+  const form = useDraft<Typed>(`limits:${patient}`, {
     ...typedOf({ ...defaults, ...own }),
     [SILENCE]: String(view.silenceHours),
   });
-  const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const [savedHeight, setSavedHeight] = useState<number>();
-  const action = useAction('alerts.set-limits');
-  const edit = (part: Typed): void => {
-    setSavedHeight(undefined);
-    setTyped((before) => ({ ...before, ...part }));
-  };
-  const bind = (name: string) => ({
-    name,
-    value: typed[name] ?? '',
-    onInput: (text: string) => edit({ [name]: text }),
-  });
-  const save = async (): Promise<void> => {
-    const { limits, problems: found } = parseLimits(typed, defaults);
-    const silenceHours = parseTypedNumber(typed[SILENCE] ?? '');
-    const isWrong = !Number.isInteger(silenceHours) || silenceHours > SILENCE_HOURS_MAX;
-    found.push(
-      ...fieldErrorIf(isWrong, SILENCE, t('urgent.limits.silence.wrong', { max: SILENCE_HOURS_MAX })),
-    );
-    setProblems(found);
-    if (found.length > 0) return;
-    setSavedHeight((await action.run({ patient, limits, silenceHours }))?.height);
-    onSaved();
-  };
-  const hasOwnLabLimits = LAB_TESTS.some(({ code }) => Object.hasOwn(own, code));
+  const { values: typed, bind } = form;
+  const { limits, problems } = parseLimits(typed, defaults);
+  const silenceHours = parseTypedNumber(typed[SILENCE] ?? '');
+  const isSilenceWrong = !Number.isInteger(silenceHours) || silenceHours > SILENCE_HOURS_MAX;
+  // Limits that were changed, or that a restored draft changes, must not be folded away.
+  const hasOwnLabLimits = LAB_TESTS.some(
+    ({ code }) => Object.hasOwn(own, code) || Object.hasOwn(limits, code),
+  );
+  const wasLabShown = useRef(false);
+  wasLabShown.current ||= hasOwnLabLimits;
   const row = ({ code, ucum }: UrgentMeasure) => (
     <fieldset key={code} class="limit-row">
       <legend>{nameOf(code)}</legend>
@@ -154,11 +123,39 @@ function LimitsForm({ patient, view, onSaved }: { patient: string; view: LimitsV
     </fieldset>
   );
   return (
-    <Form onSubmit={save} problems={problems}>
+    <DraftForm
+      form={form}
+      call="alerts.set-limits"
+      check={() => [
+        ...problems,
+        ...fieldErrorIf(
+          isSilenceWrong,
+          SILENCE,
+          t('urgent.limits.silence.wrong', { max: SILENCE_HOURS_MAX }),
+        ),
+      ]}
+      input={() => ({ patient, limits, silenceHours })}
+      onSent={({ height }) =>
+        onSaved(
+          <Notice tone="good" title={t('urgent.limits.saved')}>
+            <CommitStatus height={height} />
+            <UnreachedNotice patient={patient} />
+          </Notice>,
+        )
+      }
+      action={t('urgent.limits.save')}
+      working={t('design.commit.waiting')}
+      more={
+        <Button kind="secondary" onClick={() => form.set(typedOf(defaults))}>
+          {t('urgent.limits.reset')}
+        </Button>
+      }
+    >
+      <p class="hint">{t('urgent.limits.lead')}</p>
       {view.isAgeKnown ? null : <Notice text={t('urgent.limits.no-age')} />}
       {view.unreached > 0 ? <Notice tone="halt" text={t('urgent.limits.unreached')} /> : null}
       {SIGNS.map(row)}
-      <details open={hasOwnLabLimits || problems.length > 0}>
+      <details open={wasLabShown.current}>
         <summary>{t('urgent.limits.laboratory')}</summary>
         <div class="stack">{LAB_TESTS.map(row)}</div>
       </details>
@@ -169,20 +166,14 @@ function LimitsForm({ patient, view, onSaved }: { patient: string; view: LimitsV
         inputMode="decimal"
         width="short"
       />
-      <ActionStatus of={action} working={t('design.commit.waiting')} />
-      <div role="status">
-        {savedHeight === undefined ? null : (
-          <Notice tone="good" title={t('urgent.limits.saved')}>
-            <CommitStatus height={savedHeight} />
-          </Notice>
-        )}
-      </div>
-      <SubmitRow label={t('urgent.limits.save')} isBusy={action.isRunning}>
-        <Button kind="secondary" onClick={() => edit(typedOf(defaults))}>
-          {t('urgent.limits.reset')}
-        </Button>
-        <Link to={`/doctor/patients/${patient}`}>{t('urgent.limits.back')}</Link>
-      </SubmitRow>
-    </Form>
+    </DraftForm>
   );
+}
+
+/** Warns when a device has not received the limits that were just saved. */
+function UnreachedNotice({ patient }: { patient: string }) {
+  const state = useCall('alerts.limits', { patient });
+  return state.kind === 'ready' && state.value.unreached > 0 ? (
+    <Notice tone="halt" text={t('urgent.limits.unreached')} />
+  ) : null;
 }

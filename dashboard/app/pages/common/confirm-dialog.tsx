@@ -3,12 +3,14 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   Dialog,
+  DraftNotice,
   fieldErrorIf,
   TextArea,
   type ButtonKind,
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from './action-status.tsx';
@@ -33,7 +35,10 @@ export function ConfirmDialog<N extends CallName>(props: {
 }) {
   const { title, onClose, reason, closeLabel = t('design.cancel') } = props;
   const act = useAction(props.call);
-  const [why, setWhy] = useState('');
+  const form = useDraft(reason === undefined ? null : `${props.call}:${JSON.stringify(props.input)}`, {
+    reason: '',
+  });
+  const why = form.values.reason;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   // The call has stopped to warn of a loss of keys, and goes on if it is made again.
   const isLastHolder = act.error?.reason === 'last-key-holder';
@@ -49,20 +54,20 @@ export function ConfirmDialog<N extends CallName>(props: {
         : ({ ...(props.input as object), ...answers } as InputOf<N>),
     );
     if (done === undefined) return;
+    form.clear();
     onClose();
     props.onDone(done);
   };
   return (
     <Dialog isOpen title={title} onClose={onClose} closeLabel={closeLabel}>
       {props.children}
+      {form.restored && <DraftNotice restored={form.restored} onDiscard={form.clear} />}
       {reason === undefined ? null : (
         <TextArea
-          name="reason"
+          {...form.bind('reason')}
           label={reason.label}
           hint={reason.hint}
           isOptional={reason.missing === undefined}
-          value={why}
-          onInput={setWhy}
           problems={problems}
           lengthMax={1000}
         />

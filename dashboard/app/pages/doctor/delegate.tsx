@@ -87,20 +87,22 @@ function DelegateForm({ recipients, named, patients = [] }: FormProps) {
   const [chosen, setChosen] = useState('');
   const patient = named?.id ?? chosen;
   if (done !== undefined) return <Shared {...done} />;
-  const share = async (input: ShareInput): Promise<void> => {
+  const share = async (input: ShareInput): Promise<boolean> => {
     const result = await delegate.run({ ...input, patient });
     const name = personNameText(
       recipients.find(({ id }) => id === input.delegate)?.name ?? '',
       input.delegate,
     );
     if (result !== undefined) setDone({ ...result, patient, name });
+    return result !== undefined;
   };
   return (
     <ShareForm
       sharer="doctor"
       recipients={recipients}
       patientErrors={fieldErrorIf(patient === '', 'patient', t('doctor.delegate.patient.missing'))}
-      onShare={(input) => void share(input)}
+      patient={patient}
+      onShare={share}
       isBusy={delegate.isRunning}
       status={<ActionStatus of={delegate} working={t('doctor.delegate.working')} />}
       cancelTo={named === undefined ? '/doctor/delegations' : `/doctor/patients/${named.id}`}

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
+  DraftNotice,
   fieldErrorIf,
   FocusOnMount as Focused,
   Form,
@@ -17,6 +18,7 @@ import {
 import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -35,29 +37,34 @@ const HOURS = ['4', '12', '24', '72'] as const;
 interface Values {
   patient: string;
   name: string;
-  reason: (typeof REASONS)[number] | undefined;
+  reason: (typeof REASONS)[number] | null;
   text: string;
   hours: (typeof HOURS)[number];
 }
 
 /** Reason code and words, then the person once more: nobody breaks the glass with a window that was left open. */
 export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }) {
-  const [values, setValues] = useState<Values>(() => ({
-    patient: new URLSearchParams(currentQuery.value).get('patient') ?? '',
+  const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
+  const form = useDraft<Omit<Values, 'patient'>>(patient === '' ? null : `emergency:${patient}`, {
     name: '',
-    reason: undefined,
+    reason: null,
     text: '',
     hours: '4',
-  }));
+  });
+  const values = { ...form.values, patient };
+  const change = ({ patient: next, ...part }: Partial<Values>): void =>
+    next === undefined ? form.set(part) : setPatient(next);
   /** Whom it is about, once the answers are checked. */
   const [about, setAbout] = useState<string>();
   const account = useCredentials();
   const ask = useAction('doctor.request-emergency');
   const { reason, hours } = values;
   const run = async (): Promise<void> => {
-    if (reason === undefined) return;
+    if (reason === null) return;
     const asked = await ask.run({ ...values, reason, hours: Number(hours) });
-    if (asked !== undefined) onAsked(asked.height);
+    if (asked === undefined) return;
+    form.clear();
+    onAsked(asked.height);
   };
   return (
     <Panel title={t('doctor.emergency.form')}>
@@ -77,7 +84,10 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
           </Button>
         </>
       ) : (
-        <Questions values={values} onChange={setValues} onChecked={setAbout} />
+        <>
+          <DraftNotice restored={form.restored} onDiscard={form.clear} />
+          <Questions values={values} onChange={change} onChecked={setAbout} />
+        </>
       )}
     </Panel>
   );
@@ -86,14 +96,14 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
 function problemsOf({ patient, reason, text }: Values): FieldError[] {
   return [
     ...fieldErrorIf(patient === '', 'patient', t('doctor.request.patient.wrong')),
-    ...fieldErrorIf(reason === undefined, 'reason', t('doctor.emergency.reason.missing')),
+    ...fieldErrorIf(reason === null, 'reason', t('doctor.emergency.reason.missing')),
     ...fieldErrorIf(text.trim().length < 10, 'text', t('doctor.emergency.text.missing')),
   ];
 }
 
 interface Asked {
   values: Values;
-  onChange: (values: Values) => void;
+  onChange: (part: Partial<Values>) => void;
   onChecked: (about: string) => void;
 }
 
@@ -103,7 +113,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
   const hint = t('doctor.emergency.name.hint');
   const set = (part: Partial<Values>): void => {
     setProblems((now) => now.filter(({ field }) => !(field in part)));
-    onChange({ ...values, ...part });
+    onChange(part);
   };
   const submit = async (): Promise<void> => {
     const found = problemsOf(values);
@@ -120,14 +130,14 @@ function Questions({ values, onChange, onChecked }: Asked) {
       <PatientPicker
         isEmergency
         patient={values.patient}
-        onChange={(patient) => set({ patient, name: '' })}
+        onChange={(patient) => set({ patient })}
         naming={{ value: values.name, onInput: (name) => set({ name }), hint }}
       />
       <div role="status">{values.patient === '' ? null : <NoSummaryNotice patient={values.patient} />}</div>
       <RadiosField
         name="reason"
         label={t('doctor.emergency.reason')}
-        value={values.reason}
+        value={values.reason ?? undefined}
         onChange={(reason) => set({ reason })}
         choices={REASONS.map((value) => ({ value, label: reasonText(value) }))}
       />

@@ -21,7 +21,11 @@ export function Page({ parameters }: PageProps) {
   const care = useCall('team.care', { patient });
   const isSummary = banner.kind === 'ready' && banner.value.isSummary;
   const isFullDoctor = !isStaff() && may('read');
-  const limits = { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` } as const;
+  const limits = {
+    label: t('urgent.limits.title'),
+    icon: 'urgent',
+    to: formPath(chart.base, 'limits'),
+  } as const;
   const message = { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` } as const;
   const devices = { label: t('patient.devices.title'), icon: 'device', to: `${chart.base}/devices` } as const;
   const shares = { label: t('doctor.shares.title'), icon: 'share', to: `${chart.base}/shares` } as const;

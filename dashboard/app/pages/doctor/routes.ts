@@ -24,7 +24,6 @@ export const doctorRoutes: PageRoute[] = [
   ...clinicianRoutes.map((route): PageRoute => ({ ...route, isForStaff: true })),
   page('/patients/:patient/refer', 'team.refer.title', () => import('../team/refer.tsx')),
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
-  page('/patients/:patient/limits', 'urgent.limits.title', () => import('../alerts/limits.tsx')),
   page('/patients/:patient/devices', 'patient.devices.title', () => import('../patient/devices.tsx')),
   page('/patients/:patient/shares', 'doctor.shares.title', () => import('./delegations.tsx')),
   page('/messages', 'doctor.messages.title', loadMessagesPage),

@@ -122,6 +122,11 @@ export const CHART_FORMS = {
     // Its tables need the width, and a chart beside it would be read again after every batch.
     isFullPage: true,
   },
+  limits: {
+    title: 'urgent.limits.title',
+    load: async () => (await withStaffTexts(import('../alerts/limits.tsx'))).LimitsForm,
+    isFor: (chart) => isClinician(chart) && !isStaff(),
+  },
 } as const satisfies Record<string, ChartForm>;
 
 export type ChartFormKind = keyof typeof CHART_FORMS;

@@ -3,7 +3,7 @@ import './workspace.css';
 import { signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Button, ErrorMessage, FocusOnMount, Icon, Literal, Loading, Notice } from '../../design/index.ts';
+import { Button, ErrorMessage, FocusOnMount, Literal, Loading, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { connectionState } from '../../state/network.ts';
@@ -98,8 +98,7 @@ export function Workspace(props: {
               </p>
             )}
           </div>
-          <Button kind="quiet" onClick={close}>
-            <Icon name="close" />
+          <Button kind="quiet" icon="close" onClick={close}>
             {t('entry.close')}
           </Button>
         </div>

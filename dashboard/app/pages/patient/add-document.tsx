@@ -1,16 +1,18 @@
-import { useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import {
-  DateField,
-  ErrorSummary,
+  DraftNotice,
   fieldErrorIf,
   FileField,
+  Form,
   SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
 import { startUpload } from '../../state/uploads.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { dateOrToday, NowField } from '../common/now-field.tsx';
 import { localNow } from '../common/parse-input.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { UploadList } from './upload-list.tsx';
@@ -25,11 +27,18 @@ const titleOf = ({ name }: File): string => name.slice(0, TITLE_LENGTH_MAX);
 const fieldOf = (index: number): string => (index === 0 ? 'title' : `title-${index}`);
 
 export function AddDocument({ chart }: { chart: ChartLocation }) {
-  const form = useRef<HTMLFormElement>(null);
+  /** Counts up to empty the file input. */
+  const [round, setRound] = useState(0);
   const [files, setFiles] = useState<File[]>([]);
-  /** One for each file; one before there is any. */
-  const [titles, setTitles] = useState<readonly string[]>(['']);
-  const [date, setDate] = useState(() => dayOf(Date.now()));
+  const [fileDate, setFileDate] = useState<string | null>(null);
+  // Files cannot be kept in a draft. There is one title for each file, and one before any is chosen.
+  const form = useDraft(`document:${chart.chartRef.patient}`, {
+    titles: [''] as readonly string[],
+    date: null as string | null,
+  });
+  const titles = form.values.titles.slice(0, Math.max(1, files.length));
+  const setTitles = (next: readonly string[]): void => form.set({ titles: next });
+  const date = form.values.date ?? fileDate;
   const [problems, setProblems] = useState<FieldError[]>([]);
   const [only] = files;
   const choose = (chosen: File[]): void => {
@@ -40,10 +49,15 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
     const isTyped = chosen.length === 1 && typed !== '' && (only === undefined || typed !== titleOf(only));
     setTitles(isTyped || chosen.length === 0 ? [typed] : chosen.map(titleOf));
     // The same each time that the file is chosen: an upload that was broken off is found again in its month.
-    if (chosen[0] !== undefined) setDate(dayOf(chosen[0].lastModified));
+    if (chosen[0] !== undefined) setFileDate(dayOf(chosen[0].lastModified));
   };
-  const send = (event: SubmitEvent): void => {
-    event.preventDefault();
+  const discard = (): void => {
+    setRound(round + 1);
+    setFiles([]);
+    setFileDate(null);
+    form.clear();
+  };
+  const send = (): void => {
     const isGood =
       only !== undefined &&
       files.length <= FILES_MAX &&
@@ -62,34 +76,34 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
         patient: chart.chartRef.patient,
         file,
         title: titles[i]?.trim() ?? '',
-        date: `${date}T12:00:00Z`,
+        date: `${dateOrToday(date, Date.now())}T12:00:00Z`,
       });
-    form.current?.reset();
-    setFiles([]);
-    setTitles(['']);
+    discard();
   };
   return (
-    <form noValidate ref={form} onSubmit={send}>
-      <ErrorSummary problems={problems} />
+    <Form isCompact onSubmit={send} problems={problems}>
+      <DraftNotice restored={form.restored} onDiscard={discard} />
       <FileField
+        key={round}
         name="file"
         label={t('patient.document.file')}
         hint={t('patient.document.file.hint')}
         isMultiple
-        problems={problems}
         onChoose={choose}
       />
-      <Titles files={files} titles={titles} onChange={setTitles} problems={problems} />
-      <DateField
+      <Titles files={files} titles={titles} onChange={setTitles} />
+      <NowField
         name="date"
         label={t('patient.document.date')}
         value={date}
-        onInput={setDate}
-        problems={problems}
+        onChange={(next) => {
+          setFileDate(null);
+          form.set({ date: next });
+        }}
       />
       <SubmitRow label={t('patient.document.add')} />
       <UploadList chart={chart} />
-    </form>
+    </Form>
   );
 }
 
@@ -98,9 +112,8 @@ function Titles(props: {
   files: readonly File[];
   titles: readonly string[];
   onChange: (titles: readonly string[]) => void;
-  problems: readonly FieldError[];
 }) {
-  const { files, titles, onChange, problems } = props;
+  const { files, titles, onChange } = props;
   return titles.map((title, i) => (
     <TextField
       key={i}
@@ -112,7 +125,6 @@ function Titles(props: {
       {...(i === 0 ? { hint: t('patient.document.name.hint') } : {})}
       value={title}
       onInput={(next) => onChange(titles.with(i, next))}
-      problems={problems}
       lengthMax={TITLE_LENGTH_MAX}
     />
   ));

@@ -30,7 +30,12 @@ export function Page({ parameters }: PageProps) {
               <ShareForm
                 sharer="patient"
                 recipients={people}
-                onShare={(input) => void share.run({ ...input, patient }).then(setDone)}
+                patient={patient}
+                onShare={async (input) => {
+                  const result = await share.run({ ...input, patient });
+                  setDone(result);
+                  return result !== undefined;
+                }}
                 isBusy={share.isRunning}
                 status={<ActionStatus of={share} working={t('design.commit.waiting')} />}
                 cancelTo={list}

@@ -155,13 +155,13 @@ function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformat
                 {isShared && vitals.length === 0 ? null : (
                   <Vitals vitals={vitals} base={base} isComplete={isComplete} mayAdd={!isShared} />
                 )}
-                {observations === undefined ? null : <ObservationTable {...observations} base={base} />}
                 <LabResults results={results} base={base} caption={t('record.results.latest')} />
                 {isShared || results.length > 0 ? null : (
                   <Panel title={t('record.results.latest')} icon="laboratory">
                     <p class="soft">{t(isComplete ? 'record.results.empty' : 'record.list.unknown')}</p>
                   </Panel>
                 )}
+                {observations === undefined ? null : <ObservationTable {...observations} base={base} />}
                 {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} />}
                 {isShared ? null : (
                   <UpcomingAppointments patient={chartRef.patient} base={base} isComplete={isComplete} />

@@ -7,7 +7,7 @@ import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { partialDateText } from '../../i18n/format.ts';
 import { categoryName, measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { localDay } from '../../i18n/local-time.ts';
+import { localDateTime, localDay } from '../../i18n/local-time.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { hasSeveralResults, ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
@@ -36,6 +36,10 @@ export function RecordsByDay(props: {
 }
 
 const dayOf = (read: ResourceDisplayView | null): string => localDay(read?.written ?? '');
+
+/** `14:05`; empty for a record that has only a date. */
+const clockOf = (read: ResourceDisplayView | null): string =>
+  localDateTime(read?.written ?? '').slice(11, 16);
 
 interface RowRun {
   first: string;
@@ -112,7 +116,8 @@ function RecordRow({ row, base }: { row: RecordListRow; base: string }) {
       icon={TYPE_ICONS.get(read?.type ?? '') ?? categoryIcon(category)}
       title={read === null ? t('clinical.untitled') : <ResourceTitle read={read} />}
       to={`${base}/records/${id}`}
-      time={listText([categoryName(category), sourceText(row)].filter(Boolean))}
+      time={listText([clockOf(read), categoryName(category), sourceText(row)].filter(Boolean))}
+      detail={row.excerpt === '' || read?.struck != null ? undefined : <Literal>{row.excerpt}</Literal>}
     >
       {read === null ? undefined : hasSeveralResults(read) ? (
         <>

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import {
+  DraftNotice,
   fieldErrorIf,
   FocusOnMount,
   FormWizard,
@@ -14,6 +15,7 @@ import {
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import { SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { PersonName, shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -27,14 +29,14 @@ interface RequestValues {
   title: string;
   /** As scanned or pasted, one a line. */
   cards: string;
-  /** The doctor or guardian of one patient; undefined for the patients themselves. */
-  doctor: { id: string; name: string } | undefined;
+  /** The doctor or guardian of one patient; null for the patients themselves. */
+  doctor: { id: string; name: string } | null;
   message: string;
 }
 
 type Study = Pick<RequestValues, 'protocol' | 'title'>;
 
-const EMPTY: RequestValues = { protocol: '', title: '', cards: '', doctor: undefined, message: '' };
+const EMPTY: RequestValues = { protocol: '', title: '', cards: '', doctor: null, message: '' };
 const LINES_NAMED_MAX = 10;
 /** As `isProtocol` of the records' room: letters, digits and `-./`, at least one digit. */
 const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
@@ -42,37 +44,53 @@ const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
 /** Asks patients, or the doctor in charge of one, to share for a study. */
 export function Page() {
   const studies = useCall('researcher.studies', undefined);
-  const [requests, setRequests] = useState<InputOf<'researcher.ask'>[]>();
-  const send = ({ protocol, title, cards, doctor, message }: RequestValues): void => {
-    const same = { protocol: protocol.trim(), title: title.trim(), to: doctor?.id ?? '', message };
-    setRequests(parseScannedCards(cards).patients.map((patient) => ({ ...same, patient })));
-  };
   return (
     <PageLayout title={t('researcher.ask.title')} lead={t('researcher.ask.lead')}>
-      {requests === undefined ? (
-        <CallResult state={studies} what={t('researcher.reading')}>
-          {(all) => {
-            const known = all.filter(({ protocol }) => protocol !== '');
-            const linked = known.find(
-              ({ protocol }) => protocol === new URLSearchParams(currentQuery.value).get('study'),
-            );
-            return (
-              <FormWizard
-                steps={[studyStep(known), whoStep(), whyStep()]}
-                initial={{ ...EMPTY, protocol: linked?.protocol ?? '', title: linked?.title ?? '' }}
-                submitLabel={t('researcher.ask.submit')}
-                beforeSubmit={() => <p class="soft">{t('researcher.ask.reveals')}</p>}
-                onSubmit={send}
-              />
-            );
-          }}
-        </CallResult>
-      ) : (
-        <FocusOnMount>
-          <SendRequests requests={requests} onMore={() => setRequests(undefined)} />
-        </FocusOnMount>
-      )}
+      <CallResult state={studies} what={t('researcher.reading')}>
+        {(all) => <RequestForm known={all.filter(({ protocol }) => protocol !== '')} />}
+      </CallResult>
     </PageLayout>
+  );
+}
+
+function RequestForm({ known }: { known: readonly Study[] }) {
+  const [requests, setRequests] = useState<InputOf<'researcher.ask'>[]>();
+  const linked = known.find(
+    ({ protocol }) => protocol === new URLSearchParams(currentQuery.value).get('study'),
+  );
+  const form = useDraft(`study-request:${linked?.protocol ?? ''}`, {
+    ...EMPTY,
+    protocol: linked?.protocol ?? '',
+    title: linked?.title ?? '',
+  });
+  // The draft keeps account numbers only, because a scanned line may be a card's secret.
+  const keep = (values: RequestValues): void =>
+    form.set({ ...values, cards: parseScannedCards(values.cards).patients.join('\n') });
+  const send = ({ protocol, title, cards, doctor, message }: RequestValues): void => {
+    const same = { protocol: protocol.trim(), title: title.trim(), to: doctor?.id ?? '', message };
+    void form.sending();
+    setRequests(parseScannedCards(cards).patients.map((patient) => ({ ...same, patient })));
+  };
+  if (requests !== undefined)
+    return (
+      <FocusOnMount>
+        <SendRequests requests={requests} onFinished={form.clear} onMore={() => setRequests(undefined)} />
+      </FocusOnMount>
+    );
+  return (
+    <>
+      <DraftNotice restored={form.restored} onDiscard={form.clear} />
+      <FormWizard
+        // The wizard starts again when a draft is restored or discarded.
+        key={form.restored?.atMs ?? 0}
+        steps={[studyStep(known), whoStep(), whyStep()]}
+        initial={form.values}
+        onChange={keep}
+        submitLabel={t('researcher.ask.submit')}
+        beforeSubmit={() => <p class="soft">{t('researcher.ask.reveals')}</p>}
+        onSubmit={send}
+      />
+    </>
   );
 }
 
@@ -138,7 +156,7 @@ const whoStep = (): WizardStep<RequestValues> => ({
           hint={t('researcher.ask.cards.hint')}
           rows={6}
           value={cards}
-          onInput={(next) => set({ cards: next, doctor: undefined })}
+          onInput={(next) => set({ cards: next, doctor: null })}
           lengthMax={CARDS_MAX * SCANNED_LENGTH_MAX}
         />
         <p role="status">{t('researcher.study.patients.text', { count: patients.length })}</p>
@@ -172,7 +190,7 @@ const whoStep = (): WizardStep<RequestValues> => ({
     },
     {
       label: t('researcher.ask.whom'),
-      value: doctor === undefined ? t('researcher.ask.whom.each') : <PersonName {...doctor} />,
+      value: doctor === null ? t('researcher.ask.whom.each') : <PersonName {...doctor} />,
     },
   ],
 });
@@ -192,7 +210,9 @@ function RecipientFields(props: {
           name="whom"
           label={t('researcher.ask.whom')}
           value={doctor?.id ?? patient}
-          onChange={(chosen) => onChange(people.find(({ id, kind }) => id === chosen && kind !== 'patient'))}
+          onChange={(chosen) =>
+            onChange(people.find(({ id, kind }) => id === chosen && kind !== 'patient') ?? null)
+          }
           choices={people.map(({ id, kind, name, home }) => ({
             value: id,
             label:

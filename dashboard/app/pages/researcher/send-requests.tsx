@@ -39,8 +39,16 @@ const isOfThePatient = ({ code, refusal }: CallError): boolean =>
   code === 'not-found' || (refusal !== undefined && !refusal.startsWith('sender-'));
 
 /** Requests on their way, and what became of each. */
-export function SendRequests({ requests, onMore }: { requests: readonly Request[]; onMore: () => void }) {
+export function SendRequests(props: {
+  requests: readonly Request[];
+  onFinished: () => void;
+  onMore: () => void;
+}) {
+  const { requests, onFinished, onMore } = props;
   const { results, stopped, isRunning, goOn } = useSending(requests);
+  useEffect(() => {
+    if (results.length === requests.length) onFinished();
+  }, [results.length]);
   const heights = results.filter((result) => typeof result === 'number');
   const [sent, total] = [heights.length, requests.length];
   return (

@@ -2,11 +2,11 @@ import './share-form.css';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import {
-  bindFields,
+  Button,
   DateField,
+  DraftNotice,
   fieldErrorIf,
   Form,
-  Link,
   Literal,
   Panel,
   RadiosField,
@@ -15,7 +15,8 @@ import {
   TextArea,
   type FieldError,
 } from '../../design/index.ts';
-import { currentQuery } from '../../router/location.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
+import { useDraft } from '../../state/use-draft.ts';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
@@ -43,12 +44,15 @@ const DAYS_MAX = 366;
 
 interface ShareFormProps {
   sharer: 'patient' | 'doctor';
+  /** The patient's hex id. Empty for a patient's own record, and while a doctor has not chosen one. */
+  patient: string;
   recipients: readonly ShareRecipient[];
   /** Names or asks for the patient, when the record is not the sharer's own. */
   children?: ComponentChildren;
   /** Errors in the fields among `children`. */
   patientErrors?: readonly FieldError[];
-  onShare: (input: ShareInput) => void;
+  /** Resolves to whether the share was made. */
+  onShare: (input: ShareInput) => Promise<boolean>;
   isBusy: boolean;
   /** Progress or failure of the call. */
   status: ComponentChildren;
@@ -62,21 +66,33 @@ export function ShareForm(props: ShareFormProps) {
   const request = query.get('request') ?? undefined;
   const named = recipients.find(({ id }) => id === query.get('to'));
   const [nowMs] = useState(Date.now);
-  const [values, setValues] = useState(() =>
+  const form = useDraft(
+    sharer === 'doctor' && props.patient === ''
+      ? null
+      : `share:${props.patient}:${request ?? named?.id ?? ''}`,
     withRecipient(defaultShare(nowMs), recipients, named?.id ?? '', nowMs),
   );
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
-  const set = (part: Partial<ShareValues>): void => setValues((before) => ({ ...before, ...part }));
-  const bind = bindFields(values, set);
+  const { values, set, bind } = form;
   const recipient = recipients.find(({ id }) => id === values.delegate);
   const isStudy = recipient?.role === 'researcher';
-  const submit = (): void => {
-    const found = [...(props.patientErrors ?? []), ...validate(values, nowMs)];
+  const submit = async (): Promise<void> => {
+    const found = [
+      ...(props.patientErrors ?? []),
+      ...validate({ ...values, delegate: recipient?.id ?? '' }, nowMs),
+    ];
     setErrors(found);
-    if (found.length === 0 && !props.isBusy) props.onShare(toShareInput(values, request, nowMs));
+    if (found.length > 0 || props.isBusy) return;
+    await form.sending();
+    if (await props.onShare(toShareInput(values, request, nowMs))) form.clear();
+  };
+  const cancel = (): void => {
+    form.clear();
+    navigate(props.cancelTo);
   };
   return (
     <Form onSubmit={submit} problems={errors}>
+      <DraftNotice restored={form.restored} onDiscard={form.clear} />
       {request === undefined ? null : <RequestMessage id={request} />}
       <div class="share-form">
         <div class="stack">
@@ -86,7 +102,7 @@ export function ShareForm(props: ShareFormProps) {
               name="delegate"
               label={t('sharing.new.who.label')}
               value={values.delegate}
-              onChange={(delegate) => setValues(withRecipient(values, recipients, delegate, nowMs))}
+              onChange={(delegate) => set(withRecipient(values, recipients, delegate, nowMs))}
               options={[
                 { value: '', label: t('sharing.new.who.choose') },
                 ...recipients.map((each) => ({ value: each.id, label: recipientText(each) })),
@@ -121,9 +137,9 @@ export function ShareForm(props: ShareFormProps) {
           <p class="soft small">{t(`sharing.new.note.${sharer}`)}</p>
           {props.status}
           <SubmitRow label={t('sharing.new.submit')} isBusy={props.isBusy}>
-            <Link to={props.cancelTo} kind="quiet">
+            <Button kind="quiet" onClick={cancel}>
               {t('design.cancel')}
-            </Link>
+            </Button>
           </SubmitRow>
         </Panel>
       </div>

@@ -14,7 +14,9 @@ import {
 import {
   buildKeyInformation,
   buildPatientBanner,
+  objectsOf,
   sectionLines,
+  textOf,
   type KeyInformationLine,
   type KeyInformationSectionId,
   type PatientBannerData,
@@ -37,6 +39,8 @@ export interface BannerView extends PatientBannerData {
   gap: MissingReason | null;
   /** The recorded blood groups and antibodies, with the warning if they disagree. */
   bloodGroup?: Phrase[];
+  /** How to reach the patient: a current telephone number if there is one. */
+  contact?: string;
 }
 
 export interface KeyInformationSectionView {
@@ -177,6 +181,13 @@ export const asStaleView = ({ banner, sections }: KeyInformationView): KeyInform
   proof: null,
 });
 
+function contactOf(patient: RecordContext['patient']): string | undefined {
+  const current = objectsOf(patient?.['telecom']).filter(
+    ({ use, period }) => use !== 'old' && objectsOf(period)[0]?.['end'] === undefined,
+  );
+  return textOf((current.find(({ system }) => system === 'phone') ?? current[0])?.['value'])?.slice(0, 120);
+}
+
 /** `gap`: why something may be missing. What is there is true; that there is nothing is not. */
 export function buildKeyInformationView(
   displayContext: RecordContext,
@@ -184,7 +195,8 @@ export function buildKeyInformationView(
   gap: MissingReason | null,
 ): Omit<KeyInformationView, 'proof'> & { held: ReadonlySet<Resource> } {
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
-  const banner = buildPatientBanner(displayContext);
+  const contact = contactOf(displayContext.patient);
+  const banner = { ...buildPatientBanner(displayContext), ...(contact && { contact }) };
   const keyInformation = buildKeyInformation(displayContext);
   const bloodGroup = keyInformation
     .filter(({ section }) => section === 'blood-group')

@@ -17,6 +17,7 @@ import type { ChartAccess } from './chart-access.ts';
 import { allowingGaps, findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation } from './key-information.ts';
+import { noteExcerpt } from './note-excerpt.ts';
 import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
 import { foldReports, withUnchecked } from './report-parts.ts';
 import { recordFacts, type RecordFacts } from './resource-view.ts';
@@ -27,6 +28,8 @@ import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 /** One record as a list shows it. */
 export interface RecordListRow extends RecordFacts {
   isByPatient: boolean;
+  /** The beginning of a note's text; empty for other records. */
+  excerpt: string;
   /** Of a row of measured values: the LOINC code under which its curve is, and how many there are. */
   series: { code: string; readings: number } | null;
 }
@@ -187,6 +190,7 @@ export async function recordRows(
     ...withUnchecked(recordFacts(client, record, displayContext), behind, displayContext),
     writerName: who(record.hit.writer).name,
     isByPatient: equalBytes(record.hit.writer, record.hit.patient),
+    excerpt: noteExcerpt(parseRecordResource(record), displayContext),
     series: seriesSummary(parseRecordResource(record)),
   }));
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;

@@ -137,7 +137,7 @@ describe('a pulse of 192 at night', () => {
     await signInToHome(page, 'alice', 'doctor');
     await urgentOn(page).getByRole('link', { name: /78/ }).waitFor();
     expect(await urgentOn(page).innerText()).not.toContain('192');
-    await navigateAndWait(page, `/doctor/patients/${clientIdHex(maria)}/limits`);
+    await navigateAndWait(page, `/doctor/patients/${clientIdHex(maria)}?form=limits`);
     await typeInto(page.locator('#high-8480-6'), '150');
     await press(page, uiText('urgent.limits.save'));
     await page.getByText(uiText('urgent.limits.saved')).waitFor();

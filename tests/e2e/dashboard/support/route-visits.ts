@@ -117,7 +117,6 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/messages/:person', { who: DOCTOR, path: `/doctor/messages/${id(PATIENT)}` }],
     ['/doctor/patients/:patient', { who: DOCTOR, path: ward }],
     ['/doctor/patients/:patient/search', { who: DOCTOR, path: `${ward}/search` }],
-    ['/doctor/patients/:patient/limits', { who: DOCTOR, path: `${ward}/limits` }],
     ['/doctor/patients/:patient/devices', { who: DOCTOR, path: `${ward}/devices` }],
     ['/doctor/patients/:patient/shares', { who: DOCTOR, path: `${ward}/shares` }],
     ['/doctor/patients/:patient/records/:id', { who: DOCTOR, path: `${ward}/records/${found.record}` }],
