@@ -1,28 +1,19 @@
 'use strict';
-// Preloaded by every npm script (`node -r ./scripts/runtime.cjs x.ts`), so that it speaks before an old Node stumbles
-// over TypeScript. Plain CommonJS in old syntax on purpose: it must run on whatever Node a machine happens to have.
+// Preloaded by every npm script (`node -r ./scripts/runtime.cjs x.ts`), so that an old Node hands over to the bundled
+// one before it fails on TypeScript. It is CommonJS in old syntax, because it must run on any Node.
 var childProcess = require('child_process');
-var fs = require('fs');
 var path = require('path');
 var runtime = require('./package/supported-runtime.cjs');
 
-var bundled = path.join(
-  __dirname,
-  '..',
-  'node_modules',
-  '.bin',
-  process.platform === 'win32' ? 'node.cmd' : 'node',
-);
-
 if (!runtime.isSupported) {
+  var bundled = runtime.bundledNode();
   var run = { error: new Error('no bundled runtime') };
-  if (fs.existsSync(bundled) && !process.env.PHR_RUNTIME_TRIED) {
-    // Ctrl-C reaches the child as well (same terminal); this process only waits for its answer.
-    run = childProcess.spawnSync(bundled, process.argv.slice(1), {
-      stdio: 'inherit',
-      shell: process.platform === 'win32',
-      env: Object.assign({}, process.env, { PHR_RUNTIME_TRIED: '1' }),
-    });
+  if (bundled !== undefined && !process.env.PHR_RUNTIME_TRIED) {
+    process.env.PHR_RUNTIME_TRIED = '1';
+    // The tools that a script starts must find the same Node.
+    process.env.PATH = path.dirname(bundled) + path.delimiter + process.env.PATH;
+    // Ctrl-C reaches the child from the terminal, so this process only waits for it.
+    run = childProcess.spawnSync(bundled, process.argv.slice(1), { stdio: 'inherit' });
   }
   if (run.error) {
     process.stderr.write(

@@ -1,21 +1,11 @@
 #!/usr/bin/env node
 'use strict';
-// The installed `phr`: runs the program on this Node, or on the one that came along when this is too old. Plain
-// CommonJS in old syntax on purpose: it must run on whatever Node a machine happens to have.
+// The installed `phr`: runs the program on this Node, or on the bundled one if this is too old. It is CommonJS in old
+// syntax, because it must run on any Node.
 var fs = require('fs');
 var path = require('path');
 var runtime = require('./supported-runtime.cjs');
 var main = path.join(__dirname, 'main.js');
-
-/** Undefined where none comes for this platform. */
-function bundledNode() {
-  var name = 'node-' + (process.platform === 'win32' ? 'win' : process.platform) + '-' + process.arch;
-  var program = process.platform === 'win32' ? 'bin/node.exe' : 'bin/node';
-  var folders = module.paths.map(function (folder) {
-    return path.join(folder, name, program);
-  });
-  return folders.find(fs.existsSync);
-}
 
 /** Node's own rule for colours, which older releases do not export. */
 function hasColors() {
@@ -35,7 +25,7 @@ if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
 } else if (runtime.isSupported) {
   void import(require('url').pathToFileURL(main).href);
 } else {
-  var node = bundledNode();
+  var node = runtime.bundledNode();
   if (node === undefined) {
     process.stderr.write(runtime.problem + ' Update Node.\n');
     process.exit(1);

@@ -1,5 +1,7 @@
 'use strict';
 // Whether this Node can run PHR Mesh. Shared by both launchers, so it must load on any Node.
+var fs = require('fs');
+var path = require('path');
 
 // Earlier versions can corrupt a database that one thread writes while another checkpoints it, as the ledger does.
 // cli/main.ts checks the same minimum, because a service unit may bypass the launchers.
@@ -16,3 +18,16 @@ exports.isSupported = isAtLeast(versions.node, NODE_MIN) && isAtLeast(versions.s
 exports.problem =
   `PHR Mesh needs Node ${NODE_MIN} or newer with SQLite ${SQLITE_MIN} or newer, ` +
   `but this is Node ${versions.node} with ${versions.sqlite ? 'SQLite ' + versions.sqlite : 'no SQLite'}.`;
+
+/**
+ * The path of the Node that npm installed with the package, or undefined. `node_modules/.bin/node` cannot be used,
+ * because npm 10 removes that link together with the packages of the other platforms.
+ */
+exports.bundledNode = function () {
+  var name = 'node-' + (process.platform === 'win32' ? 'win' : process.platform) + '-' + process.arch;
+  var program = process.platform === 'win32' ? 'bin/node.exe' : 'bin/node';
+  var candidates = module.paths.map(function (folder) {
+    return path.join(folder, name, program);
+  });
+  return candidates.find(fs.existsSync);
+};

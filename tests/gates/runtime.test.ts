@@ -49,9 +49,11 @@ function runAs(versions: object, args: string[]) {
 }
 
 describe.each([
-  ['an npm script', ['-r', './scripts/runtime.cjs', 'scripts/package/main.js'], '.bin'],
-  ['the installed phr', ['scripts/package/phr.cjs'], `node-${process.platform}-${process.arch}/bin`],
-])('%s', (_, args, bundled) => {
+  ['an npm script', ['-r', './scripts/runtime.cjs', 'scripts/package/main.js']],
+  ['the installed phr', ['scripts/package/phr.cjs']],
+])('%s', (_, args) => {
+  const bundled = `node-${process.platform}-${process.arch}/bin`;
+
   it.each(SUPPORTED)('stays on Node $node with SQLite $sqlite', (versions) => {
     expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: versions.node });
   });
