@@ -1,6 +1,7 @@
 /**
- * Makes the package in `lib/`: the program and the client SDK as plain JavaScript with what they import, declarations,
- * and the pages, in folders named as those of the sources, so that files find each other as there. npm runs it as `prepare`: before packing, and when it installs from a git address.
+ * Builds the package in `lib/`: the program and the client SDK as bundled JavaScript, their declarations, and the pages.
+ * Its folders have the names of the source folders, so relative paths work in both. npm runs this as `prepare`, before
+ * packing and when it installs from a git address.
  */
 import { spawnSync } from 'node:child_process';
 import {
@@ -18,6 +19,7 @@ import { builtinModules } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FHIR_FIXTURES } from '../devnet/entry-points.ts';
+import { writeSdkManifest } from './sdk-manifest.ts';
 import { hashInputs, hasStamp, MANUAL_FILES, writeStamp } from './stamp.ts';
 import { listComponents, writeThirdPartyFiles } from './third-party.ts';
 
@@ -25,13 +27,13 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const LIB = join(ROOT, 'lib');
 /** The build writes here and renames the folder when it is complete, so `lib/` is never half built. */
 const STAGED = `${LIB}.new-${process.pid}`;
-/** Has machine code for each platform: npm installs it beside the package. */
+/** Contains machine code for each platform, so npm installs it beside the package. */
 const NATIVE = 'sodium-native';
-/** What is only there for the build, and the tests of it. */
+/** Files that only the build and its tests read. */
 const NOT_SERVED = /(?:chunks\.json|inputs\.sha256)$/;
 
 const builtins = new Set(builtinModules);
-/** The pages of the package are built. */
+/** The package ships its pages already built. */
 const SKIP_DASHBOARD_BUILD = {
   name: 'pages-are-built',
   resolveId: (id: string) => (id === '#dashboard/build' ? id : null),
@@ -63,17 +65,14 @@ const POLYFILLS: Record<string, [string, string]> = {
 };
 const isExternal = (id: string): boolean => id.startsWith('node:') || builtins.has(id) || id === NATIVE;
 
-interface Manifest {
-  version: string;
-  imports: Record<string, string>;
-}
 const manifestOf = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'));
 
-/** What every command needs is one file; what few need is loaded when they do. */
+/** Code that every command needs goes into one file; the rest is loaded on demand. */
 const CODE_SPLITTING = { groups: [{ name: 'program', tags: ['$initial' as const] }] };
 
 /**
- * One file, or one and its parts: those of an entry that waits for something at its top would wait for it, and it for them.
+ * Bundles an entry into one file, or into chunks. An entry with a top-level `await` cannot be split, because it and its
+ * chunks would wait for each other.
  * Returns the modules that went into it, relative to the checkout.
  */
 async function bundle(
@@ -101,7 +100,7 @@ async function bundle(
   const folder = join(STAGED, outputFolder);
   mkdirSync(folder, { recursive: true });
   const all = output.filter((one) => one.type === 'chunk');
-  // Of one file, parts that load each other later and that nothing here asks for are given as well.
+  // Even without splitting, the bundler emits chunks for dynamic imports that the entry never reaches.
   const files = codeSplitting === false ? all.slice(0, 1) : all;
   for (const { fileName, code } of files) writeFileSync(join(folder, fileName), code);
   const left = new Set(all.slice(files.length).map(({ fileName }) => fileName));
@@ -127,19 +126,11 @@ function pageModules(): string[] {
   return Object.values(chunks).flatMap(({ modules }) => modules);
 }
 
-/** Declarations find each other by the `#` aliases of the sources, for which the package has a map of its own. */
 function writeDeclarations(): void {
   const compiler = join(ROOT, 'node_modules/.bin/tsc');
   const args = ['-p', join(ROOT, 'scripts/package'), '--outDir', join(STAGED, 'types')];
   const { status } = spawnSync(compiler, args, { stdio: 'inherit', cwd: ROOT });
   if (status !== 0) throw new Error('the declarations of the SDK could not be made');
-  const { version, imports } = manifestOf(join(ROOT, 'package.json')) as Manifest;
-  const declared = Object.entries(imports).map(([name, path]) => [
-    name,
-    path.replace(/^\.(.*)\.ts$/, './types$1.d.ts'),
-  ]);
-  const manifest = { version, type: 'module', imports: Object.fromEntries(declared) as unknown };
-  writeFileSync(join(STAGED, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
 }
 
 /** The text of `phr --help`, in colour, which `phr.cjs` prints without loading the program. */
@@ -167,6 +158,7 @@ async function writePackage(): Promise<void> {
   ]);
   writeThirdPartyFiles(ROOT, STAGED, listComponents(ROOT, [...modules.flat(), ...pageModules()]));
   writeDeclarations();
+  writeSdkManifest(ROOT, STAGED);
   await writeHelp();
   const pages = join(ROOT, 'dashboard/dist');
   cpSync(pages, join(STAGED, 'dashboard/dist'), {

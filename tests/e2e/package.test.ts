@@ -54,6 +54,23 @@ describe('the installed package', () => {
     const output = await shell.run(`node --input-type=module -e '${program}'`, join(shell.prefix, 'lib'));
     expect(output).toBe('function object\n');
   });
+
+  it('yields the SDK alone, with the commands of its guide', async () => {
+    const app = join(shell.folder, 'app');
+    await shell.run(/```sh\n(tar [^`]*)```/.exec(read(ROOT, 'docs/SDK.md'))[1]);
+    await shell.run('mkdir app && cd app && npm init -y && npm install ../phr-mesh-sdk-*.tgz');
+    expect(globSync('*', { cwd: join(app, 'node_modules') }).toSorted()).toEqual([
+      'multiformats',
+      'phr-mesh-sdk',
+      'zod',
+    ]);
+    expect(globSync('{node,dashboard,scripts}', { cwd: join(app, 'node_modules/phr-mesh-sdk') })).toEqual([]);
+    const exportsOf = (name: string, cwd: string) =>
+      shell.run(`node -e 'import("${name}").then((sdk) => console.log(Object.keys(sdk).join()))'`, cwd);
+    const names = await exportsOf('phr-mesh-sdk', app);
+    expect(names).toContain('connect');
+    expect(names).toBe(await exportsOf('phr-mesh', join(shell.prefix, 'lib')));
+  });
 });
 
 interface Manifest {
