@@ -20,9 +20,8 @@ const Lock = z.object({
 });
 const Manifest = z.object({
   dependencies: z.record(z.string(), z.string()),
-  devDependencies: z.record(z.string(), z.string()),
-  optionalDependencies: z.record(z.string(), z.string()),
-  overrides: z.record(z.string(), z.string()),
+  devDependencies: z.record(z.string(), z.string()).default({}),
+  optionalDependencies: z.record(z.string(), z.string()).default({}),
 });
 
 const EXACT = /^(npm:(@[\w.-]+\/)?[\w.-]+@)?\d+\.\d+\.\d+(-[\w.]+)?$/;
@@ -54,6 +53,10 @@ export function licenseAllowed(expression: string): boolean {
 /** Folder of the manifest that makes a checkout install what the built package has inside. */
 export const SOURCES_WORKSPACE = 'scripts/package/sources';
 
+/** Folder of the stub that replaces overridden packages. */
+const EMPTY_PACKAGE = 'scripts/package/empty';
+const OWN_FOLDERS = new Set(['', SOURCES_WORKSPACE, EMPTY_PACKAGE]);
+
 /** What is wrong with a package-lock.json; empty when nothing is. */
 export function lockfileProblems(lock: unknown): string[] {
   const problems: string[] = [];
@@ -64,8 +67,7 @@ export function lockfileProblems(lock: unknown): string[] {
     for (const name of Object.keys({ ...entry.dependencies, ...entry.optionalDependencies })) {
       if (!locked.has(name)) problems.push(`${path}: names ${name}, which is not locked`);
     }
-    // The project itself, and the list of what its sources need (SOURCES).
-    if (path === '' || path === SOURCES_WORKSPACE || entry.resolved === SOURCES_WORKSPACE) continue;
+    if (OWN_FOLDERS.has(entry.resolved ?? path)) continue;
     if (entry.link === true || entry.version === undefined) problems.push(`${path}: not a published version`);
     if (entry.inBundle !== true && entry.integrity?.startsWith('sha512-') !== true)
       problems.push(`${path}: no sha512 integrity`);
@@ -80,6 +82,8 @@ export function lockfileProblems(lock: unknown): string[] {
 export function unpinnedDependencies(manifest: unknown): string[] {
   const groups = Object.values(Manifest.parse(manifest));
   return groups.flatMap((group) =>
-    Object.entries(group).flatMap(([name, range]) => (EXACT.test(range) ? [] : [`${name}@${range}`])),
+    Object.entries(group).flatMap(([name, range]) =>
+      EXACT.test(range) || range === `file:${EMPTY_PACKAGE}` ? [] : [`${name}@${range}`],
+    ),
   );
 }

@@ -9,7 +9,7 @@ import {
 } from './lockfile-checks.ts';
 import { ROOT } from './planted-tree.ts';
 
-const json = (path: string): unknown => JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
+const json = (path: string) => JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
 const lockOf = (entry: object): unknown => ({
   lockfileVersion: 3,
   packages: { '': {}, 'node_modules/x': entry },
@@ -19,6 +19,7 @@ const sound = { version: '1.0.0', integrity: 'sha512-AAAA', license: 'MIT' };
 describe('what npm ci installs', () => {
   it('is pinned to exact versions', () => {
     expect(unpinnedDependencies(json('package.json'))).toEqual([]);
+    expect(unpinnedDependencies(json(`${SOURCES_WORKSPACE}/package.json`))).toEqual([]);
   });
 
   it('has integrity, allowed licences, and no script that runs at installation', () => {
@@ -33,12 +34,11 @@ describe('what npm ci installs', () => {
     for (const group of groups) expect(locked?.[group], group).toEqual(manifest[group]);
   });
 
-  it('brings what the sources need without development packages too, in the same versions', () => {
-    const { devDependencies } = json('package.json') as { devDependencies: Record<string, string> };
-    const { dependencies } = json(`${SOURCES_WORKSPACE}/package.json`) as {
-      dependencies: Record<string, string>;
-    };
-    expect(devDependencies).toMatchObject(dependencies);
+  it('lists each dependency once', () => {
+    const { dependencies, devDependencies, optionalDependencies } = json('package.json');
+    const bundled = json(`${SOURCES_WORKSPACE}/package.json`).dependencies;
+    const names = [dependencies, devDependencies, optionalDependencies, bundled].flatMap(Object.keys);
+    expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([]);
   });
 
   it.each([

@@ -1,0 +1,2 @@
+// Exports nothing on purpose: see "Overrides" in CONTRIBUTING.md.
+module.exports = {};
