@@ -19,9 +19,8 @@ const BILLABLE: readonly Path[] = [['billablePeriod', 'start'], ['created']];
 const NONE: readonly Path[] = [];
 
 /**
- * Where each type says when the thing happened, best first. What happened counts, not when it was typed in
- * (SCHEME 11: the period is the clinical month of the data), so recording dates come last and
- * `meta.lastUpdated` never counts.
+ * The date fields of each type, in order of preference. The period is the clinical month of the data (SCHEME
+ * 11), so recording dates come last and `meta.lastUpdated` is never used.
  */
 const DATES: Readonly<Record<string, readonly Path[]>> = {
   Observation: EFFECTIVE,
@@ -93,7 +92,10 @@ export function clinicalMonthAsWritten(resource: unknown): string {
   return match ? `${match[1]}-${match[2]}` : PERIOD_ALL;
 }
 
-/** When it happened, as it was written; '' when it does not say. A year alone counts: a later field is about something else. */
+/**
+ * The clinical date as written, or '' if there is none. A year-only date is accepted, because the next field
+ * would date something else.
+ */
 export const clinicalDateOf = (resource: unknown): string => dateAsWritten(toR4(resource));
 
 function dateAsWritten(resource: unknown): string {
@@ -105,7 +107,10 @@ function dateAsWritten(resource: unknown): string {
   return '';
 }
 
-/** The period of what has no month: it is in no date range, so no grant for dates reaches it by accident. */
+/**
+ * The period for resources without a month. It is outside every date range, so a date-limited grant never
+ * covers it by accident.
+ */
 export const PERIOD_ALL = 'all';
 
 /** Every month from `first` to `last`, both included. @throws RangeError on a bad or backward range, or above 1,200. */

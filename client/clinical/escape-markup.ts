@@ -8,6 +8,6 @@ const ESCAPES: Readonly<Record<string, string>> = {
 // oxlint-disable-next-line no-control-regex -- control characters are no XML, escaped or not
 const CONTROL = /[\u0000-\u0008\u000B\u000C\u000E-\u001F\uFFFE\uFFFF]/g;
 
-/** A text that stays one in HTML and XML, also as the value of an attribute in quotes. */
+/** Escapes text for HTML and XML, including quoted attribute values. */
 export const escapeMarkup = (text: string): string =>
   text.replace(CONTROL, '').replace(/[&<>"']/g, (found) => ESCAPES[found] ?? '');

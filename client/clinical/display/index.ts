@@ -1,11 +1,14 @@
 /**
- * What a person reads of a record: the one place that decides it, for pages, command line, summaries and exports.
+ * Decides how a record is displayed, for the pages, the command line, summaries and exports.
  *
- * - `createRecordContext(resources, { nowMs })` reads a whole record once: whose it is, which version of a resource counts.
- * - `displayResource(resource, context)` turns one FHIR R4 resource into a `ResourceDisplay`: plain data, in the record's own words with
- *   ours named by key, so that it can go from a worker to a page.
- * - `buildPatientBanner(context)` is what stands above every page of a record, `buildKeyInformation(context)` the key information.
- * - `renderDisplayLine(display, words)` prints it; `ENGLISH_DISPLAY_MESSAGES` has our words, another language the same keys.
+ * - `createRecordContext(resources, { nowMs })` analyses a whole record once: whose it is, and which version
+ *   of each resource is current.
+ * - `displayResource(resource, context)` turns one FHIR R4 resource into a `ResourceDisplay`. This is plain
+ *   data (the record's own text plus message keys), so a worker can send it to a page.
+ * - `buildPatientBanner(context)` builds the banner above every page of a record, and
+ *   `buildKeyInformation(context)` builds the key information.
+ * - `renderDisplayLine(display, words)` renders a display as text. `ENGLISH_DISPLAY_MESSAGES` holds the
+ *   English messages; other languages use the same keys.
  */
 export { bannerLines, buildPatientBanner, type PatientBannerData } from './summary/patient-banner.ts';
 export { ENGLISH_DISPLAY_MESSAGES, type DisplayMessages } from './english.ts';

@@ -4,8 +4,9 @@ import type { DisplayTime, ResourceDisplay, ResultFlag, UncheckedReason } from '
 import type { DisplayMessages } from './english.ts';
 
 /**
- * A resource in one line: about whom, standing, statement, qualifiers, value, time. `Planned: Total hip replacement
- * (Left hip), 30-Dec-2026`; `Fetus: Heart rate: 158 beats/minute, 10-Dec-2026 08:00 UTC`.
+ * Renders a resource on one line: subject, status, statement, qualifiers, value and time. Examples: `Planned:
+ * Total hip replacement (Left hip), 30-Dec-2026`; `Fetus: Heart rate: 158 beats/minute, 10-Dec-2026 08:00
+ * UTC`.
  */
 export function renderDisplayLine(display: ResourceDisplay, words: DisplayMessages): string {
   const value = valuePhrase(display);
@@ -16,7 +17,7 @@ export function renderDisplayLine(display: ResourceDisplay, words: DisplayMessag
   );
 }
 
-/** `critical, high`: the worst first. */
+/** Lists flags with the most severe first, e.g. `critical, high`. */
 export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
   joinPhrases(
     (['critical', 'high', 'low', 'abnormal', 'above-therapeutic', 'below-therapeutic'] as const)
@@ -28,7 +29,10 @@ export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
 export const uncheckedPhrase = (reason: UncheckedReason | undefined): Phrase =>
   reason === undefined ? '' : keyedPhrase('unchecked', { reason: keyedPhrase(`unchecked.${reason}`) });
 
-/** As precise as it was written, up to so many letters of each date; '' when it does not say. */
+/**
+ * The time at its original precision, with each date cut to `length` characters. Returns '' if there is no
+ * time.
+ */
 export function timePhrase(time: DisplayTime | null, length?: number): Phrase {
   if (time === null) return '';
   if (time.text !== null && !isEmptyPhrase(time.text)) return time.text;
@@ -45,11 +49,11 @@ export function timePhrase(time: DisplayTime | null, length?: number): Phrase {
     : keyedPhrase('from-to', { start, end: { ...end, after: start.date } });
 }
 
-/** A value with its flags behind it. */
+/** A value followed by its flags. */
 export const markedPhrase = (value: Phrase, flags: readonly ResultFlag[]): Phrase =>
   flags.length === 0 ? value : joinPhrases([value, ['(', flagsPhrase(flags), ')']], ' ');
 
-/** What was found: value and parts with their marks, then notes. What was struck has none. */
+/** The result: the value and components with their flags, then the notes. Empty for a void resource. */
 export function valuePhrase({ standing, value, valueFlags, flags, parts, note }: ResourceDisplay): Phrase {
   if (standing === 'void') return '';
   const named = parts.map((part) => joinPhrases([part.name, markedPhrase(part.value, part.flags)], ': '));
@@ -57,7 +61,7 @@ export function valuePhrase({ standing, value, valueFlags, flags, parts, note }:
   return joinPhrases([markedPhrase(value, own), ...named, note], '; ');
 }
 
-/** What it is, with all that may turn it around: about whom, standing, statement, qualifiers. */
+/** The statement with everything that can change its meaning: subject, status and qualifiers. */
 export function headPhrase({ about, labels, statement, qualifiers, isSafe }: ResourceDisplay): Phrase {
   const aside = joinPhrases(qualifiers);
   return [

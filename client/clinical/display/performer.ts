@@ -4,14 +4,17 @@ import { referenceText } from './datatypes/element.ts';
 import { isEmptyPhrase, type Phrase } from './phrase.ts';
 import type { RecordContext } from './record-context.ts';
 
-/** Who answers for what a record says, the nearest first: who ordered a drug counts before who is to hand it out. */
+/**
+ * The members that name who is responsible for a resource, in order of preference: a drug's prescriber comes
+ * before its dispenser.
+ */
 const MEMBERS = ['requester', 'performer', 'author', 'asserter', 'recorder'] as const;
-/** A message is by who sent it. Of a request for one, that is who shall send it. */
+/** The author of a message is its sender. In a CommunicationRequest, `sender` is only the intended sender. */
 const OF_MESSAGES = ['sender'] as const;
 
 /**
- * Whom a record names as its source: the laboratory that measured, the doctor who prescribed or wrote. '' when it names
- * nobody, or the patient: then whoever put it into the record says more.
+ * The source that a record names, such as the laboratory that measured or the doctor who prescribed. Returns
+ * '' if it names nobody or the patient; the record's writer is then more informative.
  */
 export function performerOf(resource: JsonObject, context: RecordContext): Phrase {
   if (isStaffEntry(resource)) return '';

@@ -1,8 +1,9 @@
 import type { DisplayMessage, DisplayMessageKey, DisplayMessages } from './english.ts';
 
 /**
- * What a person reads, before it is in her language: the record's own words stay as they are, ours are named by key,
- * and a date is kept as it was written. Arrays stand side by side. Plain data, so that it goes from a worker to a page.
+ * Display text before translation. The record's own text is kept as it is, our messages are referenced by
+ * key, and dates are kept as written. Array elements are concatenated. It is plain data, so a worker can send
+ * it to a page.
  */
 export type Phrase =
   | string
@@ -11,7 +12,7 @@ export type Phrase =
   | {
       readonly date: string;
       /** The instant that `date` was cut from, for a reader in another time zone. */ readonly instant?: string;
-      /** The date before it, whose day need not be said again. */ readonly after?: string;
+      /** The preceding date. If it is on the same day, the day is not repeated. */ readonly after?: string;
     };
 type Facts = Readonly<Record<string, Phrase | number>>;
 
@@ -21,7 +22,7 @@ export const keyedPhrase = (word: DisplayMessageKey, facts?: Facts): Phrase =>
 export const isEmptyPhrase = (phrase: Phrase | null | undefined): boolean =>
   phrase == null || phrase === '' || (Array.isArray(phrase) && phrase.every(isEmptyPhrase));
 
-/** Phrases with something between them; what is empty is left out, and '' is what remains of nothing. */
+/** Joins phrases with a separator, skipping empty ones. Returns '' if all are empty. */
 export function joinPhrases(phrases: readonly (Phrase | null | undefined)[], between = ', '): Phrase {
   const [first, ...others] = phrases.filter((phrase): phrase is Phrase => !isEmptyPhrase(phrase));
   return first === undefined
@@ -31,14 +32,15 @@ export function joinPhrases(phrases: readonly (Phrase | null | undefined)[], bet
       : [first, ...others.flatMap((one) => [between, one])];
 }
 
-/** What two codes or entries say alike is said once. */
+/** Removes duplicate phrases. */
 export function uniquePhrases(phrases: readonly Phrase[]): Phrase[] {
   return [...new Map(phrases.map((phrase) => [JSON.stringify(phrase), phrase])).values()];
 }
 
-/** A phrase in the language of these words. */
+/** Renders a phrase in the language of the given messages. */
 export function renderPhrase(phrase: Phrase, words: DisplayMessages): string {
-  // The record's own words keep their direction inside a sentence from right to left (Unicode FSI, PDI).
+  // Isolate the record's own text so that it keeps its direction in a right-to-left sentence (Unicode FSI,
+  // PDI).
   if (typeof phrase === 'string')
     return words.language === 'ar' && /\p{L}|\d/u.test(phrase) ? `\u2068${phrase}\u2069` : phrase;
   if ('date' in phrase) return dateText(phrase.date, messageText(words.months, 1, words), phrase.after);
@@ -62,9 +64,12 @@ const WRITTEN =
   /^(\d{4})(?:-(\d{2})(?:-(\d{2})(?:[T ](\d{2}:\d{2})(?::\d{2}(?:\.\d+)?)?\s*(Z|[+-]\d{2}:?\d{2})?)?)?)?$/;
 
 /**
- * A FHIR date as precise as it was written, in the zone in which it was written: `1995`, `Mar-1995`, `24-Dec-2026`,
- * `24-Dec-2026 09:00 UTC`. Nothing moves it to another day. What is no such date stays as it is.
- * @param months twelve names with spaces between them @param after a date before it: of the same day the clock is enough
+ * Formats a FHIR date at its original precision and in its original time zone, so that it never moves to
+ * another day: `1995`, `Mar-1995`, `24-Dec-2026`, `24-Dec-2026 09:00 UTC`. Any other text is returned
+ * unchanged.
+ *
+ * @param months twelve names separated by spaces
+ * @param after a preceding date; if it is on the same day, only the time is shown
  */
 function dateText(written: string, months: string, after = ''): string {
   const [, year, month, day, clock, zone] = WRITTEN.exec(written.trim()) ?? [];

@@ -5,12 +5,12 @@ import type { DisplayMessageKey } from './english.ts';
 import { keyedPhrase, type Phrase } from './phrase.ts';
 import type { DisplayStatus } from './types.ts';
 
-/** What a status does to the statement, and what a reader must be told of it. */
+/** How a status affects the statement, and what must be shown for it. */
 interface StatusRule {
   readonly standing: DisplayStatus;
-  /** Before the statement. */
+  /** Shown before the statement. */
   readonly word?: DisplayMessageKey;
-  /** Behind it: it holds as it stands, and may still change or has changed. */
+  /** Shown after a statement that is valid but provisional or amended. */
   readonly aside?: Phrase;
 }
 
@@ -21,11 +21,11 @@ const currentWithAside = (aside: DisplayMessageKey): StatusRule => ({
 });
 const PLAIN: StatusRule = { standing: 'current' };
 
-/** Statuses that say what everybody takes for granted. */
+/** Statuses that readers assume anyway, and that are therefore not shown. */
 const SILENT =
   'active final completed complete current available finished fulfilled accepted ready triaged checked-in';
 
-/** Status codes of all types of FHIR R4 that change what is said. */
+/** The status codes, across all FHIR R4 types, that change a statement's meaning. */
 const STATUSES: Readonly<Record<string, StatusRule>> = {
   ...Object.fromEntries(SILENT.split(' ').map((status) => [status, PLAIN])),
   'entered-in-error': rule('void', 'entered-in-error'),
@@ -80,14 +80,17 @@ const STATUSES: Readonly<Record<string, StatusRule>> = {
   unknown: currentWithAside('status-unknown'),
 };
 
-/** What ends when it is done: an order, a plan, the use of a drug. A visit or an operation only lies behind. */
+/**
+ * For ongoing types (an order, a plan, a medication), completion means that they have ended. This does not
+ * apply to a visit or an operation.
+ */
 const DONE: Readonly<Record<string, StatusRule>> = {
   completed: rule('ended', 'completed'),
   fulfilled: rule('ended', 'completed'),
   finished: rule('ended', 'ended'),
 };
 
-/** @param lasts whether a thing of this type goes on until it ends */
+/** @param lasts whether the type is ongoing until it ends */
 export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
   const status = firstConceptCode(
     resource['status'] ?? resource['lifecycleStatus'] ?? resource['participantStatus'],
@@ -97,7 +100,7 @@ export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
     .toLowerCase()
     .replaceAll(/[\s_]+/g, '-');
   if (code === '') return PLAIN;
-  // A status that we do not know is the record's own word, and not to be left out.
+  // An unknown status is shown as written, never dropped.
   return (
     (lasts ? lookupOwn(DONE, code) : undefined) ??
     lookupOwn(STATUSES, code) ?? {
@@ -133,9 +136,9 @@ export function codedStatus(
   return { code: code ?? '', unknown: code === undefined ? conceptName(concept, language) : '' };
 }
 
-/** Dutch: this line of a drug's history ends its use. */
+/** Dutch extension: this entry in a medication history stops the drug. */
 export const NICTIZ_STOP_TYPE = /^http:\/\/nictiz\.nl\/fhir\/.*StopType$/;
-/** Dutch: after how long a schedule with a pause in it starts again. */
+/** Dutch extension: the period after which a cyclical schedule repeats. */
 export const NICTIZ_CYCLICAL_SCHEDULE = /^http:\/\/nictiz\.nl\/fhir\/.*RepeatPeriodCyclicalSchedule$/;
 /** Modifier extensions that this project reads. */
 const KNOWN_MODIFIERS = [
@@ -144,7 +147,7 @@ const KNOWN_MODIFIERS = [
   NICTIZ_CYCLICAL_SCHEDULE,
 ];
 
-/** Whether the modifiers of a resource or an element itself are known, those inside it aside. */
+/** Whether all modifiers directly on a resource or element are known. Nested elements are not checked. */
 export const hasKnownOwnModifiers = (element: JsonObject): boolean =>
   textOf(element['implicitRules']) === undefined &&
   objectsOf(element['modifierExtension']).every(({ url }) =>
@@ -152,8 +155,8 @@ export const hasKnownOwnModifiers = (element: JsonObject): boolean =>
   );
 
 /**
- * Whether every modifier of a resource is one that we read. FHIR R4 (extensibility, conformance rules): who does not
- * know a modifierExtension or the rules that implicitRules names must not act on the resource as if they were not there.
+ * Whether we understand every modifier in a resource. FHIR R4 (extensibility, conformance rules) forbids
+ * acting on a resource while ignoring an unknown modifierExtension or implicitRules.
  */
 export function hasOnlyKnownModifiers(resource: JsonObject, depth = 0): boolean {
   if (depth > 8) return true;

@@ -17,8 +17,8 @@ export type DisplayKind =
   | 'other';
 
 /**
- * `excluded`: looked for and not there, or refuted. `not-done`: was not given, taken or carried out. `void`: entered in
- * error, or an older version.
+ * `excluded`: looked for and not found, or refuted. `not-done`: not given, taken or carried out. `void`:
+ * entered in error, or an older version.
  */
 export type DisplayStatus = 'current' | 'ended' | 'planned' | 'proposed' | 'not-done' | 'excluded' | 'void';
 
@@ -39,33 +39,33 @@ export type UncheckedReason =
   | 'date'
   | 'implausible';
 
-/** When, as precise as it was written; never the time of recording on the network. */
+/** The clinical time at its original precision; never the time at which the network recorded it. */
 export interface DisplayTime {
-  /** FHIR dates; null when it does not say. */
+  /** FHIR dates; null if unknown. */
   readonly start: string | null;
   readonly end: string | null;
-  /** A period that has not ended: `since`. */
+  /** Set for a period that has not ended, which is shown with `since`. */
   readonly isOpen?: boolean;
-  /** An age or words, when that is all: `at 47 years`. */
+  /** An age or free text, if there is no date, e.g. `at 47 years`. */
   readonly text: Phrase | null;
 }
 
-/** One part of a finding, by its name. */
+/** A named component of a finding. */
 export interface DisplayPart {
   readonly name: Phrase;
   readonly value: Phrase;
   readonly flags: readonly ResultFlag[];
 }
 
-/** What a person reads of a resource; `lineText` prints it. Plain data. */
+/** The display form of a resource, as plain data. `renderDisplayLine` turns it into text. */
 export interface ResourceDisplay {
   /** The FHIR type. */
   readonly type: string;
   readonly kind: DisplayKind;
   readonly standing: DisplayStatus;
-  /** Null: the patient herself. */
+  /** The subject; null if it is the patient. */
   readonly about: Phrase | null;
-  /** What stands before the statement and may turn it around: `Planned`, `Do not`, `Suspected`. */
+  /** Labels shown before the statement, which may reverse its meaning: `Planned`, `Do not`, `Suspected`. */
   readonly labels: readonly Phrase[];
   readonly statement: Phrase;
   /** Side, severity, criticality, preliminary and the like: always printed with the statement. */
@@ -73,17 +73,22 @@ export interface ResourceDisplay {
   /** '' when there is none. */
   readonly value: Phrase;
   readonly parts: readonly DisplayPart[];
-  /** What somebody wrote beside it. */
+  /** Free-text notes. */
   readonly note: Phrase;
-  /** Of the value itself; parts have their own. */
+  /** Flags of the main value; components have their own. */
   readonly valueFlags: readonly ResultFlag[];
-  /** Of value and parts together. */
+  /** Flags of the value and all components together. */
   readonly flags: readonly ResultFlag[];
   /** Set if a result, or a part of it, was not checked for urgent values. */
   readonly unchecked?: UncheckedReason;
   readonly time: DisplayTime | null;
-  /** False: a value that no living person has. Shown with a mark, never as the newest. */
+  /**
+   * False for a physiologically impossible value, which is shown with a marker and never as the latest value.
+   */
   readonly isBelieved: boolean;
-  /** False: a modifier that we do not know may turn it around. Shown with a warning, used for nothing. */
+  /**
+   * False if an unknown modifier may change the meaning. The resource is then shown with a warning and not
+   * otherwise used.
+   */
   readonly isSafe: boolean;
 }

@@ -8,21 +8,24 @@ import type { Origin } from '../identity/origin.ts';
 import { EXPORT_HOST } from '../identity/reference.ts';
 import { readFixedBlocks } from '../import/streams/text-decoding.ts';
 
-/** A resource as it was kept. */
+/** A resource as it was stored. */
 export interface ExportEntry {
   readonly bytes: Uint8Array;
-  /** `urn:uuid:...` or an absolute URL; made from the resource's id, from its bytes when it has none. */
+  /**
+   * `urn:uuid:...` or an absolute URL. By default it is derived from the resource's id, or from its bytes if
+   * it has none.
+   */
   readonly fullUrl?: string;
   readonly origin?: Origin;
-  /** Hex id of the record that it is from. */
+  /** Hex id of the source record. */
   readonly record?: string;
-  /** It is no record, but tells of a grant or an access. */
+  /** Set for an entry that describes a grant or an access rather than a record. */
   readonly role?: 'ledger';
-  /** `Bundle.entry.extension`; `EntryLinker` makes it of the three members above. */
+  /** `Bundle.entry.extension`, which `EntryLinker` builds from the three members above. */
   readonly extension?: readonly JsonObject[];
 }
 
-/** A record as it was kept: FHIR, or a document of another kind. */
+/** A stored record: FHIR, or another kind of document. */
 export interface ExportableRecord {
   readonly hit: { readonly recordId: Uint8Array; readonly patient: Uint8Array; readonly timeMs: number };
   readonly mediaType: string;
@@ -30,7 +33,10 @@ export interface ExportableRecord {
   readonly origin?: Origin;
 }
 
-/** FHIR as it was kept; a document of another kind as DocumentReference and Binary, so that FHIR tools open it. */
+/**
+ * Exports FHIR unchanged, and other documents as DocumentReference and Binary so that FHIR tools can open
+ * them.
+ */
 export function exportEntriesOf({
   hit,
   mediaType,
@@ -51,26 +57,29 @@ export function exportEntriesOf({
   return [reference, binary].map((one) => ({ bytes: encodeResource(one), record }));
 }
 
-/** A file that goes into a bundle as Binary, in pieces. */
+/** A file that is streamed into a bundle as a Binary. */
 export interface ExportFile {
-  /** By which a resource of the bundle names it. */
+  /** The URL by which resources in the bundle refer to it. */
   readonly fullUrl: string;
   readonly contentType: string;
   pieces(): AsyncIterable<Uint8Array>;
 }
 
 const FHIR_JSON = 'application/fhir+json';
-/** Of files within one JSON text: with the third that base64 adds this is what common tools still read in one go. */
+/**
+ * Maximum total size of the files in one JSON export. With base64 overhead, common tools can still read this
+ * much at once.
+ */
 export const INLINE_BYTES_MAX = 64 * 1024 * 1024;
-/** A multiple of three bytes, so that the base64 of pieces is that of the whole. */
+/** A multiple of three bytes, so that chunks can be base64-encoded separately and concatenated. */
 const BASE64_BYTES = 3 * 64 * 1024;
 const ADJACENT_ENTRIES = 8_192;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /**
- * A server that cannot be (RFC 6761): under one base `Patient/12` leads to the entry that has this type and id
- * (http://hl7.org/fhir/R4/bundle.html#references).
+ * A base URL that cannot exist (RFC 6761). With a common base, `Patient/12` resolves to the entry with that
+ * type and id (http://hl7.org/fhir/R4/bundle.html#references).
  */
 export const EXPORT_BASE = `${EXPORT_HOST}/fhir`;
 export const FHIR_ID = /^[A-Za-z0-9.-]{1,64}$/;
@@ -83,7 +92,9 @@ function urlOf({ bytes, fullUrl }: ExportEntry): string | undefined {
   return UUID.test(own) ? `urn:uuid:${own}` : `${EXPORT_BASE}/${resourceType}/${own}`;
 }
 
-/** A UUID of version 8 (RFC 9562) out of the content and its place: the same export has the same bytes. */
+/**
+ * A version 8 UUID (RFC 9562) derived from the content and its position, so that exports are reproducible.
+ */
 function placeUrl(entry: ExportEntry | ExportFile, place: number): string {
   const content = 'pieces' in entry ? utf8(entry.fullUrl) : entry.bytes;
   const digits = toHex(linkOf('raw', concatBytes(utf8(`${place} `), content)).multihash.digest);
@@ -92,13 +103,13 @@ function placeUrl(entry: ExportEntry | ExportFile, place: number): string {
 }
 
 /**
- * A Bundle in pieces that are written one after the other, so that a whole record never lies in memory twice.
+ * Streams a Bundle in chunks, so that a whole record is never held in memory twice. Each resource is copied
+ * byte for byte, including white space and number formats, so `parseBundle` returns the same bytes. Every
+ * entry has a full URL, as a collection requires; a repeated URL is replaced with a new one (bdl-7).
  *
- * Every resource stands in it byte for byte as it was kept, white space and number forms included: `parseBundle`
- * gives the same bytes back. Every entry has a full URL, as a collection demands; one that occurs twice gets
- * another the second time (bdl-7).
- * @param init.repeats `adjacent`: the same URL comes again within some thousand entries or never, so older ones are forgotten
- * @throws RecordsError `not-json`, `not-a-bundle` for an entry that is no resource.
+ * @param init.repeats `adjacent`: a URL repeats within a few thousand entries or not at all, so older ones
+ * are forgotten
+ * @throws RecordsError `not-json`, or `not-a-bundle` for an entry that is not a resource.
  */
 export async function* bundleOf(
   entries: AsyncIterable<ExportEntry | ExportFile> | Iterable<ExportEntry | ExportFile>,
@@ -125,11 +136,11 @@ export async function* bundleOf(
     yield utf8('}');
     count += 1;
   }
-  // An empty list is no FHIR; the member is left out then.
+  // FHIR forbids empty arrays, so the member is omitted if there are no entries.
   yield utf8(count === 0 ? '}\n' : '\n]}\n');
 }
 
-/** http://hl7.org/fhir/R4/binary.html, with a few hundred kilobytes of it in memory. */
+/** Streams a Binary (http://hl7.org/fhir/R4/binary.html), holding only a few hundred kilobytes in memory. */
 async function* binaryOf({ contentType, pieces }: ExportFile): AsyncGenerator<Uint8Array> {
   yield utf8(`{"resourceType":"Binary","contentType":${JSON.stringify(contentType)},"data":"`);
   for await (const block of readFixedBlocks(pieces(), { bytesRead: 0 }, BASE64_BYTES))
@@ -137,7 +148,10 @@ async function* binaryOf({ contentType, pieces }: ExportFile): AsyncGenerator<Ui
   yield utf8('"}');
 }
 
-/** One resource a line (FHIR Bulk Data): white space between tokens goes, everything else stays as it was kept. */
+/**
+ * Writes one resource per line (FHIR Bulk Data). White space between tokens is removed; everything else is
+ * unchanged.
+ */
 export async function* ndjsonOf(
   entries: AsyncIterable<ExportEntry> | Iterable<ExportEntry>,
 ): AsyncGenerator<Uint8Array> {

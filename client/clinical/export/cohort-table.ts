@@ -6,19 +6,22 @@ import { analyteByCode } from '../laboratory/analytes.ts';
 import { LOINC, vitalSignOf } from '../vitals/vital-sign-codes.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
 
-/** What one person has of one measure in one unit. */
+/** One person's statistics for one measure in one unit. */
 export interface CohortRow {
   /** The pseudonym of the export. */
   readonly person: string;
-  /** Empty where the export does not say. */
+  /** Empty if the export does not include it. */
   readonly sex: string;
   readonly born: string;
   readonly system: string;
   readonly code: string;
-  /** From our own tables, never from the record; empty for a code that they lack. */
+  /** Taken from our own tables, never from the record; empty for an unknown code. */
   readonly name: string;
   readonly unit: string;
-  /** Of exact values: one that is only known to lie beyond a limit is in the file, and in none of these figures. */
+  /**
+   * The number of exact values. Values known only as a bound appear in the CSV file but not in these
+   * statistics.
+   */
   readonly count: number;
   readonly lowest: number;
   readonly mean: number;
@@ -29,7 +32,7 @@ export interface CohortRow {
 const HEADER = 'person,sex,born,system,code,unit,date,comparator,value,name,time\r\n';
 const DATE_TIME = /^(.+T.+?)(Z|[+-]\d{2}:\d{2})$/;
 
-/** The values that one part of an observation has. */
+/** The values of one component of an observation. */
 interface Values extends Pick<CohortRow, 'person' | 'sex' | 'born' | 'system' | 'code' | 'name' | 'unit'> {
   readonly date: string;
   /** `timeMs` counts from `date`. */
@@ -37,8 +40,9 @@ interface Values extends Pick<CohortRow, 'person' | 'sex' | 'born' | 'system' | 
 }
 
 /**
- * The measured numbers of an export for research: summed up by person and measure, and one by one as CSV (RFC 4180). Made of
- * what has passed alone, so that neither says more than the export does.
+ * The numeric measurements of a research export, both summarised by person and measure and listed
+ * individually as CSV (RFC 4180). They are built only from the de-identified resources, so they reveal no
+ * more than the export.
  *
  * @param passed the resources that `exportForResearch` wrote
  */

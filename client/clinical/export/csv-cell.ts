@@ -1,4 +1,4 @@
-/** Whatever somebody wrote, as a cell of RFC 4180: a spreadsheet must not take it for a formula. */
+/** Escapes text as an RFC 4180 cell, and prevents spreadsheets from treating it as a formula. */
 export function csvCell(text: string): string {
   const safe = /^\s*[=+\-@]/.test(text) ? `'${text}` : text;
   return /[",;\s]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;

@@ -9,26 +9,29 @@ const DAYS_EARLIER_MAX = 365;
 
 export interface ResearchReport {
   readonly written: number;
-  /** By type: what is in no list of what may pass, and what would say something else without what must stay behind. */
+  /**
+   * Counts by type of the resources that have no allowlist, or whose meaning de-identification would change.
+   */
   readonly leftOut: Readonly<Record<string, number>>;
-  /** Refused since the second look found something. */
+  /** Resources rejected by the independent Safe Harbor check. */
   readonly refused: readonly { readonly position: number; readonly findings: readonly SafeHarborFinding[] }[];
   /** Persons with a Patient resource in the export. */
   readonly persons: number;
   /** Size of the smallest group with the same sex and year of birth; 0 without persons. */
   readonly k: number;
-  /** What k means, in words that claim no more than it does. */
+  /** A plain-language explanation of k and its limits. */
   readonly statement: string;
 }
 
 const REFUSALS_MAX = 1_000;
 
-/** Later than any end: a date that is cut to its year must not make a thing current again. */
+/** Later than any end date, so that reducing a date to its year cannot make something current again. */
 const LAST_MS = 8.64e15;
 
 /**
- * Whether what may pass still says what the record says: without the fetus that it is about, the letter that excludes
- * its diagnosis, a modifier that nobody understands or its result in words, it would be another statement.
+ * Whether the de-identified resource still means the same as the original. It would not if it lost, for
+ * example, a fetus as its subject, the letter that rules out its diagnosis, an unknown modifier or a
+ * free-text result.
  */
 function preservesMeaning(resource: Resource, kept: Resource): boolean {
   const [display, left] = [resource, kept].map((one) =>
@@ -46,7 +49,7 @@ function preservesMeaning(resource: Resource, kept: Resource): boolean {
 
 const uint32In = (bytes: Uint8Array): number => new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0);
 
-/** The sentence that goes with every k. */
+/** The explanation that accompanies a k-anonymity figure. */
 export function kAnonymityStatement(k: number, persons: number): string {
   const limits =
     'Diagnoses, values, rare codes and outside knowledge are not counted, so a person may be recognised all the same. ' +
@@ -67,12 +70,13 @@ function smallestGroup(people: readonly Resource[]): number {
 }
 
 /**
- * Resources for a study as NDJSON: members that Safe Harbor does not name, dates as years, pseudonyms drawn anew for
- * every export so that two exports cannot be joined. Nothing is written that the second look objects to.
+ * Exports de-identified resources as NDJSON, without Safe Harbor identifiers and with dates reduced to years.
+ * Each export has new random pseudonyms, so that two exports cannot be joined. A resource that fails the
+ * independent Safe Harbor check is not written.
  *
- * @param dates `moved` keeps days, all of one person earlier by the same random number; `times` also keeps the time of day.
- * Neither meets Safe Harbor.
- * @param write takes one line, newline included
+ * @param dates `moved` keeps days, shifted back by one random offset per person; `times` also keeps the time
+ * of day. Neither meets Safe Harbor.
+ * @param write receives one line, including its newline
  */
 export async function exportForResearch(
   resources: AsyncIterable<Resource> | Iterable<Resource>,
@@ -85,7 +89,7 @@ export async function exportForResearch(
 ): Promise<ResearchReport> {
   const pseudonyms = new Map<string, string>();
   const pseudonymOf = (reference: string): string => {
-    // `urn:uuid:x`, `Patient/x` and a base URL before it are one person.
+    // `urn:uuid:x` and `Patient/x`, with or without a base URL, are the same person.
     const name = reference.split(/[/:]/).at(-1) ?? reference;
     const known = pseudonyms.get(name) ?? toHex(init.random(PSEUDONYM_BYTES));
     pseudonyms.set(name, known);

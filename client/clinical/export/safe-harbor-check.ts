@@ -46,10 +46,10 @@ const PSEUDONYM = /^Patient\/[0-9a-f]{24}$/;
 /** An e-mail address, a telephone or social security number, an IP address. */
 const CONTACT = /\S+@\S+\.\S+|\b\d{3}-\d{2}-\d{4}\b|(?:\+|\b00)\d[\d ()/-]{6,}\d|\b\d{1,3}(?:\.\d{1,3}){3}\b/;
 
-/** Words of a value set, as FHIR writes them: what else stands there somebody wrote. */
+/** The form of FHIR value set codes. Anything else is treated as free text. */
 const CODE_WORD = /^[a-z]+(?:-[a-z]+)*$/;
 const GENDERS: ReadonlySet<string> = new Set(['male', 'female', 'other', 'unknown']);
-/** Members whose texts are no words of a value set. */
+/** Members whose values are not value set codes. */
 const WRITTEN: ReadonlySet<string> = new Set([
   'unit',
   'comparator',
@@ -59,7 +59,7 @@ const WRITTEN: ReadonlySet<string> = new Set([
   'id',
 ]);
 const YEAR = /^\d{4}$/;
-/** Whole numbers with neither unit nor meaning are counts up to here; a postal code or a file number has more digits. */
+/** The largest bare integer accepted as a count. Postal codes and file numbers have more digits. */
 const COUNT_MAX = 9_999;
 
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
@@ -67,7 +67,7 @@ const DAY = /^\d{4}-\d{2}-\d{2}$/;
 function findingIn(text: string, name: string, dates: ResearchDates): SafeHarborFinding['what'] | undefined {
   const isMoment = dates === 'times' && DAY.test(text.slice(0, 10)) && TIME_OF_DAY.test(text.slice(10));
   if (dates !== 'years' && isShiftableDate(name) && (DAY.test(text) || isMoment)) return undefined;
-  // Codes have hyphens and dots of their own, and stand under a published system.
+  // Codes may contain hyphens and dots, and belong to a published system.
   if (name === 'system') return undefined;
   if (name === 'code') return /[\s@]|:\/\//.test(text) ? 'contact or number' : undefined;
   if (FULL_DATE.test(text)) return 'date below the year';
@@ -76,7 +76,7 @@ function findingIn(text: string, name: string, dates: ResearchDates): SafeHarbor
   return isWord || WRITTEN.has(name) ? undefined : 'free text';
 }
 
-/** `data` is an attachment everywhere but here, and only when there is nothing but numbers in it. */
+/** `data` is treated as an attachment unless it is sampled data that contains only numbers. */
 const isSamples = (name: string, child: unknown, path: readonly string[]): boolean =>
   name === 'data' &&
   path.at(-1) === 'valueSampledData' &&
@@ -90,9 +90,9 @@ const isOffsets = (name: string, child: unknown, path: readonly string[]): boole
   child.every((one: unknown) => isObject(one) && isSampleOffsets(one));
 
 /**
- * The second look at what is to leave, written apart from the first: everything in it that Safe Harbor names. An
- * export refuses a resource with a finding. It sees fields and patterns, not meaning. `kept` says which shifted
- * dates to accept; `true` means `moved`.
+ * Finds Safe Harbor identifiers in data that is about to be exported. This check is independent of
+ * `deidentify`, and an export rejects any resource with a finding. It recognises fields and patterns, not
+ * meaning. `kept` says which shifted dates to accept; `true` means `moved`.
  */
 export function safeHarborFindings(
   value: unknown,

@@ -5,7 +5,7 @@ import type { Authored } from './encode-resource.ts';
 
 const CHUNK = 0x2000;
 
-/** Standard base64 with padding, as FHIR's base64Binary wants it. */
+/** Standard base64 with padding, as FHIR's base64Binary requires. */
 export function toBase64(bytes: Uint8Array): string {
   let binary = '';
   for (let i = 0; i < bytes.length; i += CHUNK) {
@@ -14,16 +14,19 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(binary);
 }
 
-/** What a list shows of a document. */
+/** The metadata of a document, as shown in lists. */
 export interface DocumentInit extends DocumentIndex {
-  /** Id that reference and Binary get, apart from a prefix; unique for the patient. */
+  /**
+   * The id of the DocumentReference and the Binary, without their prefixes. It must be unique for the
+   * patient.
+   */
   readonly id: string;
   readonly subject: string;
   readonly contentType: string;
   readonly title: string;
   /** When the document was made, with zone. */
   readonly date: string;
-  /** When what it tells of happened, if that is another time. */
+  /** The period that the document describes, if it differs from its date. */
   readonly period?: { readonly start?: string; readonly end?: string };
 }
 
@@ -31,7 +34,7 @@ export interface AttachInit extends DocumentInit {
   readonly bytes: Uint8Array;
 }
 
-/** A DocumentReference (FHIR R4) of bytes that lie elsewhere: in a Binary, or in a file of their own. */
+/** A DocumentReference (FHIR R4) whose content is stored separately, in a Binary or an attached file. */
 export function documentReference(
   init: DocumentInit & { readonly url: string; readonly size: number },
 ): Authored<'DocumentReference'> {
@@ -50,9 +53,9 @@ export function documentReference(
 }
 
 /**
- * A PDF or image as DocumentReference and Binary (FHIR R4, both pages): the reference has what a list shows, the
- * Binary the bytes.
- * @throws RecordsError `too-large` above `RESOURCE_BYTES_MAX` with the third that base64 adds.
+ * Wraps a PDF or image as a DocumentReference with the metadata and a Binary with the bytes (FHIR R4).
+ *
+ * @throws RecordsError `too-large` if the base64 form exceeds `RESOURCE_BYTES_MAX`.
  */
 export function attach({ bytes, ...init }: AttachInit): {
   reference: Authored<'DocumentReference'>;

@@ -3,7 +3,7 @@ import type { Authored } from './encode-resource.ts';
 import { toBase64 } from './attachment.ts';
 import { GRANT_SYSTEM, PERSON_SYSTEM, personReference, purposeConcept } from './consent.ts';
 
-/** One line of a patient's proven audit list, as `client.audit.whoHasSeen` gives it. */
+/** One entry of a patient's verified audit trail, as returned by `client.audit.whoHasSeen`. */
 export interface AuditEventInput {
   readonly kind: string;
   /** The real act, where `kind` is only the nearest older kind. */
@@ -16,7 +16,7 @@ export interface AuditEventInput {
   readonly grant: Uint8Array | null;
   readonly records: readonly Uint8Array[];
   readonly action: string | null;
-  /** Whose word the line is: of the ledger, or of somebody's client. */
+  /** Whether the ledger recorded the entry or a client reported it. */
   readonly recordedBy?: 'ledger' | 'client';
   /** From `client.audit.recipients`. Empty fields are unknown. */
   readonly recipient?: Readonly<Record<'user' | 'userId' | 'client' | 'purpose', string>> | undefined;
@@ -74,8 +74,8 @@ const detailOf = (line: AuditEventInput) => [
 ];
 
 /**
- * Client and server by the way that the data go. People and networks are reached here by keys, so these are their network
- * addresses; those of TCP are on no ledger.
+ * The client and server agents, by the direction of the data flow. Their network addresses are keys, since
+ * that is how people and networks are addressed here; the ledger holds no TCP addresses.
  */
 function agentsOf(actor: string, chainId: string, isRead: boolean, requestor: boolean) {
   const [source, destination] = [sourceRole(), destinationRole()];
@@ -114,14 +114,14 @@ function recipientAgents({ recipient }: AuditEventInput) {
   return [...(person.who.display === '' ? [] : [person]), ...(client === '' ? [] : [program])];
 }
 
-/** The one object that an event is about: what was asked, a record, else the grant or the transaction itself. */
+/** The single entity of an event: the query, a record, or else the grant or the transaction itself. */
 function objectOf(
   { grant }: AuditEventInput,
   hash: string,
   { record, isQuery }: { record?: string; isQuery: boolean },
 ) {
   const type = entityType('2', 'System Object');
-  // What was searched for is sealed: the query is the transaction that it stands in.
+  // The search terms are encrypted, so the query is represented by its transaction.
   if (isQuery)
     return { type, role: objectRole('24', 'Query'), query: toBase64(utf8(`${TRANSACTION_SYSTEM}:${hash}`)) };
   const role = objectRole('4', 'Domain Resource');
@@ -131,9 +131,9 @@ function objectOf(
 }
 
 /**
- * An audit line as FHIR AuditEvents in the patterns of IHE BALP, which take one object each: an event for every record
- * that was read. With an emergency purpose the subtype is DICOM 110127 "Emergency Override Started". The purpose is on
- * the ledger as a commitment only, so whoever exports says it.
+ * Converts an audit entry to FHIR AuditEvents in the IHE BALP patterns. Each pattern takes one entity, so
+ * there is one event for each record read. For an emergency purpose the subtype is DICOM 110127 "Emergency
+ * Override Started". The ledger holds only a commitment to the purpose, so the caller supplies it.
  */
 export function auditEventsOf(line: AuditEventInput, context: AuditContext): Authored<'AuditEvent'>[] {
   if (patternOf(line).profile === 'PatientQuery' || line.records.length === 0)

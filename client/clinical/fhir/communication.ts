@@ -2,7 +2,7 @@ import type { Authored } from './encode-resource.ts';
 import { personReference } from './consent.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 
-/** One of the two who write to each other. */
+/** The sender or recipient of a message. */
 export interface MessageParty {
   /** Hex. */
   readonly id: string;
@@ -13,11 +13,11 @@ export interface MessageParty {
 
 export interface MessageInit {
   readonly id: string;
-  /** `Patient/…` in whose record it is. */
+  /** The `Patient/…` reference of the record's owner. */
   readonly subject: string;
   readonly from: MessageParty;
   readonly to: MessageParty;
-  /** With zone. */
+  /** Date and time with zone. */
   readonly sent: string;
   readonly text: string;
   /** Id of the message that it answers. */
@@ -29,7 +29,7 @@ const referenceTo = ({ id, type, name }: MessageParty) => ({
   ...(name === '' ? {} : { display: name }),
 });
 
-/** What a patient and a doctor write to each other, as a Communication of FHIR R4. */
+/** Builds a FHIR R4 Communication for a message between a patient and a doctor. */
 export const messageResource = (init: MessageInit): Authored<'Communication'> => ({
   resourceType: 'Communication',
   id: init.id,
@@ -42,13 +42,17 @@ export const messageResource = (init: MessageInit): Authored<'Communication'> =>
   payload: [{ contentString: init.text }],
 });
 
-/** Characters: what a text of ours may have. */
+/** Maximum length of a message, in characters. */
 export const MESSAGE_LENGTH_MAX = 4_000;
 
-/** Under which all messages between a patient and this doctor are found in her record. @param doctor id in hex */
+/**
+ * The keyword that finds all messages between a patient and this doctor in the patient's record.
+ *
+ * @param doctor id in hex
+ */
 export const messageKeyword = (doctor: string): string => `message:${doctor}`;
 
-/** What it says; '' for one that is only a file. */
+/** The text of a message; '' if it contains only a file. */
 export const messageTextOf = (message: JsonObject): string =>
   objectsOf(message['payload'])
     .flatMap(({ contentString }) => textOf(contentString) ?? [])

@@ -24,13 +24,13 @@ const PRIVACY_CONSENT = {
 };
 const OPT_IN = { coding: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-ActCode', code: 'OPTIN' }] };
 
-/** A purpose in v3-ActReason's words when it is one of its codes, as its own text when it is not. */
+/** The purpose as a v3-ActReason coding if it is one of those codes, and as text otherwise. */
 export const purposeConcept = (purpose: string) =>
   Object.hasOwn(PURPOSES, purpose)
     ? { coding: [{ system: ACT_REASON, code: purpose, display: PURPOSES[purpose] ?? purpose }] }
     : { text: purpose };
 
-/** A grant as its parties know it: the ledger's entry and the opened terms. */
+/** A grant as its parties know it: the ledger entry and the decrypted terms. */
 export interface GrantFacts {
   /** Hex. */
   readonly grant: string;
@@ -38,13 +38,13 @@ export interface GrantFacts {
   readonly parts?: readonly string[];
   readonly patient: string;
   readonly delegate: string;
-  /** Who gave it, when that is not the patient. */
+  /** The issuer, if it is not the patient. */
   readonly issuer?: string;
-  /** Empty when who exports does not know them: the ledger has a commitment only. */
+  /** Empty if the exporter does not know them, since the ledger holds only a commitment. */
   readonly categories: readonly string[];
   /** `YYYY-MM` and `all`. */
   readonly months: readonly string[];
-  /** A code of v3-ActReason, if it is known to who exports: the ledger has a commitment only. */
+  /** A v3-ActReason code, if the exporter knows it. The ledger holds only a commitment. */
   readonly purpose?: string;
   readonly createdMs: number;
   readonly expiresAtMs: number;
@@ -63,8 +63,9 @@ function lastDayOf(month: string): string {
 }
 
 /**
- * A grant of ours as a FHIR Consent (http://hl7.org/fhir/R4/consent.html): who may read which categories of which
- * months, what for and until when. A copy for other systems; the grant on the ledger is what binds.
+ * Converts a grant to a FHIR Consent (http://hl7.org/fhir/R4/consent.html) that says who may read which
+ * categories and months, for what purpose and until when. It is a copy for other systems; the grant on the
+ * ledger is authoritative.
  */
 export function consentOf(facts: GrantFacts, nowMs: number): Authored<'Consent'> {
   const months = facts.months.filter((month) => month !== 'all').toSorted();
@@ -110,7 +111,7 @@ export function consentOf(facts: GrantFacts, nowMs: number): Authored<'Consent'>
   };
 }
 
-/** Where copies of terms lie in a record. */
+/** The category in which copies of sharing terms are filed. */
 export const CONSENT_CATEGORY = 'administrative';
 
 interface ConsentRecord {

@@ -20,7 +20,7 @@ import {
 } from './schemas/documents.ts';
 import { deviceSchema, organizationSchema, patientSchema, practitionerSchema } from './schemas/people.ts';
 
-/** The types that we write: strict, since what is wrong must be refused where it is made. */
+/** Schemas of the types that we write. They are strict, so that errors are caught at the source. */
 export const RESOURCE_SCHEMAS = {
   Patient: patientSchema,
   Practitioner: practitionerSchema,
@@ -45,12 +45,14 @@ export type Authored<T extends AuthoredType> = z.infer<(typeof RESOURCE_SCHEMAS)
 type AnyAuthored = { [T in AuthoredType]: Authored<T> }[AuthoredType];
 
 /**
- * Bytes of a resource that we author, as compact JSON. A vital sign that names its profile's code must also fit the
- * profile (unit, plausible value, category), unless it is a stretch of samples.
- * @throws RecordsError `profile-violated`; the facts count the faults, for zod's text would quote values.
+ * Encodes a resource that we author as compact JSON. A vital sign with a profiled code must also match the
+ * profile (unit, plausible value, category), unless it holds sampled data.
+ *
+ * @throws RecordsError `profile-violated`. The facts only count the violations, because zod's messages would
+ * quote values.
  */
 export function encodeResource(resource: AnyAuthored): Uint8Array {
-  // The profile's schema is the narrower one: what fits it fits the type's as well.
+  // The profile's schema is stricter than the type's, so it is the only check needed.
   if (resource.resourceType === 'Observation' && isVitalSign(resource)) return encodeObservation(resource);
   const checked = RESOURCE_SCHEMAS[resource.resourceType].safeParse(resource);
   if (!checked.success) throw new RecordsError('profile-violated', { faults: checked.error.issues.length });

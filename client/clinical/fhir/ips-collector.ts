@@ -10,34 +10,35 @@ import { linkSummaryEntries } from './ips-entries.ts';
 import type { SummaryEntry } from './ips-composition.ts';
 import { isLimitsResource } from '../vitals/urgent-limits.ts';
 
-/** Findings that are read together. */
+/** The number of findings read at a time. */
 const BATCH_SIZE = 512;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-/** They say whose record it is. */
+/** Types that identify the record's patient. */
 const WHOSE: ReadonlySet<string> = new Set(['Patient', 'Composition']);
-/** Of these a summary has the newest under each name. */
+/** Types of which a summary includes only the newest under each name. */
 const FINDINGS: ReadonlySet<string> = new Set(['Observation', 'DiagnosticReport']);
 
 type RecordInit = Omit<Parameters<typeof linkSummaryEntries>[1], 'nowMs'>;
 
 /**
- * What `linkSummaryEntries` makes of a whole record, as far as a summary has it, without the record being in memory: that of a life
- * with a wearable fits none. Held are the key information, the newest finding under each name, and all ids; the rest is read
- * again some at a time, each with its other versions and with what it refers to, so that it reads as it does in the whole.
+ * Computes the part of `linkSummaryEntries` that a summary needs without holding the whole record in memory,
+ * since a lifetime of wearable data would not fit. It keeps only the key information, the newest finding
+ * under each name, and all ids. The rest is re-read in batches, each resource with its other versions and its
+ * references, so that it is interpreted as in the whole record.
  */
 export class SummaryCollector<Name> {
   readonly #read: (name: Name) => readonly Resource[];
   readonly #nowMs: number;
   readonly #names: Name[] = [];
-  /** Places among the names. */
+  /** Indexes into `#names`. */
   readonly #byId = new Map<string, number[]>();
   readonly #always: number[] = [];
   readonly #findings: number[] = [];
-  /** For each resource as little as says whom it is about; the same for all that say the same. */
+  /** A stub for each resource that holds only its subject. Identical stubs are shared. */
   readonly #subjects: Resource[] = [];
   readonly #stubs = new Map<string, Resource>();
 
-  /** @param read gives again what was added under a name */
+  /** @param read returns the resources that were added under a name */
   constructor(read: (name: Name) => readonly Resource[], nowMs: number) {
     this.#read = (name) => read(name).map(toR4);
     this.#nowMs = nowMs;
@@ -63,13 +64,13 @@ export class SummaryCollector<Name> {
     }
   }
 
-  /** @param onStep is told how many findings have been read, of how many */
+  /** @param onStep receives the number of findings read so far, and the total */
   async record(
     init: RecordInit,
     onStep: (done: number, total: number) => Promise<void> | void = () => undefined,
   ): Promise<ReturnType<typeof linkSummaryEntries> & { findings: FindingCounts }> {
     const nowMs = this.#nowMs;
-    // Whose record it is goes by how many name her, so it is asked of the whole.
+    // The record's patient is the subject of most resources, so the whole record is consulted.
     const known = init.known ?? createRecordContext(this.#subjects, { nowMs }).patient ?? undefined;
     const people = this.#always.filter((place) => this.#at(place).some(isPatient));
     const findings = { results: 0, vitals: 0 };
@@ -78,7 +79,7 @@ export class SummaryCollector<Name> {
       const found = this.#entriesOf([...people, ...places], init.freshUrl);
       const entries = [...found].map(([fullUrl, { resource }]) => ({ fullUrl, resource }));
       const record = linkSummaryEntries(entries, { ...init, known, nowMs });
-      // Only here is a finding beside its other versions, of which just the newest counts.
+      // Only here is a finding seen with its other versions, of which only the newest counts.
       const fresh = new Set(places.filter((place) => uncounted.delete(place)));
       const { results, vitals } = countFindings(
         record.entries.flatMap(({ fullUrl, resource }) =>
@@ -103,7 +104,9 @@ export class SummaryCollector<Name> {
     return this.#read(this.#names[place] as Name);
   }
 
-  /** By full URL, in the order of the whole: these, their other versions, and whatever they lead to. */
+  /**
+   * The given resources, their other versions and everything they refer to, by full URL and in record order.
+   */
   #entriesOf(places: readonly number[], freshUrl: () => string) {
     const read = new Map<number, readonly Resource[]>();
     const wanted = new Set(places);
@@ -140,7 +143,7 @@ export class SummaryCollector<Name> {
 const isPatient = (resource: Readonly<Record<string, unknown>>): boolean =>
   resource['resourceType'] === 'Patient';
 
-/** Full URLs of what the summary of this record names. */
+/** Full URLs of the resources that this record's summary includes. */
 function namedIn(record: { patient: SummaryEntry; entries: SummaryEntry[] }, nowMs: number): string[] {
   const all = [record.patient, ...record.entries];
   const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
@@ -151,7 +154,10 @@ function namedIn(record: { patient: SummaryEntry; entries: SummaryEntry[] }, now
   return all.filter(({ resource }) => named.has(resource)).map(({ fullUrl }) => fullUrl);
 }
 
-/** What the references anywhere in a value may lead to: `Type/id`, with a base or a version, or `urn:uuid:id`. */
+/**
+ * The ids targeted by references anywhere in a value: `Type/id`, with or without a base or version, or
+ * `urn:uuid:id`.
+ */
 function idsNamedIn(value: unknown): string[] {
   if (Array.isArray(value)) return value.flatMap(idsNamedIn);
   if (!isObject(value)) return [];

@@ -48,10 +48,13 @@ function sectionNarrative(lines: readonly string[], { quotes, notes: empty = [],
 }
 
 const LINES_MAX = 200;
-/** Entries a section keeps, newest first; a summary is not the record. */
+/** Maximum number of entries in a section; the newest are kept. */
 const SECTION_ENTRIES_MAX = 500;
 
-/** What sections of the guide may refer to, where our summary has other types as well (Composition-uv-ips). */
+/**
+ * The types that each IPS section may refer to, for sections where our summary has other types too
+ * (Composition-uv-ips).
+ */
 const TYPES: Readonly<Record<string, string>> = {
   '10160-0': 'MedicationStatement MedicationRequest MedicationAdministration MedicationDispense',
   '48765-2': 'AllergyIntolerance',
@@ -67,10 +70,10 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 const fits = (code: string, { resource: { resourceType } }: SummaryEntry): boolean =>
   resourceType === 'DocumentReference' || (TYPES[code]?.split(' ').includes(resourceType) ?? true);
-/** These three have an entry, or say why there is none (ips-comp-1). */
+/** Sections that must have an entry or a reason for being empty (ips-comp-1). */
 const REQUIRED: ReadonlySet<string> = new Set(['10160-0', '48765-2', '11450-4']);
 
-/** Entries of other types are kept for programs in a section of their own, which the guide leaves open. */
+/** Entries of other types go into an extra section for machines, which the guide permits. */
 function othersOf(entries: readonly SummaryEntry[]) {
   if (entries.length === 0) return [];
   return [
@@ -83,14 +86,14 @@ function othersOf(entries: readonly SummaryEntry[]) {
   ];
 }
 
-/** The patient with a name and a date of birth, or with the word that they are unknown, as Patient-uv-ips demands. */
+/** The patient with a name and birth date, marked as unknown if missing, as Patient-uv-ips requires. */
 function summaryPatient(patient: Resource): Resource {
   const isNamed = objectsOf(patient['name']).some((name) =>
     ['text', 'family', 'given', '_text'].some((part) => name[part] !== undefined),
   );
   const isBorn = patient['birthDate'] !== undefined || patient['_birthDate'] !== undefined;
   if (isNamed && isBorn) return patient;
-  // The type first, as everywhere: summaries are compared as texts.
+  // `resourceType` comes first, as everywhere else, because summaries are compared as text.
   const { resourceType, ...members } = patient;
   return {
     resourceType,
@@ -126,7 +129,7 @@ export interface SummaryInit {
   readonly documentId: string;
   readonly compositionId: string;
   readonly patient: SummaryEntry;
-  /** FHIR reference of who made the summary: the patient herself, or a device. */
+  /** FHIR reference of the summary's author: the patient or a device. */
   readonly author: string;
   readonly timeMs: number;
   readonly entries: readonly SummaryEntry[];

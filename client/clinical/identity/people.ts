@@ -8,7 +8,7 @@ export type PersonMatch = 'same' | 'different' | 'unsure' | 'unknown';
 /** Subscriber and member numbers (HL7 table 0203), which a family may share. */
 const FAMILY_NUMBERS: ReadonlySet<string> = new Set(['SN', 'MB']);
 
-/** Without accents, which one of two systems may leave out. */
+/** Splits text into words and strips accents, which some systems omit. */
 const wordsOf = (text: string): string[] =>
   text
     .normalize('NFKD')
@@ -69,6 +69,6 @@ export function comparePeople(a: JsonObject, b: JsonObject): PersonMatch {
   return given === true && shared.length > 1 ? 'same' : 'unknown';
 }
 
-/** Whether nothing speaks against two Patients being one person. */
+/** Whether two Patients could be the same person, with no evidence to the contrary. */
 export const isSamePerson = (a: JsonObject, b: JsonObject): boolean =>
   ['same', 'unknown'].includes(comparePeople(a, b));

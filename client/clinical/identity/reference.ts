@@ -55,7 +55,7 @@ export const isGloballyUnique = (id: string): boolean =>
 export const isAccountReference = (reference: unknown): boolean =>
   /^Patient\/[0-9a-f]{64}$/.test(referenceKeyOf(reference) ?? '');
 
-/** Whom a resource names as its subject. */
+/** The subject reference of a resource. */
 export const resourceSubject = (resource: JsonObject): unknown =>
   SUBJECT_MEMBERS.map((member) => resource[member]).find(
     (one) => referenceTextOf(one) !== undefined || textOf(at(one, 'display')) !== undefined,

@@ -13,13 +13,16 @@ import {
 import type { ReferenceResolver } from './resolver.ts';
 import { writtenMs } from './versions.ts';
 
-/** What is `unsure` counts as the patient's, with a warning. */
+/** An `unsure` resource counts as the patient's, with a warning. */
 type Subject = 'patient' | 'other' | 'unsure';
 
 export interface SubjectsInit {
-  /** All of it is one file, so a reference to another Patient is to another person. */
+  /** All resources come from one file, so a reference to another Patient means another person. */
   readonly isOneSource?: boolean;
-  /** Who the patient is by her account, as a Patient: then no file of somebody else makes the record hers. */
+  /**
+   * The patient's identity from her account. It prevents another person's imported file from being taken for
+   * the record's owner.
+   */
   readonly known?: Resource | undefined;
 }
 
@@ -47,11 +50,11 @@ export class Subjects {
   readonly #resolver: ReferenceResolver;
   readonly #known: Resource | undefined;
   readonly #isOneSource: boolean;
-  /** Sources that have a Patient of their own for her. */
+  /** Sources that have their own Patient resource for the patient. */
   readonly #knowing = new Set<string | undefined>();
   /** Exports of this product: they join many sources, and name one person in as many ways. */
   readonly #merged = new Set<string | undefined>();
-  /** The entries of her own documents. */
+  /** The entries of the patient's own documents. */
   readonly #listed = new Set<unknown>();
   /** In one file without a Patient, the subject of most resources. */
   readonly #commonSubject: { key: string; source: string | undefined } | undefined;
@@ -63,7 +66,7 @@ export class Subjects {
     this.#isOneSource = isOneSource;
     const people = all.filter(isPatient).toSorted((a, b) => writtenMs(b) - writtenMs(a));
     const named = known ?? mostNamed(all, people, resolver);
-    // The same person from several systems: the newest says who she is.
+    // If several systems describe the same person, the newest Patient is used.
     const hers = named === undefined ? [] : people.filter((one) => isSamePerson(one, named));
     this.patient =
       hers.find((one) => named && comparePeople(one, named) === 'same') ?? hers[0] ?? named ?? null;
@@ -78,7 +81,7 @@ export class Subjects {
           for (const target of resolver.resolve(entry, one).targets) this.#listed.add(target);
   }
 
-  /** Whom a reference in a resource means. */
+  /** Determines whom a reference in a resource points to. */
   of(reference: unknown, from: JsonObject | undefined): Subject {
     const { targets } = this.#resolver.resolve(reference, from);
     const { type = 'Patient' } = parseReference(referenceTextOf(reference) ?? '');
@@ -86,7 +89,8 @@ export class Subjects {
     const found = new Set(targets.map((person) => this.#ofPerson(person)));
     const [only] = found;
     const read = only === undefined ? this.#ofUnresolved(reference, from) : found.size > 1 ? 'unsure' : only;
-    // Her own document lists it, and its reference leads to nobody: the reference is more likely wrong than the document.
+    // The patient's own document lists the resource, and its reference is dangling. The reference is more
+    // likely wrong than the document.
     const isLoose = only === undefined && read === 'other' && from !== undefined && this.#listed.has(from);
     if (isLoose && mayFollowDocument(from) && originOf(from).about !== 'other') return 'unsure';
     const isSubject =
@@ -105,7 +109,8 @@ export class Subjects {
     const { about } = originOf(person);
     if (match === 'different') return about === 'patient' ? 'unsure' : 'other';
     if (match === 'unknown') return 'patient';
-    // A source that has a Patient for her means somebody else by a second one, unless that could be a duplicate.
+    // If a source already has a Patient for the patient, a second one is somebody else, unless it could be a
+    // duplicate.
     const couldBeDuplicate =
       shareBirthDate(person, this.patient) === true &&
       !differInSex(person, this.patient) &&
@@ -130,7 +135,8 @@ export class Subjects {
     if (isLiteral && !isElsewhere && this.#knowsHer(from))
       return key.startsWith('Patient/') && (display === undefined || isOtherName) ? 'other' : 'unsure';
     if (!isOtherName) return 'patient';
-    // Trends and the blood group would merge a value into hers, so it is listed under the name that it has.
+    // Trends and the blood group would merge the value with the patient's own, so it is listed under its own
+    // subject's name.
     return from?.['resourceType'] === 'Observation' ? 'other' : 'unsure';
   }
 
@@ -155,7 +161,7 @@ export class Subjects {
   }
 }
 
-/** The Patient of most resources; a document says itself whom it is about. */
+/** The Patient that most resources refer to. A document names its subject explicitly. */
 function mostNamed(
   all: readonly Resource[],
   newestFirst: readonly Resource[],
@@ -165,7 +171,7 @@ function mostNamed(
   const counts = new Map(newestFirst.map((person) => [person, 0]));
   for (const resource of all) {
     const [found] = resolver.resolve(resourceSubject(resource), resource).targets;
-    // Somebody inside one resource is the patient only where no other is named.
+    // A contained Patient is the record's patient only if there is no other.
     if (found === undefined || !isPatient(found) || (newestFirst.length > 0 && !counts.has(found))) continue;
     counts.set(found, (counts.get(found) ?? 0) + (resource === composition ? all.length : 1));
   }

@@ -5,9 +5,10 @@ import { digest64, digestHex, DigestSet } from './digest-set.ts';
 import type { ByteCounter } from './streams/byte-reader.ts';
 
 /**
- * Turns what an importer finds into items: what came before is a duplicate, what the checkpoint says was handed over
- * is not handed over again.
- * @throws RecordsError `checkpoint-mismatch` when the file before the checkpoint is another one.
+ * Turns parsed items into import items, marking repeats as duplicates and skipping those that the checkpoint
+ * covers.
+ *
+ * @throws RecordsError `checkpoint-mismatch` if the checkpoint belongs to a different file.
  */
 export async function* deduplicate(
   format: ImportFormat,

@@ -9,7 +9,7 @@ const AS_CSV = 'open it and save it as .xlsx or CSV';
 
 const NO_ARCHIVE = 'an archive that is not read here: unpack it first';
 
-/** First bytes of what is no data, with the name that people know. */
+/** Signatures of files that are not importable data, with their familiar names. */
 const OTHERS: readonly (readonly [string, string])[] = [
   ['%PDF', 'a PDF'],
   ['\u0089PNG', 'a picture'],
@@ -27,7 +27,7 @@ const OTHERS: readonly (readonly [string, string])[] = [
   ['Rar!', NO_ARCHIVE],
   ["7z\u00BC\u00AF'", NO_ARCHIVE],
 ];
-/** The same, of formats that begin with a length. */
+/** Signatures that start at an offset. */
 const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
   [4, 'ftyp', 'a picture or video'],
   [257, 'ustar', NO_ARCHIVE],
@@ -38,12 +38,12 @@ const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
 /** The first entry, or the marker that precedes it in an archive that was set to split (APPNOTE.TXT 8.5.3 and 8.5.4). */
 const ZIP_SIGNATURES = ['PK\u0003\u0004', 'PK\u0007\u0008PK', 'PK00PK'];
 
-/** Not at all, or by DEFLATE. */
+/** The supported methods: stored and DEFLATE. */
 export const ZIP_COMPRESSION_METHODS: readonly number[] = [0, 8];
 
 const CONTROLS_SHARE_MAX = 0.05;
 
-/** Whether people could read it: text in any encoding has hardly any control characters. */
+/** Whether the data is text, which has few control characters in any encoding. */
 function isText(head: Uint8Array): boolean {
   if (detectUtf16(head) !== undefined) return true;
   const sample = head.subarray(0, 4096);
@@ -53,7 +53,7 @@ function isText(head: Uint8Array): boolean {
   );
 }
 
-/** The text of the head, whatever encoding it is in: for what tells formats apart plain letters are enough. */
+/** Decodes the start of a file in any encoding. ASCII letters are enough to tell formats apart. */
 const textOfHead = (head: Uint8Array): string =>
   new TextDecoder('windows-1252')
     .decode(head)
@@ -61,13 +61,16 @@ const textOfHead = (head: Uint8Array): string =>
     .replace(/^(?:ï»¿|ÿþ|þÿ)/, '')
     .trimStart();
 
-/** Names with which archives of office programs begin; another archive may hold such files unpacked. */
+/** Names of the first entries in Office archives. An ordinary archive may contain such files further on. */
 const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl|word|ppt)\/)/;
 
-/** By its first files. Behind the mark of each stand flags (2), how it is packed (4) and its name (26). */
+/**
+ * Classifies an archive by its first entries. Each signature is followed by flags (offset 2), compression
+ * method (4) and name (26).
+ */
 function kindOfArchive(head: Uint8Array): DetectedFormat {
   const entries = new TextDecoder('windows-1252').decode(head).split('PK\u0003\u0004').slice(1);
-  // Only the first mark is certain to begin a file: packed data can contain the same bytes.
+  // Only the first signature certainly starts an entry, since compressed data can contain the same bytes.
   if (((entries[0]?.charCodeAt(2) ?? 0) & 1) === 1)
     throw new RecordsError('format-unknown', { is: 'an archive with a password: unpack it first' });
   if (entries[0] !== undefined && !ZIP_COMPRESSION_METHODS.includes(entries[0].charCodeAt(4)))
@@ -100,11 +103,11 @@ function kindOfXml(text: string): DetectedFormat {
 }
 
 function kindOfJson(text: string, isWhole: boolean, name: string): DetectedFormat {
-  // Every resource says what it is; readings of apps are lists of something else.
+  // Every FHIR resource has a `resourceType`; lists of objects without one are readings from an app.
   if (!text.includes('"resourceType"') && /^\[\s*\{|:\s*\[\s*\{/.test(text)) return 'json';
   const end = text.indexOf('\n');
   const isNamedLines = /\.(?:ndjson|jsonl)$/i.test(name);
-  // One long line is a bundle, or one record of many.
+  // A single line is either a bundle or the first record of an NDJSON file.
   if (end < 0 || text.slice(end).trim() === '') return isNamedLines && !isWhole ? 'ndjson' : 'bundle';
   const first = text.slice(0, end).trim();
   try {
@@ -116,8 +119,9 @@ function kindOfJson(text: string, isWhole: boolean, name: string): DetectedForma
 }
 
 /**
- * What a file is, by its content; its name decides where the content leaves it open.
- * @throws RecordsError `format-unknown`; the fact `is` names what it is instead
+ * Detects a file's format from its content, using the name only if the content is ambiguous.
+ *
+ * @throws RecordsError `format-unknown`; the fact `is` names what the file is instead
  */
 export function detectFormat(head: Uint8Array, isWhole: boolean, name: string): DetectedFormat {
   if (head[0] === 0x1f && head[1] === 0x8b) return 'gzip';

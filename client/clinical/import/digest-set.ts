@@ -2,7 +2,7 @@ const SHARDS = 256;
 const CAPACITY_FIRST = 16;
 const LOAD_MAX = 0.75;
 
-/** One open-addressing table of pairs of 32-bit words; (0, 0) marks a free place. */
+/** An open-addressing table of pairs of 32-bit words; (0, 0) marks an empty slot. */
 interface Shard {
   words: Uint32Array<ArrayBuffer>;
   count: number;
@@ -19,9 +19,9 @@ function placeOf(words: Uint32Array, high: number, low: number): number {
 }
 
 /**
- * A set of 64-bit digests at about 14 bytes each: millions of readings have to be remembered to find the ones that
- * come twice, and a Set of texts would take ten times as much. It grows shard by shard, so that growing never holds
- * two copies of the whole.
+ * A set of 64-bit digests that takes about 14 bytes each. Detecting duplicates means remembering millions of
+ * readings, and a Set of strings would take ten times as much. It grows one shard at a time, so it never
+ * holds two full copies.
  */
 export class DigestSet {
   readonly #shards: Shard[] = Array.from({ length: SHARDS }, () => ({
@@ -37,7 +37,7 @@ export class DigestSet {
     return shard.words[place * 2] !== 0 || shard.words[place * 2 + 1] !== 0;
   }
 
-  /** True when the digest is new, and it is remembered now. */
+  /** Adds a digest and returns whether it was new. */
   add(high: number, low: number): boolean {
     const first = high === 0 && low === 0 ? 1 : high >>> 0;
     const second = low >>> 0;
@@ -64,14 +64,14 @@ function grow(shard: Shard): void {
     words[place * 2 + 1] = low;
   }
   shard.words = words;
-  // Gives the old memory back now: a collector would wait until much more of it lies about.
+  // Free the old buffer now, because the garbage collector would wait until much more had accumulated.
   old.buffer.transfer(0);
 }
 
 /**
- * 64 bits of a text or bytes as two words (two lanes of multiply and xor, as cyrb53 has them). Finds what comes
- * twice by chance or by habit; it is no defence against somebody who makes up collisions, and need not be: the file
- * is the importing person's own.
+ * A 64-bit hash of text or bytes, as two words (two multiply-xor lanes, as in cyrb53). It detects ordinary
+ * duplicates but is not collision-resistant, which is acceptable because the file belongs to the person who
+ * imports it.
  */
 export function digest64(value: string | Uint8Array): readonly [number, number] {
   let a = 0xdeadbeef ^ value.length;

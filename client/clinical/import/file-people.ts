@@ -12,24 +12,24 @@ import { matchPatient, matchPatients } from './patient-match.ts';
 
 type ImportRecord = Extract<ImportItem, { kind: 'record' }>;
 
-/** Somebody whom records of a file are about. */
+/** A person who is the subject of records in a file. */
 export interface FilePerson {
-  /** Id of the Patient in the file, without the place where it comes from. */
+  /** The Patient's id in the file, without its server. */
   readonly id: string;
-  /** By which records of the file name her as well. */
+  /** Other ids by which the file refers to this person. */
   readonly otherIds?: readonly string[];
   readonly name?: string;
   readonly born?: string;
   readonly records: number;
-  /** She is not the patient whose record this is; left out where nothing tells. */
+  /** Whether this is somebody other than the record's patient; omitted if unknown. */
   readonly isOther?: boolean;
   /** With `isOther`: only her name differs, so she may be the patient after all. */
   readonly isUnsure?: true;
-  /** Her records are taken without a word of the person who imports. */
+  /** Whether this person's records are imported without confirmation. */
   readonly isTaken: boolean;
 }
 
-/** What a Patient or a reference says of who she is. */
+/** The identity given by a Patient resource or a reference. */
 interface Named {
   readonly id: string;
   readonly patient: JsonObject;
@@ -45,7 +45,10 @@ const namedBy = (patient: JsonObject, id: string | undefined): Named | undefined
   };
 };
 
-/** The Patient whom a resource is about, by its id in the file; one inside the resource, or without an id, by the name. */
+/**
+ * The subject of a resource, identified by its id in the file, or by name if the Patient is contained or has
+ * no id.
+ */
 function subjectOf(resource: Resource): Named | undefined {
   if (resource.resourceType === 'Patient') return namedBy(resource, textOf(resource['id']));
   for (const member of SUBJECT_MEMBERS) {
@@ -66,7 +69,7 @@ function subjectOf(resource: Resource): Named | undefined {
   return undefined;
 }
 
-/** Type and id of a reference or an address; `urn:uuid:` names no type, and subjects are patients. */
+/** The type and id in a reference or URL. `urn:uuid:` has no type, so Patient is assumed. */
 function placeOf(reference: string): { type: string; id?: string } {
   const [, type = 'Patient', id] =
     /(?:([A-Z][A-Za-z]+)\/|urn:uuid:)([^/]+)(?:\/_history\/.*)?$/.exec(reference) ?? [];
@@ -85,13 +88,13 @@ export function subjectIdsOf({ resource, origin }: Pick<ImportRecord, 'resource'
 
 /** What a file says about one id of one server. */
 interface Entry extends Named {
-  /** The file has her Patient, and not only references to it. */
+  /** Whether the file contains the Patient resource, and not only references to it. */
   readonly isOwn: boolean;
   readonly records: number;
   readonly otherIds?: readonly string[];
 }
 
-/** Several entries as one person, who goes by the id of `main`. */
+/** Merges several entries into one person with the id of `main`. */
 const joined = (main: Entry, all: readonly Entry[]): Entry => ({
   ...main,
   records: all.reduce((sum, { records }) => sum + records, 0),
@@ -100,7 +103,7 @@ const joined = (main: Entry, all: readonly Entry[]): Entry => ({
   ),
 });
 
-/** The entry that says most about who she is. */
+/** The entry with the most identifying details. */
 const fullest = (all: readonly Entry[]): Entry | undefined =>
   all.find(({ isOwn }) => isOwn) ?? all.find(({ patient }) => nameOf(patient) !== undefined) ?? all[0];
 
@@ -112,13 +115,18 @@ function nameOf(patient: JsonObject): string | undefined {
   return textOf(name['text']) ?? (parts.length === 0 ? undefined : parts.join(' '));
 }
 
-/** Who the records of a file, or of several, are about, with what their Patients say of them. */
+/**
+ * Collects the subjects of the records in one or more files, with the details from their Patient resources.
+ */
 export class FilePeople {
   /** By the first of `subjectIdsOf`. */
   readonly #people = new Map<string, Entry>();
-  /** Of tables: "Papa" and "User 1" tell nobody apart, so they are named and not judged. */
+  /**
+   * Names from tables. Labels such as "Papa" or "User 1" identify nobody, so they are listed but not compared
+   * with the patient.
+   */
   readonly #called = new Map<string, number>();
-  /** The id of a Patient by the one in the address that a Bundle gives it. */
+  /** Maps the id in a Patient's full URL to the Patient's own id. */
   readonly #ids = new Map<string, string>();
   /** The subject of the document that lists an entry, by the entry's id. */
   readonly #listedFor = new Map<string | undefined, string>();
@@ -127,7 +135,7 @@ export class FilePeople {
   /** The file is an export of one account, whose sources name its patient in as many ways. */
   #isExport = false;
 
-  /** A record of a file, with what its place there says of whom it is about. */
+  /** Adds a record, using its context in the file to determine its subject. */
   add(item: Pick<ImportRecord, 'resource' | 'url' | 'person' | 'origin' | 'copyOf'>): void {
     const { resource, url, person: called } = item;
     if (called !== undefined) {
@@ -163,7 +171,7 @@ export class FilePeople {
     this.#loose.set(id, follows && (before === undefined || before === owner) ? owner : null);
   }
 
-  /** Takes over what the Patients of other files say: bulk data has them in a file of their own. */
+  /** Copies Patient details from other files, since bulk data keeps Patients in a separate file. */
   learnFrom(others: FilePeople): void {
     this.#isExport ||= others.#isExport;
     for (const [key, person] of this.#people) {
@@ -182,8 +190,8 @@ export class FilePeople {
   }
 
   /**
-   * @param known Patients that say whose record it is
-   * @param own id of who imports, by which the import itself names her
+   * @param known Patient resources that identify the record's owner
+   * @param own the importer's id, which resources generated by the import use as their subject
    */
   list(known: readonly JsonObject[] = [], own?: string): FilePerson[] {
     const distinct = this.#distinct().filter(({ id }) => id !== own);
@@ -242,8 +250,8 @@ function joinExported(people: readonly Entry[], known: readonly JsonObject[]): r
 }
 
 /**
- * Whose the records of these people are, for `openRecords` to store with each. Somebody who differs from the patient by
- * name alone stays unsettled: her records are shown with a warning.
+ * Determines whose records each person's are, for `openRecords` to store with them. A person who differs from
+ * the patient only by name stays undecided, and her records are shown with a warning.
  */
 export function settleSubjects(taken: readonly FilePerson[]): Map<string, 'patient' | 'other'> {
   return new Map(
@@ -256,7 +264,10 @@ export function settleSubjects(taken: readonly FilePerson[]): Map<string, 'patie
   );
 }
 
-/** Whose records are taken: of those whom somebody named, by id or name; else of those who need no word. */
+/**
+ * The people whose records are imported: those selected by id or name, or else those who need no
+ * confirmation.
+ */
 export const selectPeople = (people: readonly FilePerson[], named?: readonly string[]): FilePerson[] =>
   people.filter((person) =>
     named === undefined

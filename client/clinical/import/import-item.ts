@@ -5,14 +5,14 @@ import type { SeekableFile } from './streams/seekable-file.ts';
 import type { SpreadsheetEpoch } from './table/serial-date.ts';
 import type { DateOrder } from './table/parse-time.ts';
 
-/** Why one item of a file was not taken; the rest of the file goes on. */
+/** Reasons for rejecting one item. The rest of the file is still imported. */
 export const REJECT_CODES = [
   'not-json',
   'not-a-resource',
   'ambiguous',
   'too-large',
   'bad-time',
-  /** 46094: a day as a spreadsheet counts them, from one of two beginnings. */
+  /** A spreadsheet serial date such as 46094, which may count from either of two epochs. */
   'date-number',
   'bad-value',
   'unit-unknown',
@@ -30,7 +30,7 @@ export const REJECT_CODES = [
   'sheet-hidden',
   /** What a device writes in place of a reading. */
   'device-error',
-  /** One answer of the person mends these for a whole table. */
+  /** The user can resolve these for a whole table with one answer. */
   'unit-missing',
   'zone-missing',
   'date-order-missing',
@@ -39,21 +39,21 @@ export const REJECT_CODES = [
   'column-unknown',
   /** The name of a vital sign with a qualifier that may make it something else: skin, room, target. */
   'column-qualified',
-  /** An average or an extreme, which is no reading. */
+  /** An average or an extreme, which is not a reading. */
   'column-summary',
   'not-a-reading',
   /** A systolic value without its diastolic one, or the reverse. */
   'half-pressure',
   /** "Lo" or "Hi" for a vital sign, which cannot be stored without a number. */
   'not-a-number',
-  /** What a FHIR server says beside its records. */
+  /** A message from a FHIR server, rather than a record. */
   'server-remark',
-  /** Of a history: there is a newer version in the file, or it was deleted. */
+  /** In a history: the file has a newer version, or the resource was deleted. */
   'older-version',
   'deleted',
-  /** The file is a page of several. */
+  /** The file is one page of a longer list. */
   'more-pages',
-  /** Of a clinical document: its entries stay in its text. */
+  /** A clinical document was imported as text, without separate records for its entries. */
   'document-alone',
   'hl7-refused',
   'hl7-unconverted',
@@ -75,14 +75,15 @@ export const REJECT_CODES = [
 export type RejectCode = (typeof REJECT_CODES)[number];
 
 /**
- * Where an import stands, plain JSON for the caller to keep: everything up to and including the item that brought it
- * was handed over. An import that is given it reads the file again, says nothing of what was handed over, and goes on.
+ * The progress of an import, as plain JSON for the caller to store. It covers every item up to and including
+ * the one that carried it. An import that is given a checkpoint re-reads the file, skips those items and
+ * continues.
  */
 export interface Checkpoint {
   readonly format: ImportFormat;
-  /** Items handed over, of every kind. */
+  /** The number of items delivered, of every kind. */
   readonly items: number;
-  /** Of the items handed over, so that another file is not taken for this one. Hex. */
+  /** Hex digest of the delivered items, used to detect a different file. */
   readonly fingerprint: string;
 }
 export const IMPORT_FORMATS = [
@@ -101,22 +102,22 @@ export const IMPORT_FORMATS = [
 /** `folder`: several files that are imported together. */
 export type ImportFormat = (typeof IMPORT_FORMATS)[number] | 'folder';
 
-/** Where an item stands in its file. */
+/** The position of an item in its file. */
 interface ItemPlace {
   /** Counts from 1. */
   readonly line: number;
-  /** The file of an archive in which it stands. */
+  /** The archive member that contains the item. */
   readonly part?: string;
 }
 
 interface RecordItem extends ItemPlace {
   readonly kind: 'record';
-  /** What is to be sealed: the original bytes of a FHIR resource, or those of an Observation made here. */
+  /** The bytes to encrypt: those of the original FHIR resource, or of a generated Observation. */
   readonly bytes: Uint8Array;
   readonly resource: Resource;
   /** The bytes that earlier releases may have made of the same row, so that a repeated import finds them. */
   readonly earlierForms?: readonly Uint8Array[];
-  /** The address that a Bundle gives a Patient: others may name her by it. */
+  /** The full URL of a Patient in a Bundle, by which other resources may refer to it. */
   readonly url?: string;
   /** Where a FHIR resource came from; to be stored beside it. */
   readonly origin?: Origin;
@@ -124,7 +125,7 @@ interface RecordItem extends ItemPlace {
   readonly copyOf?: string;
   /** The attached file that the resource names, if the export holds it; see `restoreFile`. */
   readonly contents?: SeekableFile;
-  /** Whom the row of a table names: an own name, or what somebody is called on a device. */
+  /** The person named in a table row: a real name, or a user label on a device. */
   readonly person?: string;
 }
 
@@ -132,7 +133,7 @@ interface RejectItem extends ItemPlace {
   readonly kind: 'reject';
   readonly code: RejectCode;
   readonly about?: RejectDetails;
-  /** Of `deleted`: what an earlier import may have stored. */
+  /** For `deleted`: the resource that an earlier import may have stored. */
   readonly withdraws?: Resource;
 }
 
@@ -145,34 +146,37 @@ export type ImportItem = (RecordItem | RejectItem | (ItemPlace & { readonly kind
   readonly bytesRead: number;
 };
 
-/** What a reason is about, for the person whose file it is; never for a log. */
+/** Details of a rejection, for the file's owner. They must never be logged. */
 export interface RejectDetails {
   /** Heading of the column, or type of the measure, as the file has it. */
   readonly column?: string;
-  /** As the file has it. */
+  /** The unit as written in the file. */
   readonly unit?: string;
   /** The word that makes a column something other than the vital sign that it names, or the fault in an HL7 message. */
   readonly qualifier?: string;
-  /** Of values in this column, when it is more than one. */
+  /** The number of affected values in this column, if more than one. */
   readonly count?: number;
-  /** Units, people or dates of which the person may say one. */
+  /** The units, people or dates from which the user can choose. */
   readonly choices?: readonly string[];
-  /** Of `too-large`. */
+  /** For `too-large`: the limit that was exceeded. */
   readonly limit?: ImportLimit;
 }
 
-/** What a file leaves open, said once by the person whose file it is. */
+/** The user's answers to whatever a file leaves ambiguous. */
 export interface ImportAnswers {
-  /** Where times without a zone were written: an IANA name or an offset. */
+  /** The time zone for times that have none: an IANA name or an offset. */
   readonly zone?: string;
-  /** For columns that name no unit; of one measure or column, or of every one that has it. */
+  /**
+   * Units for columns that have none. Each applies to one measure or column, or else to every measure that
+   * can have that unit.
+   */
   readonly units?: readonly { readonly measure?: string; readonly unit: string }[];
   readonly dateOrder?: DateOrder;
-  /** Of dates that a spreadsheet left as numbers. */
+  /** The epoch of dates that a spreadsheet stored as numbers. */
   readonly daysSince?: SpreadsheetEpoch;
   /** What a column holds, by its heading. */
   readonly columns?: Readonly<Record<string, string>>;
-  /** Patients of the file whose records are wanted, by their ids there; all when left out. */
+  /** The ids in the file of the patients whose records are imported; all patients if omitted. */
   readonly people?: readonly string[];
 }
 
@@ -181,7 +185,7 @@ export interface ImportOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Bytes of a file, in any pieces: a browser's `File.stream()`, a Node stream, a list. */
+/** The bytes of a file in chunks of any size: a browser's `File.stream()`, a Node stream or an array. */
 export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** A file can have another name in every row; further ones are counted together. */

@@ -17,8 +17,8 @@ export interface RowExtras {
 const idOf = (key: string): string => `r-${digestHex(digest64(key))}`;
 
 /**
- * A reading as an Observation of ours, or the reason why it is none: the import goes on. Its id comes out of `key`,
- * so that the same reading has the same id whenever it is imported.
+ * Turns a reading into an Observation, or into a rejection that does not stop the import. The id is derived
+ * from `key`, so the same reading gets the same id in every import.
  */
 export function observationItem(
   line: number,

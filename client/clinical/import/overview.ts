@@ -10,7 +10,7 @@ import type { JsonObject } from '../resource.ts';
 import { Readability } from './readability.ts';
 import { previewResource, quantityUnit } from './record-preview.ts';
 
-/** Kinds of things that are listed by name; the rest is counted together. */
+/** Maximum number of kinds listed by name; the rest are counted together. */
 const KINDS_MAX = 200;
 const LEFT_OUT_MAX = 200;
 const DOCUMENTS_MAX = 200;
@@ -32,7 +32,7 @@ export interface SkippedImportItem {
   readonly part?: string;
 }
 
-/** What an import understood of a file, before anything of it is stored. */
+/** A summary of a file's contents, made before anything is stored. */
 export interface ImportOverview {
   readonly format: ImportFormat;
   /** Documents included. */
@@ -42,14 +42,14 @@ export interface ImportOverview {
   readonly documentCount: number;
   readonly duplicates: number;
   readonly kinds: readonly ImportKindSummary[];
-  /** Of records that name their patient; empty for what a device or an app writes, which is about its owner. */
+  /** The subjects that the records name. Empty for data from a device or an app, which is about its owner. */
   readonly people: readonly FilePerson[];
   readonly leftOut: readonly SkippedImportItem[];
-  /** Values and records, where `leftOut` lists reasons. */
+  /** The number of values and records left out; `leftOut` lists the reasons. */
   readonly leftOutCount: number;
   /** Of `records`: how many are converted from another FHIR version, and how many cannot be read safely. */
   readonly readability?: Pick<Readability, 'converted' | 'unsafe'>;
-  /** What ended the reading before the end of the file; what is counted here came before it. */
+  /** The error that stopped reading early. The counts cover only the part before it. */
   readonly failure?: {
     readonly code: RecordsErrorCode;
     readonly line?: number;
@@ -78,7 +78,7 @@ export class ImportOverviewBuilder {
   #duplicates = 0;
   #leftOutCount = 0;
 
-  /** @param subject of the records that the import writes itself: whoever imports */
+  /** @param subject the importer, who is the subject of the records that the import generates */
   constructor(subject: string) {
     this.#subject = subject.replace(/^.*\//, '');
   }
@@ -127,16 +127,18 @@ export class ImportOverviewBuilder {
   }
 }
 
-/** What ended the reading of a file, and where. */
+/** Describes the error that stopped reading, and its position. */
 export function importFailure(error: RecordsError): NonNullable<ImportOverview['failure']> {
   const { line } = error.facts;
   return { code: error.code, ...(typeof line === 'number' ? { line } : {}), ...exceededLimit(error) };
 }
 
 /**
- * Reads a file to its end and says what it holds; nothing of it is kept.
- * @param subject FHIR reference of whoever imports it
- * @param knownOf asked when the file names people: Patients that say whose record it goes into
+ * Reads a whole file and summarises it without storing anything.
+ *
+ * @param subject FHIR reference of the importer
+ * @param knownOf called if the file names people; returns the Patients that identify the owner of the target
+ * record
  */
 export async function buildImportOverview(
   { format, items, documents }: OpenedFile,

@@ -14,9 +14,9 @@ import type { ByteSource, ImportFormat, ParsedItem } from './import-item.ts';
 import type { ByteCounter } from './streams/byte-reader.ts';
 
 export interface OpenRecordsOptions extends TableImportOptions {
-  /** Of the file: it decides where the content leaves the format open. */
+  /** The file name, which decides the format if the content is ambiguous. */
   readonly name: string;
-  /** Said by the person, against what the content looks like. */
+  /** A format chosen by the user, which overrides detection. */
   readonly format?: Exclude<ImportFormat, 'folder'>;
   /** The caller stores `OpenedFile.documents`. Otherwise they are reported as left out. */
   readonly keepsDocuments?: boolean;
@@ -28,7 +28,7 @@ export interface OpenRecordsOptions extends TableImportOptions {
   readonly subjects?: ReadonlyMap<string, 'patient' | 'other'>;
 }
 
-/** JSON in UTF-16, which some programs on Windows write, as the UTF-8 that it has to be. */
+/** Converts UTF-16 JSON, which some Windows programs write, to UTF-8. */
 async function* inUtf8(source: ByteSource, counter: ByteCounter): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
   for await (const text of decodeTextStream(source, counter)) yield encoder.encode(text);

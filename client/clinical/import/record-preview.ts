@@ -3,14 +3,14 @@ import { clinicalMonthOf } from '../clinical-month.ts';
 import { displayResource, ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '../display/index.ts';
 import { at, isObject, numberOf, objectsOf, textOf, type Resource } from '../resource.ts';
 
-/** What a person reads of a record before it is stored: plain data, in English. */
+/** A preview of a record before it is stored, as plain data in English. */
 export interface ResourcePreview {
   /** `Heart rate`, `Blood pressure`, `Latex`. */
   readonly what: string;
-  /** A number, `121/79` for a pressure, words for others; left out where there is none. */
+  /** A number, `121/79` for a blood pressure, or text; omitted if there is no value. */
   readonly value?: number | string;
   readonly unit?: string;
-  /** As precise as it was written. */
+  /** The time at its original precision. */
   readonly time?: string;
   /** FHIR type and the category by which the record is shared. */
   readonly type: string;

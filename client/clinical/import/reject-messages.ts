@@ -1,7 +1,7 @@
 import type { RejectCode, RejectDetails } from './import-item.ts';
 import { limitText } from './limits.ts';
 
-/** Units as people call them, where UCUM has a name of its own. */
+/** Conventional names for units whose UCUM code differs. */
 const UNIT_NAMES: Readonly<Record<string, string>> = {
   '[lb_av]': 'lb',
   '[in_i]': 'in',
@@ -11,8 +11,8 @@ const UNIT_NAMES: Readonly<Record<string, string>> = {
 export const unitName = (ucum: string): string => UNIT_NAMES[ucum] ?? ucum;
 
 /**
- * What is wrong with a line or a column, as the command and the page say it, behind the place. Braces are filled from
- * `RejectDetails`.
+ * Rejection messages, which the command line and the page show after the line or column. Placeholders are
+ * filled from `RejectDetails`.
  */
 export const REJECT_TEXTS = {
   'not-json': 'is not JSON in UTF-8, or breaks off',
@@ -65,7 +65,7 @@ export const REJECT_TEXTS = {
   'package-file': 'only lists or displays the other files',
 } as const satisfies Record<RejectCode, string>;
 
-/** The reason with its facts, in English. */
+/** The English message for a rejection, with its details filled in. */
 export function rejectText(
   code: RejectCode,
   { unit = '', qualifier = '', choices = [], limit }: RejectDetails = {},

@@ -6,9 +6,9 @@ import type { DisplayMessageKey } from '../english.ts';
 
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
 
-/** What people call a code system: a code without a name says nothing until one knows whose it is. */
+/** Display names of code systems. A code without a display name is meaningless unless its system is shown. */
 const SYSTEMS: readonly (readonly [RegExp, string])[] = [
-  // By their addresses, or by the object identifiers that older systems send.
+  // Matched by URL, or by the OID that older systems send.
   [/loinc\.org|113883\.6\.1$/, 'LOINC'],
   [/snomed\.info\/sct|113883\.6\.96$/, 'SNOMED CT'],
   [/rxnorm|113883\.6\.88$/i, 'RxNorm'],
@@ -37,11 +37,11 @@ const SYSTEMS: readonly (readonly [RegExp, string])[] = [
   [/ucd|250\.1\.213\.2\.3\.4$/i, 'UCD'],
 ];
 
-/** Codes of FHIR itself, of HL7 and of this network are words with hyphens; others have their place in our own words. */
+/** Code systems of FHIR, HL7 and this network, whose codes are readable hyphenated words. */
 const SELF_DESCRIBING_SYSTEMS =
   /^https?:\/\/(hl7\.org\/fhir|terminology\.hl7\.org)\/|^urn:phr-mesh:category$/;
 
-/** SNOMED CT codes that say which side, and are often all that a body site has. */
+/** SNOMED CT laterality codes, which are often the only content of a body site. */
 const SIDES: Readonly<Record<string, DisplayMessageKey>> = {
   '7771000': 'left',
   '24028007': 'right',
@@ -50,7 +50,7 @@ const SIDES: Readonly<Record<string, DisplayMessageKey>> = {
   '419465000': 'right',
 };
 
-/** Codes of results that many laboratories send without a word beside them. */
+/** Result codes that many laboratories send without a display name. */
 const RESULTS: Readonly<Record<string, DisplayMessageKey>> = {
   POS: 'positive',
   NEG: 'negative',
@@ -62,7 +62,7 @@ const RESULTS: Readonly<Record<string, DisplayMessageKey>> = {
   I: 'intermediate',
 };
 
-/** HL7's codes of a visit's class, which most systems send alone. */
+/** HL7 encounter class codes, which most systems send without a display name. */
 const VISITS: Readonly<Record<string, DisplayMessageKey>> = {
   AMB: 'visit.AMB',
   IMP: 'visit.IMP',
@@ -80,7 +80,7 @@ const PANELS: Readonly<Record<string, DisplayMessageKey>> = {
   '59284-0': 'consent',
 };
 
-/** LOINC: antibodies against the red cells of others, searched for or identified. */
+/** LOINC codes for red cell alloantibody screening and identification. */
 export const RED_CELL_ANTIBODIES: readonly string[] = ['890-4', '888-8', '20977-8'];
 
 const DIRECTIVES: Readonly<Record<string, DisplayMessageKey>> = {
@@ -90,7 +90,7 @@ const DIRECTIVES: Readonly<Record<string, DisplayMessageKey>> = {
   adr: 'advance-directive',
 };
 
-/** Codes that are often sent without a name and have a word of ours, by their systems. */
+/** Message keys for codes that are often sent without a display name, by code system. */
 const OWN_WORDS: readonly (readonly [RegExp, Readonly<Record<string, DisplayMessageKey>>])[] = [
   [/loinc\.org$/, PANELS],
   [/^$|ObservationInterpretation|v2[-/]0078/, RESULTS],
@@ -113,7 +113,10 @@ function translationOf(primitive: unknown, language: string): string | undefined
   return undefined;
 }
 
-/** What a CDA document said, beside a code that its converter could not name; `#med1` is only the place of it. */
+/**
+ * The original CDA text for a code that the converter could not name. A value such as `#med1` is only a
+ * pointer and is ignored.
+ */
 function originalText(concept: JsonObject, codings: readonly JsonObject[]): string | undefined {
   return extensionOriginalText([
     concept,
@@ -123,7 +126,7 @@ function originalText(concept: JsonObject, codings: readonly JsonObject[]): stri
   ]);
 }
 
-/** The text that extensions of these elements keep. */
+/** The original text stored in the extensions of these elements. */
 export function extensionOriginalText(texts: readonly unknown[]): string | undefined {
   const extensions = texts.flatMap((one) => objectsOf(at(one, 'extension')));
   const isText = (one: JsonObject): boolean =>
@@ -134,29 +137,29 @@ export function extensionOriginalText(texts: readonly unknown[]): string | undef
     .find((text) => text !== undefined && !text.startsWith('#'));
 }
 
-/** A text with something in it. */
+/** The text with white space collapsed, or undefined if it is blank. */
 export const nonEmptyText = (value: unknown): string | undefined => {
   const text = textOf(value)?.replaceAll(/\s+/g, ' ').trim();
   return text === '' ? undefined : text;
 };
 
-/** What SNOMED CT puts behind its names to tell its own kinds of entries apart. */
+/** The semantic tag that SNOMED CT appends to a fully specified name. */
 const TAG =
   / \((disorder|finding|procedure|situation|substance|event|organism|person|attribute|specimen|product|observable entity|qualifier value|severity modifier|body structure|morphologic abnormality|medicinal product( form)?|clinical drug|physical object|regime\/therapy|record artifact|unit of presentation|dose form|assessment scale|tumor staging|occupation|environment|specialty|cell|navigational concept)\)$/i;
 
-/** A term without them: `Hypertensive disorder (disorder)` is one. */
+/** Removes the semantic tag from a term such as `Hypertensive disorder (disorder)`. */
 export function stripSemanticTag(term: string): string {
   // `213020009 | Allergy to egg protein |` is how SNOMED CT writes a code with its name.
   const plain = term
     .replace(/^\d{6,18}\s*\|\s*([^|]+?)\s*\|?$/, '$1')
     .replace(TAG, '')
-    // Some programs leave the markup of their pages in it.
+    // Some systems leave HTML markup in the term.
     .replaceAll(/(?:\s*<\/?(?:span|br|p|b|i|u|div|font|strong|em|li|ul)\b[^<>]*>)+\s*/gi, ' ')
     .trim();
   return plain === term || plain === '' ? term : stripSemanticTag(plain);
 }
 
-/** A code as a person can look it up. */
+/** Formats a code so that a reader can look it up. */
 function codeName({ system, code }: JsonObject): Phrase {
   const value = nonEmptyText(code);
   if (value === undefined) return '';
@@ -167,13 +170,13 @@ function codeName({ system, code }: JsonObject): Phrase {
   const word = OWN_WORDS.flatMap(([systems, words]) =>
     systems.test(url) ? (lookupOwn(words, value) ?? []) : [],
   )[0];
-  // A letter without a system may mean anything.
+  // A single letter without a code system is ambiguous.
   if (word !== undefined && (url !== '' || value.length > 1)) return keyedPhrase(word);
   const common = commonCodeName(url, value);
   if (common !== undefined) return common;
   const known = SYSTEMS.find(([pattern]) => pattern.test(url));
   if (known !== undefined) return `${known[1]} ${value}`;
-  // A code that is a word says itself what it means.
+  // A code that is a readable word needs no system name.
   const isWord =
     /^[a-z]{4,}(-[a-z]+)*$/.test(value) ||
     (SELF_DESCRIBING_SYSTEMS.test(url) && /^[a-z][a-z-]+$/.test(value));
@@ -182,9 +185,9 @@ function codeName({ system, code }: JsonObject): Phrase {
 }
 
 /**
- * The name of a CodeableConcept, of a Coding, or of the bare string that some systems send: in the reader's language
- * when it has one, else as it was written, else the display of any of its codes, else code system and code.
- * '' when there is nothing.
+ * The display name of a CodeableConcept, a Coding, or the bare string that some systems send. In order of
+ * preference: a translation into the reader's language, the original text, the display of any coding, then
+ * system and code. Returns '' if there is none.
  */
 export function conceptName(value: unknown, language: string): Phrase {
   if (typeof value === 'string') return nonEmptyText(value) ?? '';
@@ -196,7 +199,7 @@ export function conceptName(value: unknown, language: string): Phrase {
   const translated =
     translationOf(concept['_text'], language) ??
     codings.map((coding) => translationOf(coding['_display'], language)).find((name) => name !== undefined);
-  // Some systems repeat the code as text, which helps nobody who has a name beside it.
+  // Some systems repeat the code as the text; prefer a display name in that case.
   const isCode = codings.some(({ code }) => code === text);
   const preferred = codings.toSorted(
     (a, b) => Number(b['userSelected'] === true) - Number(a['userSelected'] === true),
@@ -235,7 +238,7 @@ function firstName(codings: readonly JsonObject[]): Phrase {
   );
 }
 
-/** A code that nobody gave a name: `RxNorm 1191`. */
+/** Whether a name is only a system and a code, such as `RxNorm 1191`. */
 export const isBareCode = (name: Phrase): boolean =>
   typeof name === 'string' &&
   (SYSTEMS.some(
@@ -243,7 +246,7 @@ export const isBareCode = (name: Phrase): boolean =>
   ) ||
     /^\S*\d\S* \([^ ]+\)$/.test(name));
 
-/** Every name of a list of concepts. */
+/** The names of all concepts in a list. */
 export const conceptNames = (value: unknown, language: string): Phrase[] =>
   (Array.isArray(value) ? value : [value])
     .map((one) => conceptName(one, language))
@@ -251,13 +254,16 @@ export const conceptNames = (value: unknown, language: string): Phrase[] =>
 
 const SIDE_LETTERS: Readonly<Record<string, DisplayMessageKey>> = { L: 'left', R: 'right', B: 'both-sides' };
 
-/** Extensions of a concept or of its codes: national profiles keep there what turns a code around. */
+/**
+ * The matching extensions of a concept or its codings. National profiles use them for qualifiers that change
+ * a code's meaning.
+ */
 export const conceptExtensions = (concept: unknown, url: RegExp): JsonObject[] =>
   (isObject(concept) ? [concept, ...objectsOf(concept['coding'])] : [])
     .flatMap(({ extension }) => objectsOf(extension))
     .filter((extension) => url.test(textOf(extension['url']) ?? ''));
 
-/** The side that stands in such an extension. */
+/** The laterality given in a concept's extensions. */
 export const lateralityPhrase = (concept: unknown, language: string): Phrase =>
   joinPhrases(
     conceptExtensions(concept, /lateral|side|seite|BodySite-Qualifier/i).map((extension) => {
@@ -280,7 +286,7 @@ export function bodySitePhrase(value: unknown, language: string): Phrase {
   return joinPhrases(sites);
 }
 
-/** The codes of a concept, also when only a string was sent for it. */
+/** The codes of a concept, which may also be a bare string. */
 export function conceptCodes(value: unknown): string[] {
   if (typeof value === 'string') return [value.trim()];
   if (Array.isArray(value)) return value.flatMap(conceptCodes);
@@ -294,6 +300,8 @@ export function conceptCodes(value: unknown): string[] {
 
 const isHl7Coding = ({ system }: JsonObject): boolean => SELF_DESCRIBING_SYSTEMS.test(textOf(system) ?? '');
 
-/** The one code that stands for a concept: HL7's own if it has one, since the order of codings means nothing. */
+/**
+ * The code that represents a concept. HL7's own code is preferred, since the order of codings has no meaning.
+ */
 export const firstConceptCode = (value: unknown): string =>
   conceptCodes(objectsOf(at(value, 'coding')).filter(isHl7Coding))[0] ?? conceptCodes(value)[0] ?? '';

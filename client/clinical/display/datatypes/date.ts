@@ -1,10 +1,13 @@
-/** Unix milliseconds for sorting and curves; a date without a time is its midnight in UTC. Undefined when it is none. */
+/**
+ * Unix milliseconds for sorting and charts. A date without a time is midnight UTC. Undefined if the date is
+ * invalid.
+ */
 export function fhirDateStartMs(written: string | null | undefined): number | undefined {
   const timeMs = Date.parse(written ?? '');
   return Number.isNaN(timeMs) ? undefined : timeMs;
 }
 
-/** The last millisecond that a date names: of the day, the month, the year. */
+/** The last millisecond of the day, month or year that a date denotes. */
 export function fhirDateEndMs(written: string): number | undefined {
   const startMs = fhirDateStartMs(written);
   if (startMs === undefined || written.length > 10) return startMs;

@@ -1,16 +1,16 @@
 import { numberOf, textOf } from '../../resource.ts';
 
-/** More digits than any instrument gives are what a computation left behind. */
+/** Digits beyond what any instrument measures are floating-point artefacts. */
 const DIGITS_MAX = 6;
 const DIGITS_KEPT = 4;
 
-/** A decimal, also when it was sent or kept as text. */
+/** Reads a decimal, which may have been sent or stored as a string. */
 export const decimalOf = (value: unknown): number | undefined =>
   numberOf(value) ?? (/^\s*-?\d+(\.\d+)?\s*$/.test(textOf(value) ?? '') ? Number(value) : undefined);
 
 /**
- * A number as it is read: zeros that were written stay, since FHIR counts them as precision; long fractions are cut to
- * what can have been measured; five digits and more stand in groups.
+ * Formats a number for display. Trailing zeros are kept, since FHIR treats them as precision. Long fractions
+ * are rounded to a measurable precision, and numbers of five or more digits are grouped.
  */
 export function decimalText(value: unknown): string {
   const number = decimalOf(value);
@@ -24,7 +24,7 @@ export function decimalText(value: unknown): string {
 
 const plain = (number: number): string => {
   const text = String(number);
-  // 1e-7 is how the machine writes it, not the laboratory.
+  // Avoid exponent notation such as 1e-7, which a laboratory would not write.
   return /e/.test(text)
     ? number.toLocaleString('en', { useGrouping: false, maximumSignificantDigits: 6 })
     : text;
@@ -43,9 +43,9 @@ function grouped(text: string): string {
   return fraction === undefined ? parts : `${parts}.${fraction}`;
 }
 
-/** JSON with decimals such as `2.0` as text, where a number would lose the zero that somebody wrote. */
+/** Parses JSON, keeping decimals such as `2.0` as strings so that trailing zeros are not lost. */
 export function parseJsonKeepingDecimals(text: string): unknown {
-  // The third argument is in every engine since 2023; without it numbers are what they always were.
+  // Engines older than 2023 do not pass the third argument; numbers are then parsed normally.
   const reviver = (_key: string, value: unknown, context?: { source?: string }): unknown =>
     typeof value === 'number' && /\.\d*0$/.test(context?.source ?? '') ? context?.source : value;
   return JSON.parse(text, reviver);

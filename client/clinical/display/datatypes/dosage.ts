@@ -8,12 +8,15 @@ import { isSaidIn, notSaidIn } from './repetition.ts';
 import { timingPhrases } from './timing.ts';
 import { choiceText, quantityText, ratioText } from './value.ts';
 
-/** How much at a time and how fast, without what `text` says. Several entries are ways to state one dose. */
+/**
+ * Dose and rate, omitting whatever `text` already says. Multiple entries are alternative ways to state one
+ * dose.
+ */
 function amountText(dosage: JsonObject, text: string, language: string): Phrase {
   // A MedicationAdministration has dose and rate in the dosage itself.
   const doses = [...objectsOf(dosage['doseAndRate']), dosage].map((one) => {
     const amount = joinPhrases([choiceText(one, 'dose', language), quantityText(one['dose'])]);
-    // "1 twice a day" is read as twelve.
+    // "1 twice a day" could be misread as twelve.
     const dose =
       typeof amount === 'string' && /^[\d.,]+$/.test(amount) ? keyedPhrase('dose', { dose: amount }) : amount;
     const rate = choiceText(one, 'rate', language);
@@ -44,7 +47,7 @@ function maxDoseText(dosage: JsonObject): Phrase {
   ]);
 }
 
-/** An amount stands apart from the text, so that nobody takes it for a second dose. */
+/** The amount is set apart from the text, so that it is not mistaken for a second dose. */
 const withDetails = (text: string, details: Phrase): Phrase =>
   text === '' || isEmptyPhrase(details)
     ? joinPhrases([text, details])

@@ -26,7 +26,9 @@ const NAMES = [
   'deviceName',
 ];
 
-/** Whom or what a reference means: as it says itself, else by the name of what it leads to; '' for a bare id. */
+/**
+ * Describes a reference by its own display text, or else by the name of its target. Returns '' for a bare id.
+ */
 export function referenceText(reference: unknown, from: JsonObject, context: RecordContext): Phrase {
   const display = isObject(reference) ? nonEmptyText(reference['display']) : undefined;
   if (display !== undefined) return display;
@@ -34,7 +36,7 @@ export function referenceText(reference: unknown, from: JsonObject, context: Rec
   return found === undefined ? '' : resourceName(found, context);
 }
 
-/** What a resource is called where another one refers to it. */
+/** The name shown for a resource when another resource refers to it. */
 export function resourceName(found: Resource, context: RecordContext): Phrase {
   if (found['name'] !== undefined)
     return currentNameOf(found, context.nowMs) || (nonEmptyText(found['name']) ?? '');
@@ -49,7 +51,7 @@ export function resourceName(found: Resource, context: RecordContext): Phrase {
   );
 }
 
-/** Any element in words, by its shape: FHIR's data types can be told apart so. */
+/** Renders any element as text, recognising its FHIR data type by its shape. */
 function elementText(value: unknown, from: JsonObject, context: RecordContext): Phrase {
   const { language } = context;
   if (typeof value === 'string')
@@ -66,7 +68,7 @@ function elementText(value: unknown, from: JsonObject, context: RecordContext): 
   if (value['low'] !== undefined || value['high'] !== undefined)
     return choiceText({ valueRange: value }, 'value', language);
   if (value['start'] !== undefined || value['end'] !== undefined) return fhirPeriodText(value);
-  // A number to call or an identifier is no quantity.
+  // A phone number or an identifier also has a `value`, but is not a quantity.
   if (value['currency'] !== undefined) return choiceText({ valueMoney: value }, 'value', language);
   if (typeof value['value'] === 'string' && value['unit'] === undefined)
     return nonEmptyText(value['value']) ?? '';
@@ -84,7 +86,7 @@ function elementText(value: unknown, from: JsonObject, context: RecordContext): 
   );
 }
 
-/** Everything along a path of members, e.g. `activity.detail.code`; `value[x]` takes any type. */
+/** Phrases for all elements at a path such as `activity.detail.code`; `value[x]` matches any type. */
 export function phrasesAt(resource: JsonObject, path: string, context: RecordContext): Phrase[] {
   const steps = path.split('.');
   const last = steps.pop() ?? '';
@@ -101,11 +103,13 @@ export function phrasesAt(resource: JsonObject, path: string, context: RecordCon
     .filter((text) => !isEmptyPhrase(text));
 }
 
-/** `GKV (versicherungsart-de-basis)`: a code without a name, of a system that few know. */
+/**
+ * Whether a phrase is an unnamed code from a little-known system, such as `GKV (versicherungsart-de-basis)`.
+ */
 export const isUnknownSystemCode = (text: Phrase): boolean =>
   typeof text === 'string' && /^\S+ \([\w.:-]+\)$/.test(text);
 
-/** The first of these members that says something, in words if any does. */
+/** The first non-empty phrase among these paths, preferring readable text to a bare code. */
 export const firstPhraseAt = (
   resource: JsonObject,
   paths: readonly string[],
@@ -119,7 +123,10 @@ export const firstPhraseAt = (
 
 const isTime = (value: unknown): value is string => textOf(value) !== undefined && textOf(value) !== '';
 
-/** When, by the first of these members that says so: `performed` takes a date, a period, an age or words. */
+/**
+ * The time given by the first of these members that has one. A member such as `performed` may be a date, a
+ * period, an age or text.
+ */
 export function displayTimeAt(
   resource: JsonObject,
   members: readonly string[],
@@ -149,7 +156,7 @@ export function displayTimeAt(
   return null;
 }
 
-/** `FamilyMemberHistory` as words, for a type that has no name of its own. */
+/** Splits a type name such as `FamilyMemberHistory` into words, for types without a display name. */
 export const resourceTypeText = (resource: unknown): string =>
   resourceTypeOf(resource)
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')

@@ -4,7 +4,7 @@ import { decimalOf, decimalText } from './decimal.ts';
 import { plainText } from './narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 
-/** UCUM as people write it. */
+/** Conventional spellings of UCUM units. */
 const UNITS: Readonly<Record<string, string>> = {
   Cel: '°C',
   '[degF]': '°F',
@@ -23,7 +23,7 @@ const UNITS: Readonly<Record<string, string>> = {
 };
 const PERIODS: ReadonlySet<string> = new Set(['s', 'min', 'h', 'd', 'wk', 'mo', 'a']);
 
-/** What is written behind the number; annotations in braces are words about it, not units. */
+/** The unit as displayed after a number. UCUM annotations in braces are descriptive text, not units. */
 export function unitText(unit: unknown): string {
   const written = stripSemanticTag(nonEmptyText(unit) ?? '');
   const short = lookupOwn(UNITS, written);
@@ -37,14 +37,14 @@ export function unitText(unit: unknown): string {
     .replace(/^10\*(\d+)/, (_, power: string) => `×10${raised(power)}`);
 }
 
-/** `millimeter of mercury`: what some systems write in full beside the code of the unit. */
+/** Matches units that some systems spell out beside the code, such as `millimeter of mercury`. */
 const IN_FULL = /\b(per|of|degrees?|percent)\b|(met|lit)(er|re)|gram|mole\b/i;
 
-/** The unit of a quantity as it is read at a glance. */
+/** The short display form of a quantity's unit. */
 export function quantityUnitText(quantity: unknown): string {
   if (!isObject(quantity)) return '';
   const { code } = quantity;
-  // "5 415818006" would be two numbers.
+  // A numeric unit code, as in "5 415818006", would read as a second number.
   const name =
     quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') ? conceptName(quantity, 'en') : '';
   const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
@@ -64,7 +64,7 @@ export function quantityText(quantity: unknown): Phrase {
   if (!isObject(quantity)) return typeof quantity === 'number' ? decimalText(quantity) : '';
   const number = decimalOf(quantity['value']);
   if (number === undefined) {
-    // "5,2" and "1+" are no decimals, and still what was found.
+    // Values such as "5,2" and "1+" are not valid decimals, but are still the result.
     const written = nonEmptyText(quantity['value']);
     return written === undefined ? '' : `${written} ${quantityUnitText(quantity)}`.trim();
   }
@@ -86,7 +86,9 @@ function rangeText({ low, high }: JsonObject): Phrase {
   return [isSameUnit ? decimalText(low['value']) : from, '–', to];
 }
 
-/** A titre as `1:1280`; amounts as `5 mg/10 mL`, where one of something is not counted. */
+/**
+ * Formats a titre as `1:1280` and amounts as `5 mg/10 mL`. A denominator of one is shown as its unit alone.
+ */
 export function ratioText(ratio: JsonObject): Phrase {
   const { numerator, denominator } = ratio;
   if (!isObject(numerator)) return '';
@@ -102,7 +104,7 @@ export function ratioText(ratio: JsonObject): Phrase {
   return [above, '/', one && unit !== '' ? unit : below];
 }
 
-/** From when to when; an open end is said. */
+/** Formats a period, and says so if one end is open. */
 export function fhirPeriodText(period: unknown): Phrase {
   if (!isObject(period)) return '';
   const [start, end] = [nonEmptyText(period['start']), nonEmptyText(period['end'])];
@@ -122,7 +124,7 @@ const ofObject =
 const plainPhrase = (value: unknown): string => nonEmptyText(value) ?? '';
 const datePhrase = (value: unknown): Phrase => plainPhrase(value) && { date: plainPhrase(value) };
 
-/** How each data type of a `[x]` element reads. */
+/** The formatter for each data type of a `[x]` element. */
 const READERS: Readonly<Record<string, Reader>> = {
   Quantity: quantityText,
   SimpleQuantity: quantityText,
@@ -161,7 +163,7 @@ const READERS: Readonly<Record<string, Reader>> = {
   Canonical: plainPhrase,
 };
 
-/** What an element with a choice of types says, e.g. `value` for any `value[x]`; '' when it is not there. */
+/** Renders a choice element, e.g. `value` for any `value[x]`. Returns '' if it is absent. */
 export function choiceText(part: JsonObject, element: string, language: string): Phrase {
   for (const [member, value] of Object.entries(part)) {
     if (!member.startsWith(element)) continue;
@@ -173,7 +175,7 @@ export function choiceText(part: JsonObject, element: string, language: string):
   return '';
 }
 
-/** Notes that people wrote beside a finding. */
+/** The free-text notes attached to a finding. */
 export const notesPhrase = (notes: unknown): Phrase =>
   joinPhrases(
     uniquePhrases([notes].flat().map((note) => plainText(isObject(note) ? note['text'] : note))),

@@ -41,7 +41,7 @@ const INTERPRETATION: Readonly<Record<string, readonly ResultFlag[]>> = {
   '263654008': ['abnormal'],
 };
 
-/** The same in the words of laboratories that send no code that we know. */
+/** Free-text interpretations, for laboratories that send no recognised code. */
 const WORDS: readonly (readonly [RegExp, readonly ResultFlag[]])[] = [
   [/^(critical(ly)?|panic)[ -]*(high|above)|(high|above)[ -]*(critical|panic)/i, CRITICAL_HIGH],
   [/^(critical(ly)?|panic)[ -]*(low|below)|(low|below)[ -]*(critical|panic)/i, CRITICAL_LOW],
@@ -86,7 +86,10 @@ export function sourceFlags({ interpretation }: JsonObject): ResultFlag[] | unde
   return said.some((flags) => flags !== undefined) ? said.flatMap((flags) => flags ?? []) : undefined;
 }
 
-/** Flags that are neither HL7's nor words that we know. Any of them may be the laboratory's mark for a critical value. */
+/**
+ * Interpretations that we recognise neither by code nor by text. Any of them may be the laboratory's marker
+ * for a critical value.
+ */
 export const unknownFlags = ({ interpretation }: JsonObject): string[] =>
   objectsOf(interpretation)
     .filter((concept) => interpretationFlags(concept) === undefined)
@@ -101,7 +104,10 @@ export const interpretationFindings = (part: JsonObject, language: string): Phra
     .map((concept: unknown) => conceptName(concept, language))
     .filter((name) => !isEmptyPhrase(name));
 
-/** Outside for certain: `< 5` is below a lower limit of 5 or 6, and says nothing about one of 3. */
+/**
+ * Reports only values that are certainly out of range: `< 5` is below a lower limit of 5 or 6, but
+ * inconclusive for a limit of 3.
+ */
 function outside(value: number, comparator: string, [low, high]: ReferenceRange): 'low' | 'high' | undefined {
   if (low !== undefined && !comparator.startsWith('>') && (comparator === '<' ? value <= low : value < low))
     return 'low';
@@ -118,7 +124,9 @@ function outside(value: number, comparator: string, [low, high]: ReferenceRange)
 export const vitalSignOfPart = (part: JsonObject): VitalSign | undefined =>
   loincCodesOf(part['code']).flatMap((code) => measuredSignOf(code) ?? [])[0];
 
-/** How a value lies against the laboratory's ranges for people like the patient, or else against our table by age. */
+/**
+ * Compares a value with the laboratory's ranges that apply to the patient, or else with our own table by age.
+ */
 export function flagsByRanges(
   { standard: part, reported, test, numbers }: Measurement,
   patient: PatientDemographics,
@@ -126,7 +134,7 @@ export function flagsByRanges(
   if (reported === undefined) return [];
   const { value } = reported;
   const comparator = textOf(at(part, 'valueQuantity', 'comparator')) ?? '';
-  // If several ranges may apply, only what all of them say counts.
+  // If several ranges may apply, a flag is set only when they all agree.
   const sideOf = (ranges: readonly ReferenceRange[]): 'low' | 'high' | undefined => {
     const [first, ...others] = ranges.map((range) => outside(value, comparator, range));
     return others.every((side) => side === first) ? first : undefined;
@@ -166,7 +174,7 @@ function sideForAge(
   return usual && outside(value, bound, usual);
 }
 
-/** Flags of one of a sensor's samples, by our own tables. */
+/** Flags for one sensor sample, based on our own tables. */
 export function flagsOfSample(
   sample: Sample,
   patient: PatientDemographics,

@@ -8,14 +8,15 @@ import {
 } from '../../vitals/vital-sign-codes.ts';
 
 type Limits = readonly [low: number, high: number];
-/** Up to this age in years, exclusive. */
+/** `yearsMax` is the exclusive upper age of the row. */
 type Row = readonly [yearsMax: number, limits: Limits];
 
 const MONTH = 1 / 12;
 
 /**
- * What is usual for a child at rest, asleep or awake: Pediatric Advanced Life Support, American Heart Association 2020,
- * tables of normal heart rates, respiratory rates and blood pressures. From 18 years the adult range of the sign holds.
+ * Normal ranges for children at rest, asleep or awake. Source: Pediatric Advanced Life Support, American
+ * Heart Association 2020, tables of normal heart rates, respiratory rates and blood pressures. From 18 years
+ * the adult range applies.
  */
 const CHILDREN: ReadonlyMap<string, readonly Row[]> = new Map([
   [
@@ -66,9 +67,10 @@ const CHILDREN: ReadonlyMap<string, readonly Row[]> = new Map([
 ]);
 
 /**
- * What is usual for a sign at an age; undefined where a number alone says nothing, as the body mass index of a child
- * does without growth curves.
- * @param years undefined: nothing is known of a birth date, so an adult's range holds
+ * The normal range of a vital sign at a given age. Undefined where no fixed range applies, such as a child's
+ * body mass index, which needs growth curves.
+ *
+ * @param years undefined if the birth date is unknown; the adult range is then used
  */
 export function normalRangeForAge(sign: VitalSign, years?: number): Limits | undefined {
   if (years === undefined || years >= 18) return sign.usual;

@@ -3,10 +3,13 @@ import type { Measurement } from '../../measurement/interpret.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { DIASTOLIC, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 
-/** System of the tags that a gateway puts on what it seals: `segment`, `day`, and the flags of the readings. */
+/**
+ * The system of the tags that a gateway adds to its records: `segment`, `day`, and the readings' quality
+ * flags.
+ */
 export const READING_TAG = 'urn:phr-mesh:reading';
 
-/** What a gateway did not believe of a reading: `implausible`, `clock`. */
+/** The quality flags that a gateway set on a reading: `implausible` or `clock`. */
 export const gatewayQualityFlags = (resource: JsonObject): string[] =>
   objectsOf(at(resource, 'meta', 'tag'))
     .filter(({ system }) => system === READING_TAG)
@@ -17,10 +20,13 @@ export const gatewayQualityFlags = (resource: JsonObject): string[] =>
 const isWithinLimits = (value: number, { plausible: [low, high] }: VitalSign, margin = 1): boolean =>
   value >= low / margin && value <= high * margin;
 
-/** Without a known source, only what looks like a slip of the unit or the decimal point is doubted. */
+/**
+ * For values from an unknown source the limits are wider, so that only a likely error in the unit or decimal
+ * point is flagged.
+ */
 const UNKNOWN_SOURCE_MARGIN = 1.5;
 
-/** Whether a laboratory or a clinician stands behind an Observation. */
+/** Whether an Observation comes from a laboratory or a clinician. */
 const isFromProfessional = (observation: JsonObject): boolean =>
   categoryOf(observation) === 'laboratory' ||
   observation['encounter'] !== undefined ||
@@ -31,7 +37,10 @@ const isFromProfessional = (observation: JsonObject): boolean =>
     /\b(Practitioner|Organization|CareTeam)/.test(textOf(type ?? reference) ?? ''),
   );
 
-/** Whether a value of this Observation is believed. Limits made for sensors never overrule a laboratory or a clinician. */
+/**
+ * Whether a value of this Observation is plausible. Limits meant for sensors never overrule a laboratory or a
+ * clinician.
+ */
 export function isPlausible(value: number, sign: VitalSign | undefined, observation: JsonObject): boolean {
   if (sign === undefined || !Number.isFinite(value) || isWithinLimits(value, sign)) return true;
   if (observation['valueSampledData'] !== undefined) return false;
@@ -39,7 +48,7 @@ export function isPlausible(value: number, sign: VitalSign | undefined, observat
   return observation['device'] === undefined && isWithinLimits(value, sign, UNKNOWN_SOURCE_MARGIN);
 }
 
-/** The single values that lie beyond what a sensor reports, and those that are not believed. */
+/** The individual values that are outside a sensor's range, and those that are implausible. */
 export function doubtedMeasurements(
   measurements: readonly Measurement[],
   observation: JsonObject,
@@ -51,7 +60,8 @@ export function doubtedMeasurements(
   const beyond = signs.filter(({ value, sign }) => !isWithinLimits(value, sign));
   const extreme = beyond.map(({ one }) => one);
   if (gatewayQualityFlags(observation).includes('implausible')) {
-    // A gateway doubts a whole reading. Of a pressure in the right order, it means only the part that is beyond the limits.
+    // A gateway flags a whole reading. If systolic and diastolic are in the right order, only the component
+    // that is out of range is affected.
     const [upper, lower] = [SYSTOLIC, DIASTOLIC].map((sign) => signs.find((one) => one.sign === sign)?.value);
     const isPartly = extreme.length > 0 && (upper ?? 0) > (lower ?? Infinity);
     return { extreme, implausible: isPartly ? extreme : measurements };

@@ -7,7 +7,7 @@ import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 
-/** Whose value it is, as far as limits depend on it. */
+/** The facts about a patient on which reference ranges depend. */
 export interface PatientDemographics extends UrgentContext {
   readonly sex?: string | undefined;
 }
@@ -121,10 +121,13 @@ const SEXES: Readonly<Record<string, RegExp>> = {
   male: /^(m|248153007)$|\b(male|man|men|männlich|mann|männer|homme|hombre|masculin|masculino)s?\b/i,
 };
 
-/** What a record does not tell for certain: a range for it is not used. */
+/** Conditions that cannot be determined reliably from a record. Ranges for them are not used. */
 const STATES = /pregnan|trimester|luteal|follic|menopaus|dialys|schwanger|enceinte|embaraz/i;
 
-/** Whether a range is of people like her. What we do not understand of it (pregnant, on dialysis) may be of others. */
+/**
+ * Whether a range applies to the patient. A range with a condition that we cannot check (pregnant, on
+ * dialysis) may be meant for others.
+ */
 function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics): boolean {
   const [from, to] = [yearsOf(at(range, 'age', 'low')), yearsOf(at(range, 'age', 'high'))];
   // "Up to 17 years" ends with the eighteenth birthday.

@@ -20,14 +20,14 @@ const SEVERITY = ['mild', 'moderate', 'severe'];
 const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(firstConceptCode(reaction['severity']));
 const DEADLY = /anaphyla|shock|schock|choc|angio.?(o?)edem|quincke|stevens|lyell|epidermal necrolysis/i;
 
-/** The reactions, the worst first: who reads one alone must read that one. */
+/** The reactions, most severe first, in case the reader sees only the first. */
 export function allergyReactions(allergy: JsonObject, language: string): Phrase[] {
   return objectsOf(allergy['reaction'])
     .map((reaction) => {
       const severity = severityOf(reaction);
       const description = plainText(reaction['description']);
       const signs = conceptNames(reaction['manifestation'], language);
-      // Words that stand beside a code without a name come first.
+      // If the codes have no display names, prefer the free text beside them.
       const names = signs.every(isBareCode)
         ? joinPhrases([description, ...signs])
         : joinPhrases([...signs, ...notSaidIn(joinPhrases(signs), [description])]);
@@ -47,7 +47,7 @@ export function allergyReactions(allergy: JsonObject, language: string): Phrase[
     .filter((text) => !isEmptyPhrase(text));
 }
 
-/** How dangerous the next contact may be: for the order in a banner. */
+/** Ranks the risk of the next exposure, for ordering allergies in the banner. */
 export function allergyRiskRank(allergy: JsonObject): number {
   const criticality = firstConceptCode(allergy['criticality']).toLowerCase();
   const worst = Math.max(-1, ...objectsOf(allergy['reaction']).map(severityOf));
@@ -55,14 +55,17 @@ export function allergyRiskRank(allergy: JsonObject): number {
   return (criticality === 'high' ? 8 : criticality === 'low' ? 0 : 2) + (isDeadly ? 4 : 0) + worst + 1;
 }
 
-/** A part of HL7's extension `substanceExposureRisk`, which stands in place of the code. */
+/** A part of HL7's `substanceExposureRisk` extension, which replaces the code. */
 const exposurePart = (allergy: JsonObject, part: 'substance' | 'exposureRisk'): unknown =>
   objectsOf(allergy['extension'])
     .filter(({ url }) => textOf(url)?.endsWith('/allergyintolerance-substanceExposureRisk'))
     .flatMap(({ extension }) => objectsOf(extension))
     .find(({ url }) => url === part)?.['valueCodeableConcept'];
 
-/** To what: the code, and every substance of a reaction, which may be more specific (FHIR R4, reaction.substance). */
+/**
+ * The allergen: the code plus the substance of each reaction, which may be more specific (FHIR R4,
+ * reaction.substance).
+ */
 export function allergySubstance(allergy: JsonObject, language: string): Phrase {
   const name = conceptName(allergy['code'] ?? exposurePart(allergy, 'substance'), language);
   const substances = joinPhrases(

@@ -23,9 +23,9 @@ const STATES: Readonly<Record<string, DisplayMessageKey>> = {
   recurrence: 'recurrence',
   relapse: 'relapse',
 };
-/** A cancer in remission is not over: who treats her must know of it. */
+/** Remission does not count as ended, because clinicians must still know about the cancer. */
 const ENDED: ReadonlySet<string> = new Set(['inactive', 'resolved']);
-/** What stands before the condition, and the record's own word for it behind. */
+/** For each verification status: the label before the condition, and the status's own name shown after it. */
 const CERTAINTY: Readonly<Record<string, readonly [label: DisplayMessageKey, own: DisplayMessageKey]>> = {
   unconfirmed: ['suspected', 'unconfirmed'],
   provisional: ['suspected', 'provisional'],
@@ -33,7 +33,7 @@ const CERTAINTY: Readonly<Record<string, readonly [label: DisplayMessageKey, own
   refuted: ['ruled-out', 'refuted'],
 };
 
-/** How sure a German diagnosis is, by the letter beside its code: A excludes what the code names. */
+/** The certainty letters of German diagnoses. A means that the coded diagnosis was ruled out. */
 const LETTERS: Readonly<Record<string, string>> = { A: 'refuted', V: 'provisional', Z: 'after' };
 
 const letterOf = (condition: JsonObject): string => {
@@ -71,7 +71,7 @@ export const conditionRule: DisplayRule = (condition, context) => {
   const certainty = lookupOwn(CERTAINTY, verification);
   const clinical = course.code;
   const abatement = displayTimeAt(condition, ['abatement'], language);
-  // Many systems leave `active` standing; FHIR R4 (con-4) lets nothing that has abated be active.
+  // Many systems never update `active`, but in FHIR R4 (con-4) a condition that has abated cannot be active.
   const hasAbated =
     abatement !== null && (fhirDateEndMs(abatement.end ?? abatement.start ?? '') ?? 0) < context.nowMs;
   const hasEnded =
@@ -108,7 +108,7 @@ export const conditionRule: DisplayRule = (condition, context) => {
   };
 };
 
-/** The day of recording is not the day on which it began, and must not read like it. */
+/** Labels a date as the recording date, so that it is not mistaken for the onset. */
 export function asRecordedDate(time: DisplayTime | null): DisplayTime | null {
   return time?.start == null
     ? time

@@ -12,7 +12,9 @@ import { narrativeText } from '../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 
-/** What is refused and what is allowed: an exception inside a provision says the opposite of what stands around it. */
+/**
+ * Lists what is refused and what is permitted. A nested provision is an exception that reverses its parent.
+ */
 function decisionsOf(provision: JsonObject, consent: JsonObject, context: RecordContext): Phrase[] {
   const { language } = context;
   const named = (...members: string[]): Phrase =>
@@ -46,7 +48,7 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   return uniquePhrases([own, ...inner]);
 }
 
-/** What she wants done or not done, or whom she lets see what. */
+/** Displays a consent: the patient's treatment wishes, or who may see which data. */
 export const consentRule: DisplayRule = (consent, context) => {
   const { language } = context;
   const status = statusFields(consent);
@@ -64,7 +66,7 @@ export const consentRule: DisplayRule = (consent, context) => {
     standing: status.standing,
     labels: [...status.labels, keyedPhrase(isDirective ? 'directive' : 'consent')],
     statement: isEmptyPhrase(category) ? conceptName(consent['scope'], language) : category,
-    // Opting out turns a consent around.
+    // Opting out reverses the meaning of a consent.
     qualifiers: conceptCodes(consent['policyRule']).some((code) => code.startsWith('OPTOUT'))
       ? [keyedPhrase('opted-out')]
       : [],

@@ -10,12 +10,12 @@ import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
 import { choiceText } from '../datatypes/value.ts';
 
-/** A letter of a few pages; more is read as a file. */
+/** Enough for a letter of a few pages; anything longer is opened as a file. */
 const FILE_TEXT_LENGTH_MAX = 4_000;
 
 /**
- * The text of an attached text file, by the character set that its type names. Without one it is UTF-8, or what
- * Windows writes when it is not: `µg` must not become a sign that is read as g or mg.
+ * Decodes an attached text file with the character set of its media type. The default is UTF-8, falling back
+ * to the Windows encoding, because a garbled `µg` could be read as g or mg.
  */
 export function attachedText(contentType: unknown, data: unknown): string {
   const type = textOf(contentType) ?? '';
@@ -27,7 +27,7 @@ export function attachedText(contentType: unknown, data: unknown): string {
     const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
     return decoded(bytes, charset);
   } catch {
-    // Not base64, or a character set that nobody knows: the file itself is still there.
+    // Invalid base64 or an unknown character set. The file itself is still available.
     return '';
   }
 }
@@ -41,7 +41,7 @@ function decoded(bytes: Uint8Array, charset: string | undefined): string {
   }
 }
 
-/** Titles of all files, and the text of those that are text. */
+/** The titles of all attachments, and the content of the text files among them. */
 function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
   const files = attachments.filter(isObject);
   const titles = files
@@ -95,7 +95,10 @@ export const mediaRule: DisplayRule = (media, context) => ({
   time: displayTimeAt(media, ['created', 'issued'], context.language),
 });
 
-/** A title with its dates as people read them; that of the document stands behind every line anyway. */
+/**
+ * A title with its dates formatted for display. The document's own date is dropped, since every line already
+ * ends with it.
+ */
 function titleOf(title: string, date: unknown): Phrase {
   const end = ` as of ${textOf(date)?.slice(0, 10) ?? ''}`;
   return (title.endsWith(end) ? title.slice(0, -end.length) : title)
@@ -103,7 +106,7 @@ function titleOf(title: string, date: unknown): Phrase {
     .map((part, i) => (i % 2 === 0 ? part : { date: part }));
 }
 
-/** What the entries of a section say is read at them; only where they are missing does its text stand for them. */
+/** Whether a section is represented by its entries. Its narrative is shown only if they are missing. */
 const isSaidByEntries = (section: JsonObject, composition: JsonObject, context: RecordContext): boolean => {
   const entries = objectsOf(section['entry']);
   return entries.length > 0 && entries.every((entry) => context.resolve(entry, composition) !== undefined);
@@ -129,7 +132,7 @@ export const compositionRule: DisplayRule = (composition, context) => {
   };
 };
 
-/** A document in one resource, by the title and the day that it gives itself. */
+/** Displays a document Bundle by its own title and date. */
 export const bundleRule: DisplayRule = (bundle, context) => {
   const composition = objectsOf(bundle['entry'])
     .flatMap(({ resource }) => objectsOf(resource))
@@ -151,7 +154,7 @@ export const reportRule: DisplayRule = (report, context) => {
   const statement = conceptName(report['code'], language);
   const hasResults = results.some(({ name, value }) => !isEmptyPhrase(name) && !isEmptyPhrase(value));
   const isSilent = isEmptyPhrase(said) && isEmptyPhrase(forms) && !hasResults;
-  // `registered` is left standing beside the first finding.
+  // Some systems leave the status `registered` after adding the first finding.
   const isEarly = status.standing === 'planned' && !isSilent;
   return {
     kind: 'document',
@@ -164,7 +167,7 @@ export const reportRule: DisplayRule = (report, context) => {
   };
 };
 
-/** A question with its answers, and the questions below it. */
+/** Renders questions with their answers and nested questions. */
 function answersOf(items: unknown, language: string, depth = 0): Phrase[] {
   if (depth > 8) return [];
   return objectsOf(items).flatMap((item: JsonObject) => {

@@ -20,15 +20,17 @@ import { narrativeText } from '../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { DisplayKind } from '../types.ts';
 
-/** Where a type that needs no rule of its own has its name, what belongs to it, and its time: members, best first. */
+/**
+ * For a type without its own rule: the members that hold its name, details and time, in order of preference.
+ */
 interface Members {
   readonly kind: DisplayKind;
-  /** Before the statement, when the type is not clear from it. */
+  /** Shown before the statement when the statement does not make the type clear. */
   readonly label?: DisplayMessageKey;
   readonly names: string;
   readonly details?: string;
   readonly times?: string;
-  /** It goes on until it ends, as every plan does; a visit is only over. */
+  /** Whether the type is ongoing until it ends, like a plan, rather than a one-off event, like a visit. */
   readonly lasts?: boolean;
 }
 
@@ -233,7 +235,9 @@ const split = (members: string | undefined): string[] => members?.match(/\S+/g) 
 
 const LASTING: ReadonlySet<DisplayKind> = new Set(['alert', 'device', 'order', 'plan']);
 
-/** The rule for every type that has none of its own: name, what belongs to it, status, time; else its narrative. */
+/**
+ * The fallback rule for types without their own: shows name, details, status and time, or else the narrative.
+ */
 export const genericRule: DisplayRule = (resource, context) => {
   const { language } = context;
   const type = resourceTypeOf(resource);
@@ -262,7 +266,7 @@ export const genericRule: DisplayRule = (resource, context) => {
   return lasts ? endIfExpired(draft, context.nowMs) : draft;
 };
 
-/** "General Hospital" may be a person, a place or a plan: the type says which, where the statement does not. */
+/** Adds the type where the statement is ambiguous: "General Hospital" may be a person, a place or a plan. */
 function labelOf(resource: JsonObject, { kind, label }: Members, name: Phrase): Phrase {
   if (isEmptyPhrase(name)) return '';
   if (label !== undefined) return keyedPhrase(label);

@@ -87,7 +87,7 @@ const displaysOf = (concept: unknown): unknown[] =>
 
 interface Product {
   readonly name: Phrase;
-  /** Ingredients, strength and form, as far as the name does not say them. */
+  /** Ingredients, strength and form, unless the name already includes them. */
   readonly details: readonly Phrase[];
 }
 
@@ -134,7 +134,7 @@ const renderedDosage = ({ extension }: JsonObject): string =>
     .map(({ valueString, valueMarkdown }) => plainText(valueString ?? valueMarkdown))
     .join('; ');
 
-/** The end of a period that lies behind the reader: real systems leave such drugs `active` for years. */
+/** Whether a period has ended. Real systems leave expired drugs `active` for years. */
 const isOver = (end: string | null | undefined, nowMs: number): boolean =>
   (fhirDateEndMs(end ?? '') ?? Infinity) < nowMs;
 
@@ -151,14 +151,17 @@ const insideOf = (dosage: JsonObject): JsonObject[] =>
     objectsOf(at(one, 'modifierExtension')),
   );
 
-/** Three weeks with the drug and one without: who does not know of the cycle gives it without the pause. */
+/**
+ * Describes a cycle, such as three weeks on and one week off. A reader who misses it would give the drug
+ * without the break.
+ */
 function cycleText(modifiers: readonly JsonObject[]): Phrase {
   const cycle = modifiers.find(({ url }) => NICTIZ_CYCLICAL_SCHEDULE.test(textOf(url) ?? ''));
   const length = quantityText(cycle?.['valueDuration'] ?? cycle?.['valueQuantity']);
   return isEmptyPhrase(length) ? '' : keyedPhrase('cycle', { length });
 }
 
-/** What all four resources about drugs have in common. */
+/** The display fields shared by all four medication resource types. */
 function drugDraft(
   resource: JsonObject,
   context: RecordContext,
@@ -201,7 +204,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
   const bounds = objectsOf(request['dosageInstruction']).flatMap(
     (one) => textOf(at(one, 'timing', 'repeat', 'boundsPeriod', 'end')) ?? [],
   );
-  // All instructions must have ended; one without an end goes on.
+  // All instructions must have ended; one without an end date is ongoing.
   const isBounded = bounds.length > 0 && bounds.length === objectsOf(request['dosageInstruction']).length;
   const last = isBounded ? bounds.toSorted().at(-1) : undefined;
   const draft = drugDraft(request, context, request['dosageInstruction'], start);
@@ -250,12 +253,12 @@ export const medicationStatementRule: DisplayRule = (statement, context) => {
   };
 };
 
-/** Given once: that the period is over says nothing. */
+/** An administration is a one-off event, so a past period does not mark it as ended. */
 export const administrationRule: DisplayRule = (administration, context) => {
   const time = displayTimeAt(administration, ['effective'], context.language);
   const draft = drugDraft(administration, context, administration['dosage'], null);
   const isGiven = firstConceptCode(administration['status']) === 'completed';
-  // Wards write a dose that was left out as a dose of nothing.
+  // Wards record an omitted dose as a dose of zero.
   const isNothing = decimalOf(at(administration, 'dosage', 'dose', 'value')) === 0;
   const done = isNothing
     ? ({ standing: 'not-done', labels: [keyedPhrase('not-done')] } as const)
@@ -281,7 +284,7 @@ export const dispenseRule: DisplayRule = (dispense, context) => {
   };
 };
 
-/** What a drug is; that she takes it say others. */
+/** A Medication only describes a drug; other resources say whether the patient takes it. */
 export const medicationRule: DisplayRule = (medication, context) => {
   const { name, details } = productOf(medication, medication, context);
   const status = statusFields(medication);

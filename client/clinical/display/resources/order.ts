@@ -62,7 +62,7 @@ const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
     context,
   );
 
-/** Something that somebody wants done, or not done: never to be taken for a thing that was done. */
+/** Displays a request or a prohibition, so that it cannot be mistaken for something that was done. */
 export const orderRule: DisplayRule = (order, context) => {
   const { language } = context;
   const status = statusFields(order, true);
@@ -126,7 +126,7 @@ const NUTRITION_MEMBERS = {
     'baseFormulaType baseFormulaProductName additiveType additiveProductName caloricDensity routeofAdministration administration.quantity administration.rate[x] administrationInstruction',
 };
 
-/** A meal: what must not be in it, and how it must be so that she does not choke on it. */
+/** Displays a diet order, including excluded foods and the texture needed to prevent choking. */
 export const nutritionRule: DisplayRule = (order, context) => {
   const draft = orderRule(order, context);
   const { language } = context;
@@ -175,7 +175,7 @@ const LENS_MEMBERS = {
   DIA: 'diameter',
 };
 
-/** Spectacles and contact lenses as opticians write them, each eye by its name. */
+/** Displays spectacles and contact lenses in opticians' notation, labelled by eye. */
 export const lensRule: DisplayRule = (prescription, context) => {
   const lenses = objectsOf(prescription['lensSpecification']);
   const values = (lens: JsonObject): Phrase[] =>

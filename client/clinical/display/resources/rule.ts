@@ -14,7 +14,11 @@ export type DisplayDraft = Partial<Omit<ResourceDisplay, 'type' | 'isSafe' | 'ki
 };
 export type DisplayRule = (resource: JsonObject, context: RecordContext) => DisplayDraft;
 
-/** Standing and label by the status, which most types have. @param lasts it goes on until it ends, as a plan does */
+/**
+ * The standing and label derived from `status`, which most types have.
+ *
+ * @param lasts whether the type is ongoing until it ends, like a plan
+ */
 export function statusFields(
   resource: JsonObject,
   lasts = false,
@@ -23,7 +27,10 @@ export function statusFields(
   return { standing, labels: word === undefined ? [] : [keyedPhrase(word)] };
 }
 
-/** What has an end behind the reader is over: real systems leave flags, orders and devices `active` for years. */
+/**
+ * Marks a resource as ended if its end date has passed. Real systems leave flags, orders and devices `active`
+ * for years.
+ */
 export function endIfExpired(draft: DisplayDraft, nowMs: number): DisplayDraft {
   const endMs = fhirDateEndMs(draft.time?.end ?? '') ?? Infinity;
   return draft.standing === 'current' && endMs < nowMs
@@ -40,7 +47,7 @@ const statusReasonParts = ({ extension }: JsonObject): JsonObject[] =>
 export const statusChangeDate = (resource: JsonObject): string | undefined =>
   statusReasonParts(resource).flatMap(({ valueDateTime }) => textOf(valueDateTime) ?? [])[0];
 
-/** Why a thing was not done, or ended. */
+/** The reason why something was stopped or not done. */
 export const statusReasonPhrase = (resource: JsonObject, language: string): Phrase =>
   joinPhrases([
     ...conceptNames(resource['statusReason'], language),
@@ -51,7 +58,7 @@ export const statusReasonPhrase = (resource: JsonObject, language: string): Phra
     ...objectsOf(resource['statusReasonCodeableConcept']).flatMap((one) => conceptNames(one, language)),
   ]);
 
-/** Why a thing was ordered or done: `for hypertension`. */
+/** The reason for an order or a procedure, e.g. `for hypertension`. */
 export const reasonPhrases = (resource: JsonObject, language: string): Phrase[] =>
   conceptNames(resource['reasonCode'], language).map((reason) => keyedPhrase('because', { reason }));
 

@@ -35,7 +35,10 @@ import { choiceText, notesPhrase } from '../datatypes/value.ts';
 const typeOf = (reference: unknown): string =>
   /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+$/.exec(textOf(at(reference, 'reference')) ?? '')?.[1] ?? '';
 
-/** Who comes, the patient aside; when she or the doctor declined, a `booked` visit does not take place as it says. */
+/**
+ * Shows the participants other than the patient, and any who declined, since a `booked` visit then does not
+ * take place as planned.
+ */
 const appointmentRule: DisplayRule = (appointment, context) => {
   const people = objectsOf(appointment['participant']);
   const isHers = ({ actor }: JsonObject): boolean =>
@@ -57,7 +60,7 @@ const appointmentRule: DisplayRule = (appointment, context) => {
     : { ...draft, value };
 };
 
-/** What somebody wrote to somebody; one without a subject is called a message. */
+/** Displays a communication. One without a topic is labelled as a message. */
 const communicationRule: DisplayRule = (communication, context) => {
   const draft = genericRule(communication, context);
   const hasName = ['topic', 'category'].some(
@@ -66,7 +69,7 @@ const communicationRule: DisplayRule = (communication, context) => {
   return hasName ? draft : { ...draft, statement: keyedPhrase('message') };
 };
 
-/** Its activities with their state: one may be what must not be done. */
+/** Shows each activity with its status, since an activity may be a prohibition. */
 const carePlanRule: DisplayRule = (plan, context) => {
   const activities = objectsOf(plan['activity']).map((activity) => {
     const detail = objectsOf(activity['detail'])[0] ?? {};
@@ -89,7 +92,7 @@ const carePlanRule: DisplayRule = (plan, context) => {
   return { ...draft, value: joinPhrases([draft.value, ...activities], '; ') };
 };
 
-/** Harm that came, or that could have come: `actuality` turns one into the other. */
+/** `actuality` distinguishes harm that occurred from a near miss. */
 const adverseEventRule: DisplayRule = (event, context) => {
   const draft = genericRule(event, context);
   return firstConceptCode(event['actuality']) === 'potential'
@@ -97,7 +100,7 @@ const adverseEventRule: DisplayRule = (event, context) => {
     : draft;
 };
 
-/** Each outcome with how likely it is, and by when. */
+/** Shows each predicted outcome with its probability and time frame. */
 const riskRule: DisplayRule = (risk, context) => {
   const { language } = context;
   const parts = objectsOf(risk['prediction']).map((one) => ({
@@ -113,7 +116,7 @@ const riskRule: DisplayRule = (risk, context) => {
   return { ...draft, parts, value: value ?? '' };
 };
 
-/** Each vaccine with what the forecast says of it: `due`, or `contraindicated`, and from when. */
+/** Shows each vaccine with its forecast status, such as `due` or `contraindicated`, and the date. */
 const recommendationRule: DisplayRule = (forecast, context) => {
   const { language } = context;
   return {
@@ -142,7 +145,7 @@ const recommendationRule: DisplayRule = (forecast, context) => {
   };
 };
 
-/** A list of changes names also what is no longer in it. */
+/** A list of changes also names the entries that were removed. */
 const listRule: DisplayRule = (list, context) => {
   const entries = objectsOf(list['entry']);
   const removed = phrasesAt(

@@ -7,8 +7,8 @@ import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../phrase
 type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations' | 'procedures';
 
 /**
- * A resource that is no entry but a word about a whole section: that there is nothing, or that nobody knows.
- * `isWhole` is false for "no known food allergy", which says nothing about drugs.
+ * A statement about a whole section rather than an entry in it: either that there is nothing, or that there
+ * is no information. `isWhole` is false for "no known food allergy", which says nothing about drugs.
  */
 export interface AbsenceStatement {
   readonly kind: 'none' | 'no-information';
@@ -91,7 +91,7 @@ const WRITTEN: readonly (readonly [pattern: RegExp, code: string])[] = [
 /** A "none" that does not say of what. */
 const BARE_NONE = /^(none( known)?|nil( known)?|no known)$/i;
 
-/** That nobody asked about allergies. */
+/** Phrases that mean that allergies were not asked about. */
 const UNASKED =
   /^(not (on file|recorded|asked|assessed)|no allerg\w+ (information|on file|recorded)|unknown|unable to (assess|obtain)|nicht (erfragt|erhoben)|unbekannt|inconnu|(allergies? )?non (renseign|recherch)\S*|desconocid[oa]|onbekend)$/i;
 
@@ -99,7 +99,7 @@ const UNASKED =
 const ONE_DENIED =
   /^(not?|keine?|aucune|pas d.|sin|geen) ?(known )?([\p{L}-]+ ?)?(all?erg|intol)\p{L}*( (to|à la|au|aux|à|a|gegen|auf|voor) [\p{L}-]+)?$/iu;
 
-/** Longer texts say more than that there is nothing. */
+/** A longer text says more than "none". */
 const ABSENCE_LENGTH_MAX = 80;
 
 /** The absence that a text states, if that is all it says. `section` is where the text was found. */
@@ -148,7 +148,7 @@ const namesReaction = (allergy: JsonObject): boolean =>
 
 /** What a resource says about its whole section; undefined for an ordinary entry, and for one that says anything else. */
 export function absenceStatement(resource: JsonObject): AbsenceStatement | undefined {
-  // "No known allergies" that was refuted, or holds no more, says the opposite.
+  // "No known allergies" is not an absence if it was refuted or is no longer active.
   const states = conceptCodes([resource['verificationStatus'], resource['clinicalStatus']]);
   if (states.some((state) => /^(refuted|inactive|resolved)$/i.test(state))) return undefined;
   const type = resourceTypeOf(resource).replace(/^Medication.*/, 'Medication');

@@ -5,7 +5,7 @@ import type { ResourceDisplay } from '../types.ts';
 
 const NAMED =
   /\b(red (blood )?cell|erythrocyte|blood group|irregular|allo-?|atypical)\W*antibod|^antibod(y|ies) (screen|identif)|\brai\b|indirect (coombs|antiglobulin)|(irreguläre|erythrozytäre) (anti|allo)|antikörpersuchtest|agglutinines? irr[ée]guli[èe]re|anticorps (anti-?[ée]rythrocytaire|irr[ée]gulier)|irregulaire (erytrocyten)?anti|anticuerpos irregulares/i;
-/** Antibodies by the group that they attack: `Anti-K`, `anti-Fy(a)`. */
+/** Antibodies named by their target antigen, e.g. `Anti-K` or `anti-Fy(a)`. */
 const BY_GROUP =
   /^anti[- ](D|C|Cw|E|K|Kell|Fy\s?\(?[ab]\)?|Duffy|Jk\s?\(?[ab]\)?|Kidd|Le\s?\(?[ab]\)?|Lu\s?\(?[ab]\)?|M|N)(?![\w-])/i;
 /** The same as LOINC names them: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */
@@ -16,7 +16,7 @@ const NEGATIVE =
 export const namesRedCellAntibody = (name: string): boolean =>
   [NAMED, BY_GROUP, BY_LOINC_NAME].some((pattern) => pattern.test(name));
 
-/** Whether an observation is about antibodies against the red cells of others. */
+/** Whether an observation concerns red cell alloantibodies. */
 export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): boolean {
   const names = [code, valueCodeableConcept].map((concept) => conceptName(concept, 'en'));
   return (
@@ -26,15 +26,15 @@ export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): b
 }
 
 /**
- * Whether it found some. Once found they count for life, also when a later search finds none: their amount falls under
- * what a test can see, and the next wrong unit of blood brings them back.
+ * Whether antibodies were found. They matter for life, even if a later screen is negative: the titre can fall
+ * below the detection limit, and the next incompatible transfusion raises it again.
  */
 export const hasAntibody = ({ value, parts }: ResourceDisplay): boolean =>
   [value, ...parts.map((part) => part.value)].some(
     (found) => !isEmptyPhrase(found) && !NEGATIVE.test(leadOf(found)),
   );
 
-/** What a phrase begins with: written words, or the key of ours. */
+/** The start of a phrase: its text, or its message key. */
 const leadOf = (phrase: Phrase): string =>
   typeof phrase === 'string'
     ? phrase

@@ -18,7 +18,7 @@ export const MEDICATION_SECTIONS = [
 ] as const;
 export type MedicationSectionId = (typeof MEDICATION_SECTIONS)[number];
 
-/** In the order in which a doctor in a hurry needs them. `other` only counts what no visible section accounts for. */
+/** Ordered by clinical urgency. `other` only counts what no visible section accounts for. */
 export const KEY_INFORMATION_SECTIONS = [
   'directives',
   'allergies',
@@ -70,7 +70,7 @@ export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ),
   ...'resuscitation resuscitate intubate reanimation réanimation réanimer reanimieren reanimeren'.split(' '),
   ...'lata dnr dnacpr directive directives patientenverfügung wilsverklaring'.split(' '),
-  // A newer code status takes a directive back. `status` alone would be every answer on smoking.
+  // A newer code status revokes a directive. The keyword `status` alone would match every smoking status.
   ...'code cpr reanimatie reanimationsstatus'.split(' '),
   ...'group groupage abo blutgruppe bloedgroep sanguin sanguineo sanguíneo'.split(' '),
   ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
@@ -80,7 +80,7 @@ export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
 ];
 
-/** Copies of what is shared lie in `administrative`. */
+/** `administrative` is excluded because it holds the copies of sharing terms. */
 export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
   (category) => !['administrative', 'emergency'].includes(category),
 );

@@ -113,7 +113,7 @@ export const allergyIntoleranceSchema = z.strictObject({
   resourceType: z.literal('AllergyIntolerance'),
   ...resourceMembers,
   identifier: optionalList(identifierSchema),
-  /** ait-1: present unless entered in error, and we write no errors. */
+  /** ait-1: required unless the entry is entered-in-error, which we never write. */
   clinicalStatus: conceptSchema,
   verificationStatus: z.optional(conceptSchema),
   type: z.optional(z.enum(['allergy', 'intolerance'])),

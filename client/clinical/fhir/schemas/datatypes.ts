@@ -1,8 +1,9 @@
 import * as z from 'zod/mini';
 
 /**
- * Data types of FHIR R4 as we write them: strict objects, so that a misspelt member is refused where it is made.
- * Import never comes through here. Sections named are of http://hl7.org/fhir/R4/datatypes.html.
+ * Schemas for the FHIR R4 data types that we write. The objects are strict, so that a misspelt member is
+ * caught at the source. Imports do not use them. Section numbers refer to
+ * http://hl7.org/fhir/R4/datatypes.html.
  */
 export const FHIR_TEXT_LENGTH_MAX = 4_000;
 const LIST_MAX = 1_000;
@@ -31,7 +32,7 @@ export const codingSchema = z.strictObject({
   userSelected: z.optional(z.boolean()),
 });
 
-/** A concept says something: a coding or a text. */
+/** A concept needs a coding or a text. */
 export const conceptSchema = z
   .strictObject({ coding: optionalList(codingSchema), text: z.optional(textSchema) })
   .check(z.refine((concept) => concept.coding !== undefined || concept.text !== undefined));
@@ -87,7 +88,7 @@ export const rangeSchema = z.strictObject({
   high: z.optional(quantitySchema),
 });
 
-/** Samples between spaces: numbers, E (error), U (above the limit), L (below it). */
+/** Space-separated samples: numbers, E (error), U (above the limit) or L (below the limit). */
 export const SAMPLES_LENGTH_MAX = 8 * 1024 * 1024;
 export const sampledDataSchema = z.strictObject({
   origin: quantitySchema,
@@ -134,7 +135,7 @@ export const attachmentSchema = z.strictObject({
   data: z.optional(base64Schema),
   url: z.optional(z.string().check(z.maxLength(2_048))),
   size: z.optional(z.int().check(z.minimum(0), z.maximum(2_147_483_647))),
-  /** SHA-1, as FHIR R4 wants it; never used to prove anything here. */
+  /** SHA-1, as FHIR R4 requires. It is never used for security here. */
   hash: z.optional(base64Schema),
   title: z.optional(textSchema),
   creation: z.optional(dateTimeSchema),
@@ -146,7 +147,7 @@ export const annotationSchema = z.strictObject({
   text: textSchema,
 });
 
-/** What we write as narrative is made of escaped text alone; see `listNarrative`. */
+/** Our narratives contain only escaped text; see `listNarrative`. */
 export const narrativeSchema = z.strictObject({
   status: z.enum(['generated', 'extensions', 'additional', 'empty']),
   div: z

@@ -65,7 +65,7 @@ export const communicationSchema = z.strictObject({
   payload: listSchema(z.strictObject({ contentString: textSchema })),
 });
 
-/** Medicines, allergies and problems: an IPS never leaves open whether there are none (ips-comp-1). */
+/** Medications, allergies and problems: an IPS must say explicitly if there are none (ips-comp-1). */
 const MUST_SAY = new Set(['10160-0', '48765-2', '11450-4']);
 
 const section = z
@@ -102,7 +102,7 @@ export const compositionSchema = z.strictObject({
 
 const imported = z.looseObject({ resourceType: z.string().check(z.regex(/^[A-Z][A-Za-z]{1,63}$/)) });
 
-/** http://hl7.org/fhir/R4/bundle.html; entries may be of others, so only their type is looked at. */
+/** http://hl7.org/fhir/R4/bundle.html; entries may come from other systems, so only their type is checked. */
 export const bundleSchema = z
   .strictObject({
     resourceType: z.literal('Bundle'),

@@ -62,7 +62,7 @@ export const practitionerSchema = z.strictObject({
   communication: optionalList(conceptSchema),
 });
 
-/** http://hl7.org/fhir/R4/organization.html; org-1 wants an identifier or a name. */
+/** http://hl7.org/fhir/R4/organization.html; org-1 requires an identifier or a name. */
 export const organizationSchema = z
   .strictObject({
     resourceType: z.literal('Organization'),

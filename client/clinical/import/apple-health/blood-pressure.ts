@@ -3,7 +3,7 @@ import { observationItem } from '../observation-item.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { digest64, DigestSet } from '../digest-set.ts';
 
-/** One value of a pressure, as a Record of the export has it. */
+/** One component of a blood pressure, from a Record element of the export. */
 export interface PressureComponent {
   readonly isUpper: boolean;
   readonly source: string;
@@ -14,17 +14,17 @@ export interface PressureComponent {
   readonly line: number;
 }
 
-/** Single values that wait for the correlation that names them: those come at the end of an export. */
+/** Maximum number of values waiting for their Correlation. Correlations come at the end of an export. */
 const WAITING_MAX = 500_000;
-/** Apps that write the two values one after the other need no longer. */
+/** Maximum gap between the two values, for apps that write them one after the other. */
 const APART_MS_MAX = 5_000;
 
 const keyOf = ({ isUpper, source, start, end, value }: PressureComponent): string =>
   `${isUpper ? 'upper' : 'lower'}|${source}|${start}|${end}|${value}`;
 
 /**
- * Joins the two values of each blood pressure. Which belong together says the export's Correlation; values that none
- * names are joined when they stand alone within a few seconds, and are reported otherwise.
+ * Pairs the systolic and diastolic values of each blood pressure, using the export's Correlation elements.
+ * Uncorrelated values are paired if they are the only two within a few seconds, and are reported otherwise.
  */
 export class BloodPressurePairer {
   readonly #subject: string;
@@ -47,7 +47,7 @@ export class BloodPressurePairer {
     this.#open = undefined;
     if (!upper || !lower) return;
     for (const half of [upper, lower]) {
-      // Every value of a correlation stands in the file a second time, before it or behind it.
+      // Each value of a correlation also appears on its own, earlier or later in the file.
       if (!this.#waiting.delete(keyOf(half))) this.#joined.add(...digest64(keyOf(half)));
     }
     yield this.#pressure(upper, lower);
@@ -60,7 +60,7 @@ export class BloodPressurePairer {
     else this.#waiting.set(keyOf(half), half);
   }
 
-  /** Values that no correlation named. */
+  /** Handles the values that were in no correlation. */
   *finish(): Generator<ParsedItem> {
     const left = [...this.#waiting.values()].map((half) => ({ half, timeMs: Date.parse(half.start) }));
     this.#waiting.clear();

@@ -7,16 +7,18 @@ import type { ByteCounter } from '../streams/byte-reader.ts';
 import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { parseNumberCell } from '../table/parse-value.ts';
 
-/** Half a minute at 512 a second takes 150 KB; ten times as much is no electrocardiogram of a watch. */
+/** A 30-second recording at 512 Hz takes 150 KB, so a file over ten times that size is not a watch ECG. */
 const LENGTH_MAX = 2 * 1024 * 1024;
-/** Lines above the samples; the words before their comma are in the language of the phone, the order is not. */
+/** Maximum number of header lines. Their labels are in the phone's language, but their order is fixed. */
 const HEADER_LINES_MAX = 16;
 const RATE = /,"?\s*(\d+(?:[.,]\d+)?)\s*h(?:ert)?z/i;
 
-/** `Sample Rate,512 hertz` among the first lines, which no table has. */
+/** Recognises an ECG by a header line such as `Sample Rate,512 hertz`, which ordinary tables lack. */
 export const isAppleEcg = (head: string): boolean => RATE.test(head.split('\n', HEADER_LINES_MAX).join('\n'));
 
-/** An electrocardiogram as a watch writes it: who, when and how fast, then a sample a line in microvolts. */
+/**
+ * Parses a watch ECG: a header with the person, time and sample rate, then one sample per line in microvolts.
+ */
 export async function* parseAppleEcg(
   source: ByteSource,
   subject: string,
@@ -40,7 +42,7 @@ export async function* parseAppleEcg(
   const hertz =
     parseNumberCell(RATE.exec(lines.slice(0, HEADER_LINES_MAX).join('\n'))?.[1] ?? '', false) ?? 0;
   if (effective === undefined) return yield { kind: 'reject', line: 1, code: 'bad-time' };
-  // In a list of samples with their number, the sample is the last.
+  // If the samples are numbered, the value is in the last column.
   const microvolts = lines.flatMap((line) => {
     const sample = /^(?:\d+[;\t,]\s*)?(-?\d+(?:[.,]\d+)?)$/.exec(line)?.[1];
     return sample === undefined ? [] : Number(sample.replace(',', '.'));

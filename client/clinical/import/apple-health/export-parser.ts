@@ -30,9 +30,11 @@ import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 import { lookupOwn } from '../../resource.ts';
 
-/** More text than any element of an export has between two tags: beyond it the file is no export. */
+/** Maximum text between two tags. A file with more is not an Apple Health export. */
 const ELEMENT_LENGTH_MAX = 4 * 1024 * 1024;
-/** What is parsed at a time: few enough records that they die young, before a collection keeps them. */
+/**
+ * Characters parsed at a time: few enough that the records are freed by young-generation garbage collection.
+ */
 const SLICE_LENGTH = 16 * 1024;
 
 const QUANTITY = 'HKQuantityTypeIdentifier';
@@ -52,12 +54,12 @@ const SIGNS: Readonly<Record<string, VitalSign>> = {
 };
 
 const TIME = /^(\d{4}-\d{2}-\d{2}) (\d{2}:\d{2}:\d{2}) ([+-]\d{2})(\d{2})$/;
-/** `2026-11-22 08:00:00 +0100` with a T and a colon; undefined when it is no time. */
+/** Converts `2026-11-22 08:00:00 +0100` to ISO 8601; undefined if it is not a time. */
 function timeOf(text = ''): string | undefined {
   const match = TIME.exec(text);
   const iso = match && `${match[1]}T${match[2]}${match[3]}:${match[4]}`;
   if (iso && !Number.isNaN(Date.parse(iso))) return iso;
-  // Phones with a clock of twelve hours have written it their way.
+  // Phones with a 12-hour clock use their own format.
   const written = parseTimeCell(text);
   const said = written && toFhirDateTime(written, {}, Date.now());
   return said && 'iso' in said && said.iso.includes('T') ? said.iso : undefined;
@@ -72,10 +74,10 @@ interface RecordTag {
   readonly value: number;
 }
 
-/** Elements beside Record that hold what the phone knows and we do not read. */
+/** Elements other than Record that hold health data which we do not import. */
 const OTHER_ELEMENTS = new Set(['Workout', 'ActivitySummary', 'Audiogram', 'VisionPrescription']);
 
-/** Reads tags into findings; what was found waits in `found` until it is taken. */
+/** Turns XML tags into items, which collect in `items` until the caller takes them. */
 class ExportReader {
   items: ParsedItem[] = [];
   isRooted = false;
@@ -106,7 +108,7 @@ class ExportReader {
     this.items.push(...this.#pressures.closeCorrelation());
   }
 
-  /** The steps, what nothing came for, and what is told once. */
+  /** Yields the step counts, the unpaired values and the collected warnings. */
   *finish(): Generator<ParsedItem> {
     for (const { isCounted, line, ...steps } of this.#steps.take())
       if (isCounted)
@@ -120,7 +122,7 @@ class ExportReader {
     const type = attributes['type'] ?? '';
     const sign = lookupOwn(SIGNS, type);
     const isPressure = type === SYSTOLIC || type === DIASTOLIC;
-    // What stands in a correlation stands at the top level as well (the export's own DTD says so).
+    // Records inside a correlation also appear at the top level, according to the export's DTD.
     if (this.#inCorrelation > 0 && !isPressure) return;
     const column = type.replace(/^HK\w+?TypeIdentifier/, '');
     if (!sign && !isPressure) return this.#warnings.add('measure-unknown', line, { column });
@@ -153,7 +155,7 @@ class ExportReader {
           const { effectiveDateTime: _, ...steps } = measure(sign, { value, unit }, context);
           return { ...steps, effectivePeriod: { start, end } };
         }
-        // Saturation is a share of one under the unit %, and the body mass index has no unit but "count".
+        // Oxygen saturation is a fraction despite its unit %, and the body mass index has the unit "count".
         if (sign === OXYGEN_SATURATION && value <= 1) return measure(sign, { value, unit: '1' }, context);
         if (sign === BODY_MASS_INDEX && unit === 'count') return measure(sign, { value }, context);
         return measure(sign, { value, unit }, context);
@@ -163,13 +165,15 @@ class ExportReader {
   }
 }
 
-/** A reference that the end of a slice may have cut. */
+/** An entity reference that may have been cut off at the end of a slice. */
 const CUT_REFERENCE = /&[^;\s]{0,10}$/;
 
-/** Old exports have names of metadata as attributes, spaces and all; the record's own attributes stand beside them. */
+/**
+ * Old exports use metadata names, including spaces, as attribute names alongside the record's own attributes.
+ */
 const STRANGE_ATTRIBUTE = /attribute|whitespace between/;
 
-/** @throws RecordsError behind what came before the break */
+/** @throws RecordsError after yielding everything before the error */
 export async function* parseAppleHealthExport(
   source: ByteSource,
   subject: string,
@@ -220,18 +224,21 @@ export async function* parseAppleHealthExport(
     });
   yield* reader.items;
   yield* reader.finish();
-  // Last, so that nothing is lost that stands before the break.
+  // Throw last, so that the items before the error are not lost.
   if (failure) throw failure;
 }
 
 /**
- * Apple Health's `export.xml` as Observations: heart and respiratory rate, saturation, temperature, weight, height,
- * body mass index, glucose, steps and blood pressure, each in the unit of our table. Other measures are reported as
- * `measure-unknown`, once each. Memory does not grow with the file but for 14 bytes a reading, which find duplicates,
- * for pressures until the correlation that joins them, and for steps, which come last because sources compete for them.
+ * Imports Apple Health's `export.xml` as Observations: heart rate, respiratory rate, oxygen saturation,
+ * temperature, weight, height, body mass index, glucose, steps and blood pressure, each in our standard unit.
+ * Other measures are reported once each as `measure-unknown`.
  *
- * @param subject FHIR reference of the patient whose phone it is
- * @throws RecordsError `format-unknown` for other XML, `breaks-off` where the file ends to be XML; what came before it stands.
+ * Memory use is constant, except for 14 bytes per reading to detect duplicates, blood pressure values that
+ * wait for their correlation, and steps, which are emitted last because their sources overlap.
+ *
+ * @param subject FHIR reference of the patient who owns the phone
+ * @throws RecordsError `format-unknown` for other XML, or `breaks-off` where the XML is malformed or
+ * truncated. Items yielded before the error remain valid.
  */
 export function importAppleHealth(
   source: ByteSource,

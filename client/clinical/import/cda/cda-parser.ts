@@ -8,7 +8,7 @@ import type { ByteSource, ParsedItem } from '../import-item.ts';
 import { digest64, digestHex } from '../digest-set.ts';
 import type { ByteCounter } from '../streams/byte-reader.ts';
 
-/** Half of what a record may be: base64 adds a third. */
+/** Half the maximum record size, leaving room for base64 overhead. */
 export const DOCUMENT_BYTES_MAX = Math.floor(RESOURCE_BYTES_MAX / 2);
 
 const base64Of = (text: string): { data: string; size: number } => {
@@ -19,8 +19,8 @@ const base64Of = (text: string): { data: string; size: number } => {
 };
 
 /**
- * When a document was made, as precise as it says: an instant where it names a zone, else the day, month or year, which
- * FHIR takes as a period alone.
+ * The document's creation time at its original precision: an instant if it has a time zone, or else a day,
+ * month or year, which FHIR accepts only as a period.
  */
 function documentTime(value: string): Pick<Authored<'DocumentReference'>, 'date' | 'context'> {
   const day = parseHl7Date(value.replace(/[+-]\d{4}$/, ''));
@@ -33,8 +33,9 @@ function documentTime(value: string): Pick<Authored<'DocumentReference'>, 'date'
 }
 
 /**
- * Whose a document is, by its own word, inside the record: a mother keeps the letters of her child, and they must not
- * read as hers. One that names nobody, or several, is of whoever imports it.
+ * The patient that a document names, as a contained resource. A mother may keep her child's letters, and they
+ * must not appear to be about her. A document that names nobody, or several people, is attributed to the
+ * importer.
  */
 function documentPatient(
   people: readonly string[],
@@ -50,8 +51,8 @@ function documentPatient(
 }
 
 /**
- * A clinical document (HL7 CDA, C-CDA) as a document that people can read, with the original beside it. Its entries do not
- * become records of their own: what it says of allergies or drugs stands in its text.
+ * Imports a clinical document (HL7 CDA, C-CDA) as readable text plus the original. Its entries do not become
+ * separate records, so its allergies and drugs appear only in the text.
  */
 export async function* parseCda(
   source: ByteSource,
@@ -68,7 +69,7 @@ export async function* parseCda(
   const id = digestHex(digest64(document));
   const title = narrative.title.slice(0, 120) || 'Clinical document';
   const readable = [title, narrative.people.join('\n'), '', narrative.text].join('\n').trim();
-  // It is kept in UTF-8, whatever it came in.
+  // The original is stored as UTF-8, whatever its source encoding.
   const original = base64Of(
     document.replace(/^(\s*<\?xml[^>]*\bencoding\s*=\s*["'])(?!utf-8["'])[^"']+/i, '$1UTF-8'),
   );
@@ -78,7 +79,8 @@ export async function* parseCda(
     contentType: 'application/xml',
     data: original.data,
   };
-  // The text stands in the record itself: a Binary has no month, and would be looked for in that of the document.
+  // The text is stored inline, because a Binary has no month and would be searched for in the document's
+  // month.
   const reference: Authored<'DocumentReference'> = {
     resourceType: 'DocumentReference',
     id: `d-${id}`,

@@ -1,33 +1,33 @@
-/** Elements that begin a line of their own. */
+/** Elements that start a new line. */
 const LINES = new Set(['paragraph', 'br', 'item', 'caption', 'list', 'table']);
-/** What stands around the content of an element, so that `10` and a raised `3` are not read as 103. */
+/** Text inserted around an element's content, so that `10` with a superscript `3` is not read as 103. */
 const MARKS = new Map([
   ['sup', ['^', '']],
   ['footnote', [' [', ']']],
   ['renderMultiMedia', [' (picture, see the original) ', '']],
 ]);
-/** In a table: nothing written, the same as above, and a cell that goes on. */
+/** Table placeholders: an empty cell, a cell spanned from above, and a cell spanned from the left. */
 const [EMPTY, ABOVE, ON] = ['–', '″', '…'];
 const PLACEHOLDER_CELLS = new Set([EMPTY, ABOVE, ON]);
 const SPAN_MAX = 20;
 
 interface Table {
   cells: string[];
-  /** For how many rows more each column belongs to a cell above. */
+  /** For each column, the number of further rows spanned by a cell above. */
   readonly below: number[];
 }
 
 /**
- * The readable text of a CDA section (its "narrative block") as lines. A row of a table stays one line with a cell for
- * each column, whatever its cells span or hold: a dose must not come to stand beside another drug, or under another
+ * Renders the narrative block of a CDA section as lines. Each table row is one line with one cell per column,
+ * regardless of spans and cell content, so that a dose never appears beside another drug or under another
  * heading.
  */
 export class NarrativeLines {
-  /** What is written to: the text, and each cell that is open. */
+  /** The output buffers: the main text, and one for each open cell. */
   readonly #sinks = [''];
   readonly #tables: Table[] = [];
   readonly #spans: { readonly columns: number; readonly rows: number }[] = [];
-  /** Deleted in an earlier version of the document, but still there. */
+  /** Nesting depth within content that is marked as deleted in a revision. */
   #deleted = 0;
   #closed = '';
 
@@ -37,7 +37,7 @@ export class NarrativeLines {
       return;
     }
     const table = this.#tables.at(-1);
-    // Many systems write one content behind the other, and leave the distance to a style sheet.
+    // Many systems write adjacent content elements and leave the spacing to a style sheet.
     if (name === 'content' && this.#closed === 'content') this.#write(' ');
     this.#closed = '';
     if (LINES.has(name)) this.#write('\n');
@@ -73,7 +73,7 @@ export class NarrativeLines {
     } else if (name === 'tr' && table) {
       this.#fill(table);
       const isSaid = table.cells.some((cell) => !PLACEHOLDER_CELLS.has(cell));
-      // A table inside a cell has no columns beside those of the outer one.
+      // A nested table is flattened, so that it adds no columns to the outer table.
       const isInner = this.#sinks.length > 1;
       if (isSaid) this.#write(`\n${isInner ? table.cells.join('; ') : `| ${table.cells.join(' | ')} |`}`);
     } else if ((name === 'td' || name === 'th') && table) {
@@ -84,7 +84,7 @@ export class NarrativeLines {
     }
   }
 
-  /** A line of its own, outside every table. */
+  /** Writes a separate line outside any table. */
   line(text: string): void {
     this.#write(`\n${text}`);
   }
@@ -105,7 +105,7 @@ export class NarrativeLines {
     this.#sinks.push(`${this.#sinks.pop() ?? ''}${text}`);
   }
 
-  /** Cells that reach down into this row. */
+  /** Fills in the cells that span down into this row. */
   #fill({ cells, below }: Table): void {
     for (let left = below[cells.length] ?? 0; left > 0; left = below[cells.length] ?? 0) {
       below[cells.length] = left - 1;

@@ -16,28 +16,28 @@ export interface CdaSection {
   readonly substances: readonly string[];
 }
 
-/** What people read of a CDA document. */
+/** The human-readable part of a CDA document. */
 export interface CdaNarrative {
   readonly title: string;
-  /** When it was made, as the document writes it: `20260313081000+0100`. */
+  /** The creation time as written, e.g. `20260313081000+0100`. */
   readonly made: string;
-  /** Whose it is: names with the date of birth. */
+  /** The document's patients: names with dates of birth. */
   readonly people: readonly string[];
   readonly text: string;
   readonly sections: readonly CdaSection[];
-  /** Of a document that is a file in an envelope: a PDF, a picture. Base64. */
+  /** The embedded file in base64, if the document only wraps a PDF or an image. */
   readonly file?: { readonly contentType: string; readonly data: string };
 }
 
-/** Real documents have some 40. */
+/** Real documents nest about 40 levels deep. */
 const DEPTH_MAX = 256;
-/** Real documents have some 30 sections. Each is kept with the text of those inside it. */
+/** Real documents have about 30 sections. Each is stored with the text of its subsections. */
 const SECTIONS_MAX = 500;
 const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
-/** A section, while it is read. */
+/** A section that is being parsed. */
 interface Section {
   entries: number;
   /** For each entry, whether its first observation or drug is negated. */
@@ -61,7 +61,7 @@ class NarrativeReader {
   #made = '';
   #person = '';
   #file = { contentType: '', data: '' };
-  /** The text of a section, or an entry, that is open: its depth. */
+  /** The open section text or entry, and its depth. */
   #block: { readonly is: 'text' | 'entry'; readonly depth: number } | undefined;
 
   open(name: string, said: (attribute: string) => string): void {
@@ -186,7 +186,7 @@ class NarrativeReader {
       });
   }
 
-  /** "Medicines" with nothing below would be read as none. */
+  /** A heading such as "Medicines" with nothing below it would be read as "none". */
   #finish(section: Section | undefined): void {
     if (section === undefined || section.hasText || section.entries === 0) return;
     section.hasText = true;
@@ -202,7 +202,7 @@ class NarrativeReader {
   }
 }
 
-/** The date in a time of HL7, as precise as it is written: `2026`, `2026-03`, `2026-03-13`. */
+/** The date of an HL7 timestamp at its original precision: `2026`, `2026-03` or `2026-03-13`. */
 export function parseHl7Date(value: string): string | undefined {
   const [, year, month, day] =
     /^(\d{4})(?:(0[1-9]|1[0-2])(?:(0[1-9]|[12]\d|3[01])(?:\d.*)?)?)?$/.exec(value) ?? [];
@@ -212,8 +212,9 @@ export function parseHl7Date(value: string): string | undefined {
 }
 
 /**
- * The part of a CDA document that people read. Entries repeat for machines what the text of their section says; their
- * own texts stay out of it, since a range behind the wrong result would be read as that result's.
+ * Extracts the human-readable part of a CDA document. Entries only repeat their section's text for machines,
+ * so their own texts are left out: a reference range could otherwise appear after the wrong result.
+ *
  * @throws RecordsError `breaks-off`, `too-large`
  */
 export function extractCdaNarrative(document: string): CdaNarrative {

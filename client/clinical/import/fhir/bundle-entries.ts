@@ -7,7 +7,7 @@ const isDeletion = (entry: JsonObject): boolean =>
   textOf(at(entry, 'request', 'method')) === 'DELETE' ||
   /^(?:204|410)\b/.test(textOf(at(entry, 'response', 'status')) ?? '');
 
-/** The record of which an entry of a history is a version: its own id, or the place where it was. */
+/** The type and id of the resource that a history entry is a version of, from the resource or its URL. */
 export function bundleEntryKey(entry: JsonObject): string | undefined {
   const [type, id] = [textOf(at(entry, 'resource', 'resourceType')), textOf(at(entry, 'resource', 'id'))];
   if (type !== undefined && id !== undefined) return `${type}/${id}`;
@@ -15,7 +15,7 @@ export function bundleEntryKey(entry: JsonObject): string | undefined {
   return /[A-Z][A-Za-z]+\/[A-Za-z0-9.-]{1,64}(?=$|\/_history)/.exec(url)?.[0];
 }
 
-/** The same with its server, since a history may be put together from several. */
+/** The entry's key including its server, since a history may combine several servers. */
 function identityOf(entry: JsonObject, defaultServer: string | undefined): string | undefined {
   const key = bundleEntryKey(entry);
   return key && `${readEntryOrigin(entry).origin.server ?? defaultServer} ${key}`;
@@ -28,7 +28,7 @@ const updatedOf = (entry: JsonObject): number =>
       '',
   );
 
-/** From the resource, the place of this version, or the answer `W/"2"`. */
+/** The version, from the resource, its versioned URL or an ETag such as `W/"2"`. */
 const versionOf = (entry: JsonObject): number =>
   Number(
     textOf(at(entry, 'resource', 'meta', 'versionId')) ??
@@ -37,7 +37,10 @@ const versionOf = (entry: JsonObject): number =>
       Number.NaN,
   );
 
-/** Whether an entry is newer than one before it in the list. Where neither time nor version tells, a deletion counts. */
+/**
+ * Whether an entry is newer than an earlier one in the list. If neither time nor version decides, a deletion
+ * wins.
+ */
 function isNewer(entry: JsonObject, before: JsonObject): boolean {
   for (const age of [versionOf, updatedOf]) {
     const difference = age(entry) - age(before);
@@ -46,7 +49,10 @@ function isNewer(entry: JsonObject, before: JsonObject): boolean {
   return isDeletion(entry) && Number.isNaN(updatedOf(entry) - updatedOf(before));
 }
 
-/** Of each record the newest entry; those of a history come newest first (http://hl7.org/fhir/R4/http.html#history). */
+/**
+ * The newest entry for each resource. A history lists the newest first
+ * (http://hl7.org/fhir/R4/http.html#history).
+ */
 function newestOf(entries: readonly JsonObject[], server: string | undefined): Map<string, JsonObject> {
   const newest = new Map<string, JsonObject>();
   for (const entry of entries) {
@@ -59,13 +65,13 @@ function newestOf(entries: readonly JsonObject[], server: string | undefined): M
 }
 
 /**
- * Why an entry of a Bundle is no record of the patient, by the meaning that the type of the Bundle gives it; undefined
- * for one that is. http://hl7.org/fhir/R4/bundle.html
+ * For each entry of a Bundle, why it is not a patient record given the Bundle's type, or undefined if it is
+ * one. See http://hl7.org/fhir/R4/bundle.html.
  */
 export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefined)[] {
   const list = Array.isArray(bundle['entry']) ? bundle['entry'] : [];
   const entries = list.filter(isObject);
-  // A transaction deletes too.
+  // A transaction can also contain deletions.
   const hasVersions =
     bundle['type'] === 'history' ||
     entries.some((entry) => textOf(at(entry, 'request', 'method')) === 'DELETE');
@@ -86,6 +92,6 @@ export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefin
   });
 }
 
-/** Whether a server has more of the same list. */
+/** Whether the server has another page of this list. */
 export const hasNextPage = (bundle: JsonObject): boolean =>
   objectsOf(bundle['link']).some(({ relation }) => relation === 'next');

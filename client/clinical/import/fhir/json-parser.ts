@@ -34,9 +34,12 @@ const REASONS: Readonly<Record<string, RejectCode>> = {
   'too-large': 'too-large',
   ambiguous: 'ambiguous',
 };
-/** Bundles within bundles that are followed: a batch of searches has two. */
+/** Maximum nesting of Bundles. A batch of searches has two levels. */
 const DEPTH_MAX = 8;
-/** How every type of FHIR is written: what differs in case alone is none, and must not become a record that no list shows. */
+/**
+ * The form of a FHIR type name. A name with the wrong case is rejected, because no list would show the
+ * record.
+ */
 const TYPE = /^(?!BUNDLE$)[A-Z][A-Za-z]*$/;
 const OPEN_OBJECT = 0x7b;
 const OPEN_ARRAY = 0x5b;
@@ -48,7 +51,7 @@ const tooLarge = (line: number, limit: ImportLimit): ParsedItem => ({
   about: { limit },
 });
 
-/** Line of a position in a text that is gone through once. */
+/** Returns the line number of a position. Positions must be requested in increasing order. */
 type LineAt = (position: number) => number;
 
 function lineCounter(bytes: Uint8Array): LineAt {
@@ -59,7 +62,7 @@ function lineCounter(bytes: Uint8Array): LineAt {
   };
 }
 
-/** One resource, or what a Bundle in its place holds. */
+/** Parses one resource, or the entries if it is a Bundle. */
 function* parseResourceSpan(
   line: number,
   bytes: Uint8Array,
@@ -109,16 +112,16 @@ const parseResourceAt = (
 ): Generator<ParsedItem> =>
   parseResourceSpan(lineAt(start), bytes.slice(start, end), (at) => lineAt(start + at), depth);
 
-/** What is known of a JSON text once it was parsed; the parsed text itself is large, and is not kept. */
+/** A summary of a parsed JSON text. The parsed value itself is large and is not kept. */
 interface JsonOutline {
-  /** `list` for a list, empty for what is no FHIR. */
+  /** `list` for an array; empty if the text is not FHIR. */
   readonly type: string;
-  /** Of a Bundle: why each entry is no record. */
+  /** For a Bundle: the reason, if any, why each entry is not a record. */
   readonly standings: readonly (RejectCode | undefined)[];
   readonly hasNextPage: boolean;
 }
 
-/** Undefined for what is no JSON. @throws RecordsError `not-a-bundle` */
+/** Undefined if the text is not JSON. @throws RecordsError `not-a-bundle` */
 function outlineJson(bytes: Uint8Array): JsonOutline | undefined {
   const value = tryParseJson(bytes);
   if (value === undefined) return undefined;
@@ -202,7 +205,7 @@ function deletionIn(bytes: Uint8Array, { start, end }: JsonSpan): { withdraws?: 
   return withdraws === undefined ? {} : { withdraws };
 }
 
-/** A resource a line. */
+/** Parses one resource per line. */
 export async function* parseFhirNdjson(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
   for await (const { line, bytes } of readByteLines(source, counter, RESOURCE_BYTES_MAX)) {
     if (bytes === null) yield tooLarge(line, { kind: 'bytes', max: RESOURCE_BYTES_MAX });
@@ -219,7 +222,10 @@ function* parseNdjsonLine(line: number, bytes: Uint8Array): Generator<ParsedItem
   yield* items.length > 0 ? items : [{ kind: 'reject', line, code: 'not-a-resource' } as const];
 }
 
-/** FHIR Bulk Data: a resource a line, of any type, each kept byte for byte; of a Bundle what is in it. */
+/**
+ * Imports FHIR Bulk Data: one resource of any type per line, each kept byte for byte. A Bundle yields its
+ * entries.
+ */
 export function importNdjson(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
   const counter: ByteCounter = { bytesRead: 0 };
   return deduplicate('ndjson', parseFhirNdjson(source, counter), counter, options);
@@ -233,7 +239,7 @@ function* parseResourceList(bytes: Uint8Array, lineAt: LineAt): Generator<Parsed
 
 const isJson = (bytes: Uint8Array): boolean => tryParseJson(withoutBom(bytes)) !== undefined;
 
-/** A bundle that we exported, an entry at a time, so that a record of any length comes back. */
+/** Parses one of our own exports an entry at a time, so that a record of any size can be restored. */
 async function* parseExportedBundle(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
   let inlineBytes = 0;
   for await (const { line, bytes } of exportedEntries(source, counter)) {
@@ -265,8 +271,9 @@ export async function* parseFhirJson(source: ByteSource, counter: ByteCounter): 
 }
 
 /**
- * Text that is no JSON as a whole: a resource a line under another name, or a file that breaks off, of which every entry
- * before the break is taken.
+ * Handles text that is not valid JSON as a whole: NDJSON with a different file extension, or a truncated
+ * file, whose complete entries are imported.
+ *
  * @throws RecordsError `breaks-off`, `not-json`
  */
 function* parseMalformedJson(bytes: Uint8Array, lineAt: LineAt): Generator<ParsedItem> {
@@ -284,7 +291,7 @@ function* parseMalformedJson(bytes: Uint8Array, lineAt: LineAt): Generator<Parse
     jsonValueSpan(bytes, 0);
   } catch (error) {
     if (error instanceof RecordsError && error.code === 'too-large') throw error;
-    // It ends too soon.
+    // The text is truncated.
     const start = bytes[0] === OPEN_ARRAY ? 0 : startOfEntries(bytes);
     if (start !== undefined) yield* parseTruncatedBundle(bytes, start, lineAt);
     throw new RecordsError('breaks-off', { line: lineAt(bytes.length) });
@@ -318,10 +325,12 @@ function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt)
 }
 
 /**
- * FHIR as one JSON text: the resources of a Bundle, each by the meaning that the type of the Bundle gives it, a list of
- * resources, or a single one. Each is kept byte for byte. A bad entry is reported and left out. The text lies in memory
- * whole, at most `BUNDLE_BYTES_MAX`, unless it is one of our own exports.
- * @throws RecordsError `not-json`, `not-a-bundle`, `ambiguous`, `too-large`; `breaks-off` behind what came before the break
+ * Imports a FHIR JSON text: a Bundle, whose entries are interpreted according to its type, an array of
+ * resources, or a single resource. Each resource is kept byte for byte. A bad entry is reported and skipped.
+ * The whole text is held in memory, up to `BUNDLE_BYTES_MAX`, unless it is one of our own exports.
+ *
+ * @throws RecordsError `not-json`, `not-a-bundle`, `ambiguous`, `too-large`; `breaks-off` after yielding the
+ * entries before the break
  */
 export function importBundle(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
   const counter: ByteCounter = { bytesRead: 0 };

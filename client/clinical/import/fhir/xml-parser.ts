@@ -6,7 +6,7 @@ import { elementsOf, type ElementDefinition } from '../../fhir/structure.ts';
 import type { ByteSource } from '../import-item.ts';
 import type { ByteCounter } from '../streams/byte-reader.ts';
 
-/** Nesting that is followed, narrative included. Resolving namespaces costs more with every level. */
+/** Maximum nesting, including the narrative. Resolving namespaces costs more with every level. */
 const DEPTH_MAX = 128;
 
 type Shape = Pick<ElementDefinition, 'isList' | 'type'>;
@@ -26,7 +26,7 @@ const shapeOf = (type: string, name: string): Shape =>
   COMMON_ELEMENTS.get(name) ??
   elementsOf('Extension')?.get(name) ?? { isList: false, type: '' };
 
-/** One element on its way to JSON. */
+/** An XML element that is being converted to JSON. */
 interface OpenElement {
   readonly name: string;
   readonly shape: Shape;
@@ -77,8 +77,9 @@ function close(parent: OpenElement['members'], { name, shape, members, value }: 
 const XHTML = 'http://www.w3.org/1999/xhtml';
 
 /**
- * FHIR as XML in the JSON that says the same (http://hl7.org/fhir/R4/json.html): numbers keep their digits, readable
- * text its marks. The text lies in memory whole, at most `BUNDLE_BYTES_MAX`.
+ * Converts FHIR XML to the equivalent JSON (http://hl7.org/fhir/R4/json.html). Numbers keep their digits and
+ * narratives keep their markup. The whole text is held in memory, up to `BUNDLE_BYTES_MAX`.
+ *
  * @throws RecordsError `breaks-off`, `too-large`
  */
 export async function convertFhirXml(
@@ -105,7 +106,7 @@ export async function convertFhirXml(
       return;
     }
     const value = tag.attributes['value']?.value;
-    // A resource within another stands in an element that has its name.
+    // A nested resource is an element named after its type.
     const isResource = /^[A-Z]/.test(tag.local);
     const shape =
       isResource || parent === undefined
@@ -133,7 +134,7 @@ export async function convertFhirXml(
     if (!done) return;
     if (!parent) root = textOfMembers(done.members);
     else if (/^[A-Z]/.test(done.name)) {
-      // The element around a resource is the resource.
+      // The wrapper element is replaced by the resource that it contains.
       parent.members.clear();
       for (const [name, value] of done.members) parent.members.set(name, value);
     } else close(parent.members, done);
