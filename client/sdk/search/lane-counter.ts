@@ -100,7 +100,9 @@ export class LaneCounter {
     log.countedFromMs = named === undefined ? 0 : fromMs;
     log.countedThroughMs = hasHead ? Math.min(head.recent[0]?.timeMs ?? 0, answers.timeMs) : undefined;
     log.erasures.growTo(this.#state.newestHeight, erasureToken(get, patient, hasHead));
-    this.#likely.set(log, hasHead ? recent.slice(0, LIKELY_WRITERS) : writers);
+    const likely = hasHead ? recent.slice(0, LIKELY_WRITERS) : writers;
+    // The first writer of an empty chart is usually the patient.
+    this.#likely.set(log, likely.length > 0 ? likely : [patient]);
   }
 
   /** Counts one writer's lane, and keeps it even if it is a stream (`isLong`). */

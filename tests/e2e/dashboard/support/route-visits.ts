@@ -140,7 +140,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(TEAM_ADMINISTRATOR, '/administrator/teams', '/administrator/teams/new'),
     ['/administrator/teams/:team', { who: TEAM_ADMINISTRATOR, path: found.team }],
     ...by(ADMINISTRATOR, '/administrator/backups', '/administrator/moves', '/administrator/guardians'),
-    ...by(ADMINISTRATOR, '/administrator/sign-in'),
+    ...by(ADMINISTRATOR, '/administrator/sign-in', '/administrator/people/duplicate-checks'),
     ['/administrator/moves/:id', { who: ADMINISTRATOR, path: `/administrator/moves/${id(GUARDIAN)}` }],
     [
       '/administrator/approvals/:id',
