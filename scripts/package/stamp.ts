@@ -6,7 +6,7 @@ import { join, relative } from 'node:path';
 /** `files` in package.json keeps this file out of the package. */
 const STAMP = 'inputs.sha256';
 /** An operator needs the runbook and the monitoring files of the installed release, also without a network. */
-export const MANUAL_FILES = ['docs/*.md', 'docs/monitoring/*', 'THREAT-MODEL.md'];
+export const MANUAL_FILES = ['docs/*.md', 'docs/monitoring/*', 'docs/security/*', 'THREAT-MODEL.md'];
 const INPUTS = [
   ...MANUAL_FILES,
   '{cli,client,consensus,crypto,dashboard,node,storage}/**',

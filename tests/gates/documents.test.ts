@@ -16,6 +16,7 @@ import { ROOT } from './planted-tree.ts';
 const DOCUMENTS = [
   '.',
   'docs',
+  'docs/security',
   'consensus',
   'consensus/ledger',
   'consensus/ledger/spec',
@@ -77,7 +78,26 @@ describe('tests/claims.json', () => {
     expect(claimProblems(Object.values(CLAIMS[subject] ?? {}).flat(), CHECKOUT_FILES)).toEqual([]);
   });
 
-  it.each(['THREAT-MODEL.md', 'crypto/SCHEME.md'])('has every claim of %s, and no other', (document) => {
+  // Each third-level heading in the threat model's detail pages is a claim.
+  it.each(DOCUMENTS.filter((document) => dirname(document) === 'docs/security'))(
+    'has every claim of %s, and no other',
+    (document) => {
+      const sections = read(document).split(/^(?=#+ )/m);
+      const made = sections
+        .filter((text) => text.startsWith('### '))
+        .map((text) => text.slice(4).trim().split('\n\n'));
+      expect(made.map(([claim]) => claim).toSorted()).toEqual(Object.keys(CLAIMS[document] ?? {}).toSorted());
+      for (const [claim, mechanism, ...rest] of made) {
+        expect(mechanism, claim).toMatch(/^(?!\*\*Known gap)./);
+        // The claims about leakage describe gaps themselves.
+        if (!document.endsWith('LEAKAGE.md'))
+          expect(rest.join('\n'), claim).toMatch(/^\*\*Known gaps?:\*\*\s+\S/m);
+      }
+    },
+  );
+
+  it('has every claim of crypto/SCHEME.md, and no other', () => {
+    const document = 'crypto/SCHEME.md';
     const tables = read(document)
       .split(/^\| claim +\|.*$/m)
       .slice(1);

@@ -3,7 +3,7 @@
  *
  * Whoever got a secret can always read that generation and all earlier ones (CARE-TEAMS.md), so for each scope that is all
  * entries up to some number. When her right ends, the number is fixed by the next write of somebody with the full scope.
- * Until then "devices and summary teams write under the old keys" (THREAT-MODEL.md).
+ * Until then devices and summary teams "write under the old keys" (docs/security/CARE.md).
  */
 import type { Scope } from './model.ts';
 

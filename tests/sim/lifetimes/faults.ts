@@ -90,7 +90,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     args: [['1', '2', '3', '4', '6', 'all']],
     apply(transition) {
       const { before, after } = transition;
-      // THREAT-MODEL.md: a writer whose box is unavailable skips that generation, and so may those who were given it later.
+      // docs/security/CARE.md: a writer whose box is unavailable skips that generation, and so may those who were given it later.
       for (const name of after.appointments.keys()) after.behind.add(name);
       return !before.backup && interrupt(transition);
     },

@@ -290,7 +290,7 @@ export class Model {
 
   /** Somebody with the full scope has checked the keys, as every client does before it writes. */
   keysRenewedBy(name: string): void {
-    // THREAT-MODEL.md: "a suspension or a bar changes the keys before the next full custodian writes".
+    // docs/security/CARE.md: "A suspension or a bar changes the keys before the next custodian with the full scope writes".
     for (const other of this.suspended) this.exposure.hasten(other, this.day);
     this.exposure.renew(this.day, this.entriesWritten);
     if (this.isBehind(name)) return;
@@ -331,11 +331,11 @@ export class Model {
       const isPaused = isAppointed && (isShutOut || (name !== 'pat' && !this.roleOf(name)));
       if ((isPaused && isWrittenOn) || (isGapPassedOn && is && is !== was && !this.isBehind(name)))
         this.behind.add(name);
-      // THREAT-MODEL.md, "Care teams and cards": who leaves a team's care in the ordinary way reads up to a day longer.
+      // docs/security/CARE.md, "Care teams and cards": who leaves a team's care in the ordinary way reads up to a day longer.
       const wasCarer = before.periodsOf(name).length > 0 || before.emergencyDoctor === name;
       this.exposure.follow(name, is, before.day + Number(wasCarer));
     }
-    // THREAT-MODEL.md: "a share stops following the keys when its issuer is no longer in charge".
+    // docs/security/SHARING.md: "A share stops following the keys when its issuer is no longer in charge".
     for (const [delegate, share] of this.shares)
       if ((share.by !== 'pat' && !this.readsAll(share.by)) || !this.isActive(delegate))
         share.promised = Math.min(share.promised, this.entriesWritten);
