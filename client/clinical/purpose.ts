@@ -2,42 +2,37 @@
 export const PURPOSES = ['TREAT', 'ETREAT', 'BTG', 'HRESCH', 'PATRQT', 'FAMRQT', 'HTEST'] as const;
 export type PurposeCode = (typeof PURPOSES)[number];
 
-/** A study, as named in a grant. */
+/** A study as a grant names it. */
 export interface Study {
-  /** The protocol number registered with the ethics committee. */
+  /** Number of the protocol, as the ethics committee knows it. */
   readonly protocol: string;
   readonly title: string;
 }
 
 export interface Purpose {
   readonly code: PurposeCode;
-  /** Only for HRESCH; null if the text names no study. */
+  /** With HRESCH alone; null when the text names none. */
   readonly study: Study | null;
 }
 
 const RESEARCH = 'HRESCH';
 const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
-/** Maximum length of a study's title in a purpose; a grant's terms have room for little more. */
+/** Of a purpose; the terms of a grant have room for little more. */
 export const STUDY_TITLE_LENGTH_MAX = 80;
 
-/**
- * Whether a text is a valid protocol number: letters, digits and `-./`, with at least one digit and no space.
- */
+/** True for what can be a protocol number: letters, digits, `-./`, at least one digit, no space. */
 export const isProtocol = (text: string): boolean => PROTOCOL.test(text);
 
 /**
- * The purpose text of a research grant, e.g. `HRESCH PHR-2026-014 Night-time heart rate`.
- *
- * @throws RangeError if the protocol number is invalid or the title is too long
+ * The text of the purpose of a research grant: `HRESCH PHR-2026-014 Night-time heart rate`.
+ * @throws RangeError for no protocol number, or a title that is too long
  */
 export function studyPurpose({ protocol, title }: Study): string {
   if (!isProtocol(protocol) || title.length > STUDY_TITLE_LENGTH_MAX) throw new RangeError('study');
   return `${RESEARCH} ${protocol} ${title}`.trim();
 }
 
-/**
- * Parses the purpose of a grant, or the start of a request; undefined if it does not start with a known code.
- */
+/** Reads the purpose of a grant or the beginning of a request; undefined when it begins with no known code. */
 export function purposeOf(text: string): Purpose | undefined {
   const [first = '', protocol = '', ...title] = text.trim().split(' ');
   const code = PURPOSES.find((known) => known === first);

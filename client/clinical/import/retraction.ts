@@ -6,10 +6,10 @@ import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject, type Resou
 import { bundleEntryKey } from './fhir/bundle-entries.ts';
 import type { ImportItem } from './import-item.ts';
 
-/** A resource that its source retracted: its type and id, plus its last state if the file has one. */
+/** What a source took back: the type and id of a resource, with its last state as far as the file has one. */
 export type RetractedResource = Resource;
 
-/** The resource that an entry deletes. A deletion gives only its type and id. */
+/** What an entry deletes; its id is all that a deletion has to say. */
 export function deletedResource(entry: JsonObject): RetractedResource | undefined {
   const [resourceType, id] = bundleEntryKey(entry)?.split('/') ?? [];
   if (resourceType === undefined || id === undefined) return undefined;
@@ -23,9 +23,8 @@ const updatedOf = (resource: Resource): number =>
   Date.parse(textOf(at(resource, 'meta', 'lastUpdated')) ?? '');
 
 /**
- * Whether a stored resource can be the retracted one. Two hospitals may both have an Observation/1, so it
- * must come from the same server, or at least not be known to differ. Resources written after the retraction
- * are kept.
+ * Whether a stored resource can be the one that was taken back. Two hospitals may both have an Observation/1, so it is
+ * from the same server, or nothing shows it to be another thing. What was written after the withdrawal stays.
  */
 export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): boolean {
   if (stored.resourceType !== withdrawn.resourceType || stored['id'] !== withdrawn['id']) return false;
@@ -34,9 +33,7 @@ export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): b
   return isSame && !isEnteredInError(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
 }
 
-/**
- * The stored resources that a retraction applies to. None if it could mean any of several different things.
- */
+/** The stored resources that a withdrawal takes back. None if it could mean any of several different things. */
 export function retractedAmong(stored: readonly Resource[], withdrawn: RetractedResource): Resource[] {
   const candidates = stored.filter((one) => isRetractedBy(one, withdrawn));
   if (stored.some((one) => one['id'] === withdrawn['id'] && isSameServer(one, withdrawn)))
@@ -48,7 +45,7 @@ export function retractedAmong(stored: readonly Resource[], withdrawn: Retracted
   return isOneThing ? candidates : [];
 }
 
-/** Types that mark entered-in-error with a member other than `status`. */
+/** Types that say otherwise than by `status` that they were entered in error. */
 const ENTERED_IN_ERROR_MEMBERS: Readonly<Record<string, JsonObject>> = {
   AllergyIntolerance: inError('allergyintolerance-verification'),
   Condition: inError('condition-ver-status'),
@@ -60,10 +57,10 @@ function inError(system: string): JsonObject {
   return { verificationStatus: { coding: [coding] } };
 }
 
-/** A copy of the stored resource marked as entered in error, so that readers still see what was retracted. */
+/** The stored resource as it holds from now on: everybody who finds it still reads what was taken back. */
 export function enteredInErrorCopy(stored: Resource, { meta }: RetractedResource): Resource {
   const struck = lookupOwn(ENTERED_IN_ERROR_MEMBERS, stored.resourceType);
-  // FHIR R4, ait-2 and con-5: a resource that was entered in error has no clinical status.
+  // FHIR R4, ait-2 and con-5: what was entered in error has no clinical status.
   const { clinicalStatus: _, ...kept } = stored;
   return {
     ...(struck !== undefined && 'verificationStatus' in struck ? kept : stored),
@@ -72,7 +69,7 @@ export function enteredInErrorCopy(stored: Resource, { meta }: RetractedResource
   } as Resource;
 }
 
-/** The resource that an import item retracts, if any. */
+/** What an item of an import takes back. */
 export function retractionIn(item: ImportItem): RetractedResource | undefined {
   if (item.kind === 'reject') return item.withdraws;
   return item.kind === 'record' &&

@@ -7,15 +7,12 @@ import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
-/**
- * Maximum keywords per record. Each becomes a search tag, and an anchor allows 64 tags per record
- * (consensus/ledger).
- */
+/** Keywords of one record: one search tag each, and an anchor takes 64 tags a record (consensus/ledger). */
 export const KEYWORDS_MAX = 64;
 const DEPTH_MAX = 16;
 const WORDS_BESIDE_SAMPLES = 8;
 
-/** Code systems for clinical facts. Billing, status and format codes are not searchable. */
+/** Code systems whose codes are clinical facts; codes of billing, status and form are not searched for. */
 const CLINICAL: Readonly<Record<string, string>> = {
   'http://loinc.org': 'loinc',
   'http://snomed.info/sct': 'snomed',
@@ -30,7 +27,7 @@ const CLINICAL: Readonly<Record<string, string>> = {
   'http://dicom.nema.org/resources/ontology/DCM': 'dcm',
 };
 
-/** Members that hold CodeableConcepts, which may have only a text. */
+/** Members that hold CodeableConcepts which may come with text alone. */
 const CONCEPTS = new Set([
   'code',
   'vaccineCode',
@@ -44,7 +41,7 @@ const CONCEPTS = new Set([
   'manifestation',
 ]);
 
-/** Members that describe the resource and the people involved rather than the finding. */
+/** Members that are about the file and its people, not about the finding. */
 const SKIPPED = new Set([
   'contained',
   'extension',
@@ -63,17 +60,14 @@ const SKIPPED = new Set([
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
 
 export interface KeywordContext {
-  /**
-   * A lower keyword limit, for a record with more than one lane (see `UploadRecord.labels`). Defaults to
-   * KEYWORDS_MAX.
-   */
+  /** Room for keywords when a record has more lanes than one, see `UploadRecord.labels`; default KEYWORDS_MAX. */
   readonly keywordsMax?: number;
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;
   /** Id of the writer as hex. */
   readonly author?: string;
-  /** The Patient resource, for age- and sex-specific ranges. Without it, adult ranges apply. */
+  /** Her Patient resource, for what is usual at her age and sex; an adult's limits hold without it. */
   readonly patient?: unknown;
 }
 
@@ -124,16 +118,16 @@ const normalised = (keyword: string): string[] => {
   try {
     return [normaliseKeyword(keyword)];
   } catch {
-    // Too long for a keyword, so it could not be searched for either.
+    // Longer than a keyword may be: it cannot be typed into a search either.
     return [];
   }
 };
 
-/** The parts of a phrase that come from the record, without our messages. */
+/** The record's own words in a phrase. */
 const ownWords = (phrase: Phrase): string[] =>
   typeof phrase === 'string' ? [phrase] : 'length' in phrase ? phrase.flatMap(ownWords) : [];
 
-/** Every abnormal value gets `flag:abnormal`; the other flags say in what way. */
+/** `flag:abnormal` is on everything that is outside the usual; the others say how. */
 const flagKeywords = ({ flags }: ResourceDisplay): string[] =>
   flags.length === 0 ? [] : [...new Set(['abnormal', ...flags])].map((flag) => `flag:${flag}`);
 
@@ -152,8 +146,7 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     resource,
     createRecordContext([...people, resource], { nowMs: Date.now() }),
   );
-  // Index the display name, even if it comes from a reference or a contained resource. People's names are not
-  // indexed.
+  // What it is called, also where a reference or a contained resource has the name. People are not searched by theirs.
   const isNamed = display.kind !== 'person' && display.kind !== 'other';
   const texts = [...(isNamed ? ownWords(display.statement) : []), ...found.texts].flatMap(wordsOf);
   const named = [
@@ -167,11 +160,10 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     ...flagKeywords(display),
     ...found.codes,
   ];
-  // Sampled data gets the slots left after the named keywords and a few words, and uses coarser buckets if
-  // there are few.
+  // Rows of samples take what is left beside names and a few words, and say it more coarsely when that is little.
   const max = Math.min(context.keywordsMax ?? KEYWORDS_MAX, KEYWORDS_MAX);
   const room = max - named.length - Math.min(texts.length, WORDS_BESIDE_SAMPLES);
-  // Values that are void, about somebody else or not understood are not indexed as the patient's.
+  // A value that is void, of somebody else or not understood is no value of hers.
   const isHers = display.standing !== 'void' && display.about === null && display.isSafe;
   const buckets = type === 'Observation' && isHers ? numericBucketKeywords(resource, room) : [];
   return [...new Set([...named, ...buckets, ...texts].flatMap(normalised))].slice(0, max);

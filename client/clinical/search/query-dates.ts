@@ -13,10 +13,10 @@ const MONTHS = [
   'december dec ديسمبر',
 ].map((names) => names.split(' '));
 
-/** A date with a month name, such as `12-Dec-2026` or `December 2026`. */
+/** As pages print it, or as it is said: `12-Dec-2026`, `December 2026`. */
 const NAMED = /(?<!\S)(?:(\d\d?)\.?[ -])?(\p{L}+)[ -](\d{4})(?!\S)/gu;
 const DOTTED = /(?<!\S)(\d\d?)\.(\d\d?)\.(\d{4})(?!\S)/g;
-/** With slashes, the day can be identified only if a number is above 12. */
+/** With slashes only a number above 12 says which is the day. */
 const SLASHED = /(?<!\S)(\d\d?)\/(\d\d?)\/(\d{4})(?!\S)/g;
 const WITHOUT_YEAR = /^(\d\d?)\.?[ -](\p{L}+)$/u;
 const DATE = /^\d{4}-(?:0[1-9]|1[0-2])(?:-(?:0[1-9]|[12]\d|3[01]))?$/;
@@ -25,10 +25,10 @@ const YEAR = /^(?:19|20)\d\d$/;
 const dateOf = (year: string, ...rest: (string | undefined)[]): string =>
   [year, ...rest.flatMap((part) => part?.padStart(2, '0') ?? [])].join('-');
 
-/** The month's number, from 1; 0 if the word is not a month. */
+/** From 1; 0 for another word. */
 const monthOf = (name: string): number => MONTHS.findIndex((names) => names.includes(name.toLowerCase())) + 1;
 
-/** Completes a day and month without a year to their most recent occurrence. */
+/** A day that was typed alone and without its year is the last such day. */
 export function completeQueryYear(query: string, today: Date): string {
   const [, day, name = ''] = WITHOUT_YEAR.exec(query) ?? [];
   const month = monthOf(name);
@@ -37,7 +37,7 @@ export function completeQueryYear(query: string, today: Date): string {
   return `${query} ${today.getFullYear() - (isAhead ? 1 : 0)}`;
 }
 
-/** Splits a query at white space. A date becomes one part, in FHIR format. */
+/** What a person typed, cut at white space; a date is one part, as FHIR writes it. */
 export const splitQuery = (query: string): string[] =>
   query
     .replaceAll(DOTTED, (_, day: string, month: string, year: string) => dateOf(year, month, day))
@@ -52,12 +52,9 @@ export const splitQuery = (query: string): string[] =>
     .trim()
     .split(/\s+/u);
 
-/** Whether a query part is a month or a day. */
+/** A month or a day. */
 export const isQueryDate = (part: string): boolean => DATE.test(part);
 
-/**
- * The months of a year that is the whole query; undefined for any other query. Next to other words, 2000 may
- * be a dose.
- */
+/** The months of a year that was typed alone: beside words, 2000 may be a dose. Undefined for any other query. */
 export const monthsOfYear = (query: string): string[] | undefined =>
   YEAR.test(query.trim()) ? MONTHS.map((_, i) => dateOf(query.trim(), String(i + 1))) : undefined;

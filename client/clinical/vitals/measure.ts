@@ -18,7 +18,7 @@ import type { Authored } from '../fhir/encode-resource.ts';
 
 type Observation = Authored<'Observation'>;
 
-/** The subject, time and device of a reading. */
+/** Who was measured, when, and by what: common to every reading. */
 export interface MeasureContext {
   /** FHIR reference: `Patient/...` or `urn:uuid:...`. */
   readonly subject: string;
@@ -27,7 +27,7 @@ export interface MeasureContext {
   readonly id?: string;
   /** FHIR reference of the device. */
   readonly device?: string;
-  /** Who performed the reading; the patient, if she entered it herself. */
+  /** Who vouches for the reading; the patient for one that she typed in. */
   readonly performer?: string;
 }
 
@@ -53,7 +53,7 @@ const conceptOf = (system: string, codes: readonly Code[]): Concept => {
   return Object.freeze({ coding });
 };
 
-/** One immutable object per vital sign, so that code processing a million readings can cache its checks. */
+/** One object for each sign, which never changes: what looks at a million readings need not look into it again. */
 const concepts = new Map<string, Concept>();
 function concept(...codes: readonly [Code, ...Code[]]): Concept {
   const [{ code }] = codes;
@@ -103,8 +103,8 @@ export function toSignQuantity(sign: VitalSign, { value, unit, comparator }: Mea
 }
 
 /**
- * Builds an Observation for one reading, converted to the vital sign's own unit. @throws RecordsError
- * `unit-unknown`, `implausible`.
+ * One reading of one sign, in its own unit whatever unit it came in.
+ * @throws RecordsError `unit-unknown`, `implausible`.
  */
 export function measure(sign: VitalSign, reading: MeasuredValue, context: MeasureContext): Observation {
   const category = sign === GLUCOSE ? 'laboratory' : sign === STEPS ? 'activity' : 'vital-signs';
@@ -127,10 +127,7 @@ export const recordLaboratoryResult = (result: LaboratoryResult, context: Measur
   ...result,
 });
 
-/**
- * With a low systolic pressure, a very low diastolic one is not an artefact, and rejecting it would hide the
- * shock.
- */
+/** Beside a low systolic pressure, a very low diastolic one is no artefact, and refusing it would hide the shock. */
 const DIASTOLIC_IN_SHOCK: VitalSign = { ...DIASTOLIC, plausible: [10, DIASTOLIC.plausible[1]] };
 
 /** A blood pressure with both parts. @throws RecordsError `unit-unknown`, `implausible`. */
@@ -175,18 +172,17 @@ export function recordBloodGroup(group: BloodGroup, context: MeasureContext): Ob
   };
 }
 
-/** Evenly spaced samples of one vital sign. */
+/** Even samples of one sign over a stretch of time. */
 export interface Samples {
   readonly startMs: number;
   readonly periodMs: number;
-  /** In the sign's own unit; null for a missing sample. */
+  /** In the sign's own unit; null where there is none. */
   readonly values: readonly (number | null)[];
 }
 
 /**
- * Builds one Observation with SampledData from many readings. Missing and implausible values become `E`.
- *
- * @throws RecordsError `implausible` if no value remains.
+ * Many readings as one Observation with SampledData; gaps are `E`, and implausible values are gaps too.
+ * @throws RecordsError `implausible` when nothing is left.
  */
 export function measureSamples(
   sign: VitalSign,

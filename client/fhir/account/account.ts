@@ -9,15 +9,15 @@ import type { Outline } from '../institution/outline.ts';
 import type { Registrar } from '../registrar/registrar.ts';
 import type { ResourceView } from './resource-view.ts';
 
-/** Audit lines sent per block; a first search needs hundreds. */
+/** Audit lines that are sent for one block: a first search needs hundreds. */
 export const LINES_TOGETHER = 32;
 /** How often queued audit lines are sent. */
 const FLUSH_EVERY_MS = 10_000;
 
-/** The account's holder: a Patient, or the known details of a professional. */
+/** Whose account it is: a patient, or what there is to say of a professional. */
 export type AccountHolder = Resource & { readonly id: string };
 
-/** The records that this server serves, and the keys that it uses. */
+/** Whose records this server serves, and with which keys. */
 export interface FhirAccount {
   /** Undefined for a system. */
   holder(options: CallOptions): Promise<AccountHolder | undefined>;
@@ -39,22 +39,19 @@ export interface FhirAccount {
   ): Promise<void>;
   /** Absent where patients register themselves. */
   readonly registration?: Registrar;
-  /** The client that writes to this patient's record. */
+  /** Writes into this patient's record. */
   clientFor(patient: string): PhrClient;
-  /** The ledger's entry for a record, whichever patient it belongs to. */
+  /** What the ledger says of a record, whosever it is. */
   entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined>;
-  /**
-   * Returns the records that this patient does not have yet, with deterministic ids so that the ledger
-   * accepts each only once.
-   */
+  /** Those that this patient does not have yet, named so that the ledger takes each once. */
   unanchored(
     patient: string,
     records: readonly UploadRecord[],
     options: CallOptions,
   ): Promise<readonly UploadRecord[]>;
-  /** Caches records written here, so that they need not be fetched and decrypted. */
+  /** What was written here need not be opened. */
   remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void;
-  /** The time of the newest block. */
+  /** Of the newest block. */
   ledgerTimeMs(options: CallOptions): Promise<number>;
   close(): Promise<void>;
 }
@@ -77,9 +74,7 @@ export interface PatientDirectory {
   holders(terms: readonly string[]): Promise<string[]>;
   /** Those of these patients whose record's outline passes the test. */
   narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]>;
-  /**
-   * An empty view that represents the records which the index rules out, and says whether that is certain.
-   */
+  /** An empty view that stands for the records which the index rules out, and says whether that is certain. */
   coverage(scope: ChartScope): ChartView;
   /** Her record and her care have not changed after this ledger time. */
   changedMs(patient: string): number;
@@ -192,7 +187,7 @@ export abstract class ClientAccount implements FhirAccount {
     await this.#flushing;
   }
 
-  /** Sends the audit lines that this process or an earlier one queued while the network could not commit. */
+  /** Sends the audit lines that were queued while the network could not commit, by this process or an earlier one. */
   async #flushQueued(): Promise<void> {
     const { signal } = this.#closed;
     try {

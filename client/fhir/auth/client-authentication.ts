@@ -54,16 +54,13 @@ export async function identifyClient(
   return { id: client.client_id, authenticated: client };
 }
 
-/**
- * Parses client credentials from the header (RFC 6749, 2.3.1) or the form. An unregistered app may send any
- * secret.
- */
+/** By which a client names itself, in the header (RFC 6749, 2.3.1) or the form. An app that nobody registered may send any secret. */
 function parseClientCredentials(request: FhirRequest, form: URLSearchParams): { id: string; secret: string } {
   const [, basic] = /^Basic +([\w+/=-]{1,2048})$/i.exec(request.header('authorization') ?? '') ?? [];
   if (basic === undefined)
     return { id: form.get('client_id') ?? '', secret: form.get('client_secret') ?? '' };
   const [id = '', ...secret] = Buffer.from(basic, 'base64').toString().split(':');
-  // Both parts are form-encoded.
+  // Both are encoded as in a form.
   const [first = '', second = ''] = [id, secret.join(':')].map(
     (text) => new URLSearchParams(`_=${text}`).get('_') ?? '',
   );

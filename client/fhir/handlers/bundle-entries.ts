@@ -20,7 +20,7 @@ export interface BundleEntry {
   readonly fullUrls: readonly string[];
 }
 
-/** The context needed to run a Bundle. */
+/** What running a Bundle takes. */
 export interface BundleContext {
   readonly records: RecordSet;
   readonly request: FhirRequest;

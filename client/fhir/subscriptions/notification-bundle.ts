@@ -9,7 +9,7 @@ export interface SubscriptionState {
   /** Address of the Subscription. */
   readonly subscription: string;
   readonly status: 'requested' | 'active' | 'error' | 'off';
-  /** The number of events since the subscription began. */
+  /** Events since it began. */
   readonly count: number;
 }
 
@@ -36,10 +36,7 @@ export function subscriptionStatus(
   };
 }
 
-/**
- * The notification for a subscriber: the subscription's status, then each event in the requested level of
- * detail.
- */
+/** What is sent to a subscriber: its state first, then as much of each event as it asked for. */
 export function notificationBundle(
   base: string,
   notified: SubscriptionState,

@@ -9,10 +9,7 @@ import {
 } from '#client/clinical';
 import { allowedCodes } from '../format/structure.ts';
 
-/**
- * The tags that this server adds to `meta.tag`, so that its state is stored in the record rather than
- * locally.
- */
+/** What this server notes on resources, in `meta.tag`, so that it lies in the record and not here. */
 const SYSTEM = 'urn:phr-mesh:fhir';
 const ALIAS_SYSTEM = 'urn:phr-mesh:fhir:alias';
 type Mark = 'chosen-id' | 'deleted' | 'resolved' | `reported-${boolean}`;
@@ -84,7 +81,7 @@ export function withReportedAsSent(resource: Resource): Resource {
   return reportedBoolean === undefined ? rest : { ...rest, reportedBoolean };
 }
 
-/** Whether the resource was deleted by a caller who may not erase it. */
+/** Whether somebody who may not erase it has deleted it. */
 export const isMarkedDeleted = (resource: Resource): boolean => isMarked(resource, 'deleted');
 
 const VERIFIED: Readonly<Record<string, string>> = {
@@ -92,10 +89,7 @@ const VERIFIED: Readonly<Record<string, string>> = {
   Condition: 'http://terminology.hl7.org/CodeSystem/condition-ver-status',
 };
 
-/**
- * Marks a resource as entered in error, which all readers understand; undefined for a type that has no such
- * status.
- */
+/** As entered in error, which every reader of the record understands; undefined for a type that can not say so. */
 export function markDeleted(resource: Resource): Resource | undefined {
   const code = 'entered-in-error';
   const system = VERIFIED[resource.resourceType];

@@ -1,4 +1,4 @@
-/** Turns the value cells of a row into Observations or rejections. */
+/** Turns the value cells of a row into Observations, or into the reasons why they are none. */
 import { analyteByName } from '../../laboratory/analytes.ts';
 import { lookupOwn } from '../../resource.ts';
 import {
@@ -53,17 +53,15 @@ const LABORATORY_ROLES: readonly LaboratoryRole[] = [
   'loinc',
   'note',
 ];
-/**
- * Maximum number of cached names, and of blood pressure halves that wait for their other half in a later row.
- */
+/** Names that are kept parsed, and halves of a blood pressure that wait for the other half in a later row. */
 const KEPT_MAX = 10_000;
 
-/** A value cell that is being converted to a record. */
+/** One value cell on its way to a record. */
 interface ValueCell {
   readonly row: TableRow;
   readonly column: ValueColumn;
   readonly effective: string;
-  /** The person it belongs to, if the table says so. */
+  /** Whose it is, where the table says it. */
   readonly person: string;
 }
 
@@ -173,7 +171,7 @@ export class ValueReader {
     return readRowContext(row, unplaced, [row.caption, this.#options.part ?? '']);
   }
 
-  /** Glucose in urine or spinal fluid is not a vital sign. */
+  /** Glucose in urine or spinal fluid is no vital sign. */
   #isOtherGlucose(cell: ValueCell, role: ColumnRole | undefined): boolean {
     if (role !== GLUCOSE) return false;
     const copy = new TableRow(cell.row.line, cell.row.cells, cell.row.caption);
@@ -188,7 +186,7 @@ export class ValueReader {
     return heading;
   }
 
-  /** Reads a value whose measure is named in its row. */
+  /** A value whose row says what it is. */
   *#named(cell: ValueCell): Generator<ParsedItem> {
     const { row, column } = cell;
     const { at, context, format, isLaboratory } = this.#layout;
@@ -444,7 +442,7 @@ function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResul
   };
 }
 
-/** Adds the remainder in the smaller unit from the adjacent column. */
+/** With what stands in the column beside it, in the part of its unit. */
 function withRest(
   quantity: CellQuantity | undefined,
   column: ValueColumn,

@@ -4,18 +4,18 @@ import { readCellFormats, workbookCellText, type CellFormat } from './xlsx-cells
 import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
 
-/** Maximum compressed size; tables of measurements are far smaller. */
+/** Packed; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
 /** The size of Excel's grid. */
 const ROWS_MAX = 1_048_576;
 const COLUMNS_MAX = 16_384;
-/** Maximum cells per sheet, counting the empty cells to the left of a value. */
+/** Of one sheet, counting the empty cells to the left of a value. */
 const CELLS_MAX = 50_000_000;
 const SHEETS_MAX = 1000;
 
 export interface Workbook {
   readonly sheets: readonly Worksheet[];
-  /** The epoch of its serial dates. */
+  /** From where its days are counted. */
   readonly daysSince: SpreadsheetEpoch;
 }
 
