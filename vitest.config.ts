@@ -23,7 +23,8 @@ const project = (name: string, extra: object = {}) => ({
     name,
     include: [`tests/${name}/**/*.test.ts`],
     exclude: ['**/planted/**', LONG, VITE],
-    // Node loads the sources itself, as it does for users: through Vite every use of an import is a call.
+    // Node loads the sources itself, as it does for users. Through Vite, every use of an import would be a
+    // function call.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // These limits only end tests that hang.
     testTimeout: 6 * WAIT_MS,

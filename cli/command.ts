@@ -1,12 +1,12 @@
 import type { Options } from './options.ts';
 
-/** What `phr` answers to the shell. */
+/** The exit codes of `phr`. */
 export const EXIT = { ok: 0, error: 1, usage: 2, degraded: 3, unavailable: 4, interrupted: 130 } as const;
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 export type TextStyle = 'bold' | 'cyan' | 'green' | 'red' | 'yellow';
 
-/** The surroundings of one run, injected so that tests can supply their own. */
+/** The environment of one run, injected so that tests can supply their own. */
 export interface CliIo {
   /** Writes to standard output. The style applies only where colours are on. */
   out(text: string, style?: TextStyle): void;
@@ -16,7 +16,7 @@ export interface CliIo {
   readonly columns?: number | undefined;
   /** Width of standard output; undefined unless it is a terminal. */
   readonly outColumns?: number | undefined;
-  /** Whether standard output takes colours. */
+  /** Whether standard output supports colours. */
   readonly hasColors?: boolean;
   /** Prompts for a line; undefined without a terminal. */
   readonly ask?: ((question: string) => Promise<string>) | undefined;

@@ -29,7 +29,7 @@ import { journalStoreOf, warnOfRestart } from './write-journal.ts';
 const KEY_FILE_BYTES_MAX = 32 * 1024 * 1024;
 const STATUS_TIMEOUT_MS = 10_000;
 
-/** Each alone says who a command acts for. */
+/** Each of these options is enough to identify the user. */
 const CREDENTIAL_OPTIONS = ['account', 'recovery-code-file', 'keystore', 'vault'] as const;
 
 export const SIGN_IN_GROUP = 'Sign-in options:';
@@ -89,8 +89,9 @@ export const retryTimeoutOption = (options: Options): number =>
   (options.integer('patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * 60_000;
 
 /**
- * The person's client at her own node. Keys stay in this process; the node must be one of the genesis, or proven to
- * belong now.
+ * Connects the user's client to her own node. Keys stay in this process. The node must be in the genesis, or
+ * be a proven current member.
+ *
  * @throws UsageError, CryptoError `open-failed` for a wrong passphrase, ClientError `unreachable`
  */
 export async function connectPerson(context: CommandContext, reportStore?: ReportStore): Promise<PhrClient> {
@@ -124,7 +125,7 @@ export async function openPersonClient(
   reportStore?: ReportStore,
 ): Promise<PhrClient> {
   const node = parseNodeOrigin(options.requiredText('node'));
-  // What is wrong with it is said before a key is read and a node asked.
+  // Validate the option before reading a key or contacting a node.
   retryTimeoutOption(options);
   const genesis = readGenesisFile(options.requiredPath('genesis'));
   const codes = {
@@ -174,7 +175,7 @@ export async function openPersonClient(
   }
 }
 
-/** Connects to the same node with another credential than that of the command line. */
+/** Connects to the same node with a different credential from the one on the command line. */
 export function connectAs({ options, io }: CommandContext, credential: OptionValues): Promise<PhrClient> {
   const { node, genesis, members } = options.values;
   return connectPerson({ options: new Options({ node, genesis, members, ...credential }, io.cwd), io });
@@ -230,8 +231,9 @@ async function readCredential({
 }
 
 /**
- * Who answers there, by its own word.
- * @throws ClientError `unreachable`, UsageError for what is no node, the reason of the signal
+ * The id that the node at this URL claims, unverified.
+ *
+ * @throws ClientError `unreachable`, UsageError if it is not a node, or the signal's reason
  */
 export async function fetchNodeIdAt(baseUrl: string, signal: AbortSignal): Promise<string> {
   const answer = await fetchNodeStatus(baseUrl, STATUS_TIMEOUT_MS, signal);
@@ -241,7 +243,10 @@ export async function fetchNodeIdAt(baseUrl: string, signal: AbortSignal): Promi
   throw new ClientError('unreachable', { node: baseUrl, reason: answer.reason });
 }
 
-/** @throws UsageError for what is no URL, and for plain HTTP to another machine: whoever listens would have the session */
+/**
+ * @throws UsageError for an invalid URL, and for plain HTTP to another machine, which would expose the
+ * session to eavesdroppers
+ */
 export function parseNodeOrigin(text: string): string {
   const url = URL.parse(text);
   if (url === null) throw new UsageError('--node takes a URL such as http://127.0.0.1:7401');

@@ -8,7 +8,7 @@ export type StatusFailure = 'not-reachable' | 'not-a-node' | 'timeout';
 
 export type StatusResult = { ok: true; status: NodeStatus } | { ok: false; reason: StatusFailure };
 
-/** Where this machine reaches a node's API: one that listens on every address answers under the names of loopback. */
+/** The local URL of a node's API. A node that listens on every address is reached through localhost. */
 export function localApiUrl({ api: { host, port } }: Config): string {
   const name = host === '0.0.0.0' || host === '::' || host === '::1' ? 'localhost' : host;
   return `http://${name.includes(':') ? `[${name}]` : name}:${port}`;

@@ -3,7 +3,7 @@ import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { UsageError } from './command.ts';
 import type { Options } from './options.ts';
 
-/** How far back `--to` alone reaches: as far as one range can. */
+/** How far back `--to` reaches without `--from`: the longest possible range. */
 const YEARS_BACK = 99;
 
 export const PATIENT_OPTION = { '--patient <id>': 'the patient (default: you)' };
@@ -15,7 +15,7 @@ export const SELECTION_OPTIONS = {
   '--to <YYYY-MM>': 'last month',
 };
 
-/** What the selection options say. @throws UsageError */
+/** Parses the selection options. @throws UsageError */
 export function readSelection(options: Options, nowMs: number) {
   const [patient, grant] = [options.id('patient'), options.id('grant')];
   if (patient && grant) throw new UsageError('--patient and --grant cannot be used together');
@@ -23,8 +23,10 @@ export function readSelection(options: Options, nowMs: number) {
 }
 
 /**
- * The months of `--from` and `--to`, and what has none, as a search takes them; nothing when neither is named, which is a whole
- * life. @throws UsageError
+ * The months from `--from` to `--to`, plus undated records, as search options. If neither is given the result
+ * is empty, which selects all months.
+ *
+ * @throws UsageError
  */
 function monthRangeOption(options: Options, nowMs: number): { months?: string[] } {
   const [first, last] = [options.text('from'), options.text('to')];

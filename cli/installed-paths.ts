@@ -1,4 +1,7 @@
-/** Paths that hold in the sources and in the package, as long as this file and the bundle are one folder deep. */
+/**
+ * Paths that are valid both in the sources and in the package, as long as this file and the bundle are one
+ * folder deep.
+ */
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 

@@ -8,7 +8,7 @@ import { HEAP_FLAGS } from './heap-flags.ts';
 /** Earlier versions can corrupt a database that one thread writes while another checkpoints it (storage/sqlite/checkpoints.ts). */
 const SQLITE_VERSION_MIN = '3.51.3';
 
-/** The composition root: the one place that knows every package. Loaded by `phr start` alone. */
+/** The composition root, and the only place that imports every package. Only `phr start` loads them. */
 const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
   const [native, dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] =
     await Promise.all([
@@ -19,7 +19,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
       import('#node/node.ts'),
       import('#storage'),
     ]);
-  // Whatever the node writes is for its own user: wrapped keys of people, pseudonyms, the ledger.
+  // Only the node's user may read its files, which hold wrapped keys, pseudonyms and the ledger.
   process.umask(0o077);
   const openid = config.openid && {
     ...config.openid,
@@ -131,12 +131,12 @@ async function main(): Promise<void> {
   exitIfSqliteIsUnsafe();
   if (process.argv[2] === 'start') restartWithHeapLimits();
   process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
-  // A pipe takes 64 KiB at a time, and what is left would end with the process.
+  // Flush the output first: a pipe takes 64 KiB at a time, and the rest would be lost at exit.
   await Promise.all(
     [process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done))),
   );
   // A library's timer or socket must not keep a stopped node's process alive.
   process.exit();
 }
-// Not awaited here: a part that is loaded later and imports this file would wait for ever.
+// Not awaited, because a lazily loaded chunk that imports this file would deadlock.
 void main();

@@ -82,7 +82,10 @@ export class Options {
     throw new UsageError(`--${name} takes a whole number from ${min} to ${max}`);
   }
 
-  /** Milliseconds of a date, or date and time, with the year first: any other order could name another day. */
+  /**
+   * Parses a date, or a date and time, to milliseconds. The year must come first, since any other order is
+   * ambiguous.
+   */
   time(name: string): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;

@@ -113,7 +113,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
 const inGroup = (group: string, ...commands: Command[]): Command[] =>
   commands.map((command) => ({ ...command, group }));
 
-/** The node is away or busy, or alone. */
+/** Errors that mean that the node is down, busy or without a quorum. */
 const TRANSIENT_ERROR_CODES: ReadonlySet<string> = new Set([
   'unreachable',
   'timed-out',
@@ -122,15 +122,19 @@ const TRANSIENT_ERROR_CODES: ReadonlySet<string> = new Set([
   'rate-limited',
 ]);
 
-/** Code, what it means and what to do. Messages of unknown errors are shown: they come from this machine. */
+/**
+ * Describes an error: its code, its meaning and what to do. Messages of unknown errors are shown, since they
+ * originate on this machine.
+ */
 export function describeError(error: unknown): ErrorReport {
   const exitCode = exitCodeFor(error);
   if (!(error instanceof Error)) return { code: 'failed', message: 'an unknown failure', exitCode };
-  // What the ledger refused says more than that a node did.
+  // The ledger's refusal code is more specific than the node's.
   const refusal = ledgerRefusalOf(error);
   const api = error instanceof ClientError ? error.api : undefined;
   const said: unknown = refusal ?? api?.code ?? ('code' in error ? error.code : undefined);
-  // Every command signs in by itself, and again when a session ended: what is refused is the key.
+  // Every command signs in automatically, also after a session ends, so `unauthorized` means that the key was
+  // refused.
   const code = said === 'unauthorized' ? 'person-key-unknown' : typeof said === 'string' ? said : 'failed';
   const explanation = explainErrorCode(code);
   if (explanation === undefined) return { code, message: error.message, exitCode };
@@ -140,13 +144,13 @@ export function describeError(error: unknown): ErrorReport {
   return { code, message, advice: `${explanation.meaning}${safe} ${explanation.action}`, exitCode };
 }
 
-/** What passes by itself is another code: a script can try again. */
+/** Transient errors have their own exit code, so that scripts can retry. */
 function exitCodeFor(error: unknown): ExitCode {
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : undefined;
   return code !== undefined && TRANSIENT_ERROR_CODES.has(code) ? EXIT.unavailable : EXIT.error;
 }
 
-/** What an error says beside its code: ids, counts, addresses; '' when it has no facts. */
+/** Formats an error's facts, such as ids, counts and addresses; '' if it has none. */
 function formatErrorFacts(error: Error): string {
   if (!('facts' in error) || typeof error.facts !== 'object' || error.facts === null) return '';
   const facts = Object.entries(error.facts).map(([name, value]) => `${name} ${String(value)}`);

@@ -3,19 +3,25 @@ import { DashboardError } from './options.ts';
 import type { Context } from 'koa';
 
 export const ASSETS_PREFIX = '/assets/';
-/** Its name stays, since a browser finds the next one under it. */
+/** The path never changes, because browsers check it for updates. */
 export const SERVICE_WORKER_PATH = '/service-worker.js';
-/** What `npm run build` makes. Named from the folder above, so that it holds in the package too. */
+/**
+ * The output of `npm run build`. The path goes through the parent folder, so that it is valid in the package
+ * too.
+ */
 export const DIST = new URL('../dashboard/dist/', import.meta.url);
 
 export interface Asset {
   type: string;
   bytes: Uint8Array;
-  /** The same, compressed when the app was built, by the encoding's name; empty when that gains nothing. */
+  /** The precompressed forms, by encoding name; empty if compression gains nothing. */
   packed?: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Encodings of a built file and the ending of its name, the smallest first. Browsers take Brotli over TLS and from this machine. */
+/**
+ * The encodings of a built file and their file extensions, smallest first. Browsers accept Brotli over TLS
+ * and from localhost.
+ */
 export const COMPRESSED_ENCODINGS = new Map([
   ['br', '.br'],
   ['gzip', '.gz'],
@@ -26,7 +32,7 @@ export interface Assets {
   /** By path, hash in the name: `/assets/main.012abcd.js`. */
   files: ReadonlyMap<string, Asset>;
   page: Asset;
-  /** The script that keeps the app for when the node is out of reach; asked anew each time. */
+  /** The service worker, which caches the app for offline use. Browsers revalidate it every time. */
   serviceWorker: Asset;
   /** True for the path of a page of the app. */
   isPage: (path: string) => boolean;
@@ -39,16 +45,17 @@ const TYPES = new Map([
   ['svg', 'image/svg+xml; charset=utf-8'],
   ['json', 'application/json; charset=utf-8'],
 ]);
-/** A name whose hash changes with its content: it may be kept for ever. */
+/** A file name with a content hash, which can be cached for ever. */
 const HASHED = /^[\w-]+(\.[\w-]+)*\.[\w-]{7}\.([a-z]+)$/;
-/** Markup that would run or style something without a hashed file, or lead off the node. */
+/** Markup that would run a script or apply a style without a hashed file, or link to another host. */
 const INLINE = /<style|\sstyle=|\son[a-z]+=|javascript:|https?:|<script(?![^>]*\ssrc=)/i;
 
 /**
- * Reads the built app once, at start.
+ * Reads the built app once, at start-up.
  *
- * @param directory file URL of the built app, with a slash at the end
- * @throws DashboardError `assets-missing` when it was never built, `assets-invalid` when it is not what our build makes
+ * @param directory file URL of the built app, with a trailing slash
+ * @throws DashboardError `assets-missing` if it was never built, `assets-invalid` if it is not the output of
+ * our build
  */
 export function loadAssets(directory: URL = DIST): Assets {
   const index = new URL('index.html', directory);
@@ -94,13 +101,13 @@ function readFiles(directory: URL): ReadonlyMap<string, Asset> {
   return files;
 }
 
-/** Everything that a browser gets of the app, as it is served. */
+/** Every file of the app, exactly as it is served. */
 export function servedFiles({ files, page, serviceWorker }: Assets): ReadonlyMap<string, Uint8Array> {
   const assets = [...files].map(([path, { bytes }]): [string, Uint8Array] => [path, bytes]);
   return new Map([['/', page.bytes], [SERVICE_WORKER_PATH, serviceWorker.bytes], ...assets]);
 }
 
-/** `/patient/records/:id` takes anything but a slash for the part with the colon. */
+/** In a pattern such as `/patient/records/:id`, a parameter matches any one path segment. */
 function matcherOf(patterns: readonly string[]): (path: string) => boolean {
   const wanted = patterns.map((pattern) => pattern.split('/'));
   return (path) => {
@@ -113,7 +120,7 @@ function matcherOf(patterns: readonly string[]): (path: string) => boolean {
   };
 }
 
-/** What a browser gets from a node without the app: the API works all the same. */
+/** The page served by a node whose app was not built. The API still works. */
 export const MISSING_PAGE: Asset = {
   type: HTML,
   bytes: Buffer.from(
@@ -125,12 +132,12 @@ export const MISSING_PAGE: Asset = {
   ),
 };
 
-/** Answers with a built file, compressed as the browser likes it. */
+/** Sends a built file in an encoding that the browser accepts. */
 export function sendAsset(ctx: Context, status: number, asset: Asset): void {
   ctx.status = status;
   const { packed = new Map<string, Uint8Array>() } = asset;
   if (packed.size > 0) ctx.vary('Accept-Encoding');
-  // Browsers name gzip first for old servers, and mean no preference by it.
+  // Use our own order: browsers list gzip first for the sake of old servers, not as a preference.
   const [encoding, bytes] = [...packed].find(([name]) => ctx.acceptsEncodings(name) === name) ?? [];
   if (encoding !== undefined) ctx.set('Content-Encoding', encoding);
   ctx.body = Buffer.from(bytes ?? asset.bytes);

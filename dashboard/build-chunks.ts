@@ -1,9 +1,9 @@
 import { relative } from 'node:path';
 import type { Plugin } from 'vite';
 
-/** One script of the built app: what it was made of and what it brings along. Names as under `dist/`. */
+/** One script of the built app, with its sources and dependencies. Names are relative to `dist/`. */
 export interface Chunk {
-  /** Sources in it, relative to the repository, packages as `node_modules/...`. */
+  /** Its source modules, relative to the repository; packages appear as `node_modules/...`. */
   modules: string[];
   /** The source file whose entry point this chunk is, if any. */
   entry: string | null;
@@ -28,7 +28,7 @@ function nameOf(root: string, id: string): string {
 export function recordChunks(root: string, chunks: Chunks): Plugin {
   return {
     name: 'phr-note-chunks',
-    // After the bundler has taken out the scripts that held nothing but a style.
+    // Run after the bundler has removed the scripts that contained only styles.
     enforce: 'post',
     generateBundle(_, bundle) {
       for (const [name, output] of Object.entries(bundle)) {
@@ -50,7 +50,10 @@ export function recordChunks(root: string, chunks: Chunks): Plugin {
   };
 }
 
-/** @throws Error when scripts wait for each other: one of them would run before what it uses, and only a browser would tell */
+/**
+ * @throws Error if scripts import each other in a cycle. One would run before its dependency, and only a
+ * browser would show the failure.
+ */
 export function assertNoCycle(chunks: Chunks): void {
   const cleared = new Set<string>();
   const visit = (name: string, path: readonly string[]): void => {

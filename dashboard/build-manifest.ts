@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 
-/** What a build serves to a browser, by hash: two builds of the same sources have the same. */
+/** The hashes of the files that a build serves. Two builds of the same sources have the same manifest. */
 export interface BuildManifest {
-  /** SHA-256 over all paths and hashes, hex: the one number that a person compares. */
+  /** Hex SHA-256 over all paths and hashes; the single value that a person compares. */
   readonly hash: string;
-  /** SHA-256 by path as it is asked for, `/` being the page. */
+  /** SHA-256 by request path, where `/` is the page. */
   readonly files: Readonly<Record<string, string>>;
 }
 

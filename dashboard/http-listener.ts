@@ -6,15 +6,18 @@ import type { DashboardLimits } from './options.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
 const HEADERS_MAX = 64;
-/** Longer than a client is busy sealing a large batch: it must not come back to a connection that was just closed. */
+/**
+ * Longer than a client needs to encrypt a large batch, so that it does not reuse a connection that was just
+ * closed.
+ */
 const KEEP_ALIVE_MS = 20_000;
 const STOP_GRACE_MS = 1_000;
 const TLS_1_3_CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
 
 /**
- * A server that bounds connections and headers, and refuses what is no request.
+ * Creates a server that limits connections and headers, and rejects malformed requests.
  *
- * @param headers of every answer, those included that no handler makes
+ * @param headers added to every response, including those that no handler produces
  */
 export function createHttpServer(
   handle: RequestListener,
@@ -24,7 +27,7 @@ export function createHttpServer(
   return bounded(createServer(boundsOf(limits), handle), limits, headers);
 }
 
-/** The same over TLS. */
+/** Like `createHttpServer`, over TLS. */
 export function createHttpsServer(
   handle: RequestListener,
   limits: DashboardLimits,
@@ -40,7 +43,7 @@ export function createHttpsServer(
     ciphers: `${TLS_1_3_CIPHERS}:${TLS_1_2_CIPHERS}`,
   } as const;
   const server = bounded(createTlsServer(init, handle), limits, headers);
-  // Whoever speaks no TLS could not read an answer.
+  // A client that does not speak TLS could not read a response.
   return server.on('tlsClientError', (_, socket) => void socket.destroy());
 }
 
@@ -66,17 +69,17 @@ function bounded<S extends Server>(
     if (socket.writable) socket.end(`HTTP/1.1 ${statusFor(error)}\r\n${lines}\r\n`);
     else socket.destroy();
   });
-  // A connection that is kept for a next request would hold up a stop that waited for the answer to this one.
+  // During shutdown, close a keep-alive connection as soon as its response ends, or it would delay the stop.
   server.on('request', (_request, response) => {
     response.once('close', () => void (server.listening || server.closeIdleConnections()));
   });
-  // Nobody is served who wants a body acknowledged first, another protocol, or a tunnel.
+  // Reject `Expect` headers, protocol upgrades and tunnels.
   server.on('checkExpectation', (_request, response) => void response.writeHead(417, headers).end());
   server.on('connect', (_request, socket) => void socket.destroy());
   return server;
 }
 
-/** What is no HTTP, too large or too slow: one line, and the connection ends. */
+/** The status line for a malformed, oversized or slow request, after which the connection is closed. */
 function statusFor({ code }: NodeJS.ErrnoException): string {
   if (code === 'HPE_HEADER_OVERFLOW') return '431 Request Header Fields Too Large';
   return code === 'ERR_HTTP_REQUEST_TIMEOUT' ? '408 Request Timeout' : '400 Bad Request';
@@ -93,7 +96,10 @@ export function startListening(server: Server, host: string, port: number): Prom
   return promise;
 }
 
-/** Lets running requests finish for a second: what waits for a block may never have one when a whole network stops. */
+/**
+ * Gives running requests one second to finish. A request that waits for a block might never end if the whole
+ * network is stopping.
+ */
 export async function closeGracefully(server: Server, clock: Clock): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   server.close(() => resolve());

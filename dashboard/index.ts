@@ -1,7 +1,6 @@
 /**
- * The HTTP face of a node: the API of ROUTES under /api/v1, its OpenAPI document, live views, and one page.
- *
- * It sees the node through NodeServices alone and holds no key of a person and no plaintext.
+ * A node's HTTP server: the API of ROUTES under /api/v1, its OpenAPI document, live events, and the app's
+ * page. It accesses the node only through NodeServices, and holds no user keys and no plaintext.
  */
 export { openApiDocument } from './api/openapi.ts';
 export { ROUTE_SUMMARIES } from './api/route-summaries.ts';

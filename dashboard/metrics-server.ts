@@ -14,18 +14,18 @@ export interface MetricsServerOptions {
   readonly services: Pick<NodeServices, 'status'>;
   readonly host: string;
   readonly port: number;
-  /** Of the disk that holds the node's data. */
+  /** Free space on the node's data disk. */
   readonly freeBytes: () => Promise<number>;
-  /** Undefined where the node serves no certificate for TLS. */
+  /** Undefined if the node serves no TLS certificate. */
   readonly certificateExpiresAtMs: () => number | undefined;
-  /** Undefined where the institution mails nothing. */
+  /** Undefined if the institution sends no mail. */
   readonly mailFigures: () => MailMetrics | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 export interface MetricsServer extends Dashboard {
-  /** Counts an answer of the HTTP API. */
+  /** Records a response of the HTTP API. */
   readonly answered: (answer: ResponseMetric) => void;
 }
 
@@ -34,7 +34,7 @@ type MetricDefinition = readonly [name: string, help: string, of: (status: NodeS
 const heightOf = ({ height, validators }: NodeStatus): number =>
   Math.max(height, ...validators.map((one) => one.height ?? 0));
 
-/** What a status says in numbers; undefined: not known yet, and then not told. */
+/** The metrics derived from the status. A value that is not known yet is undefined, and is not reported. */
 const METRICS: readonly MetricDefinition[] = [
   [
     'phr_working',
@@ -143,8 +143,8 @@ const MEMBER_METRICS: readonly (readonly [name: string, help: string, of: (membe
 const flag = (is: boolean): number => (is ? 1 : 0);
 
 /**
- * Health and figures for whoever keeps a node running, on a port of their own: `/healthz`, `/readyz`, and `/metrics` for
- * Prometheus. Numbers, codes and names of routes, nothing of people.
+ * Serves health checks and metrics for operators on a separate port: `/healthz`, `/readyz`, and `/metrics`
+ * for Prometheus. They contain only numbers, codes and route names, and no personal data.
  */
 export function createMetricsServer(options: MetricsServerOptions): MetricsServer {
   const { services, host, port, clock, logger } = options;

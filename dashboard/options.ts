@@ -4,7 +4,7 @@ import type { RelyingPartyInit } from '#node/api/openid.ts';
 import type { CertificateFiles, NodeServices, Clock, Logger } from '#node/services';
 import type { MailOptions } from './mail/smtp-client.ts';
 
-/** A token bucket: `perSecond` tokens flow in, at most `burst` lie in it. */
+/** A token bucket that refills at `perSecond` and holds at most `burst` tokens. */
 export interface TokenBucketRate {
   perSecond: number;
   burst: number;
@@ -45,11 +45,11 @@ export const DEFAULT_LIMITS = {
 
 export type DashboardLimits = typeof DEFAULT_LIMITS;
 
-/** An answer of the HTTP API, in words that are safe to count by. */
+/** A response of the HTTP API, described only by values that are safe to use as metric labels. */
 export interface ResponseMetric {
-  /** As in ROUTES; empty for a page or a path that there is not. */
+  /** As in ROUTES; empty for a page or an unknown path. */
   readonly route: string;
-  /** Of a refusal. */
+  /** The error code, for a refusal. */
   readonly code?: string;
   /** Whether the node, not the caller, is the reason for the refusal. */
   readonly isFailure?: boolean;
@@ -71,15 +71,15 @@ export interface OpenIdOptions extends RelyingPartyInit {
 export interface DashboardOptions {
   services: NodeServices;
   backend: Backend;
-  /** Address to bind, 127.0.0.1 unless said. Anything but a loopback address needs `behindProxy`. */
+  /** Address to bind; 127.0.0.1 by default. Anything but a loopback address needs `behindProxy`. */
   host?: string;
   /** 0 takes any free port. */
   port: number;
   /** Lowercase label: the page is at `http://<name>.localhost:<port>`. */
   name: string;
   /**
-   * A reverse proxy with TLS stands in front. The last entry of X-Forwarded-For is then the address that limits
-   * count, so the node must not be reachable past the proxy.
+   * Set if the node is behind a TLS reverse proxy. Rate limits then use the last entry of X-Forwarded-For, so
+   * the node must not be reachable except through the proxy.
    */
   behindProxy?: boolean;
   /** IP addresses or CIDR ranges of the institution, which get higher limits per address and a reserve of passphrase checks. */
@@ -94,12 +94,12 @@ export interface DashboardOptions {
   accountsFile?: string;
   /** The institution's file of local codes, which the pages apply to the results that they write. */
   localCodes?: Uint8Array | undefined;
-  /** Tells people by e-mail that something is new; nothing is mailed without it. */
+  /** Settings for e-mail notifications; without them no mail is sent. */
   mail?: MailOptions;
   openid?: OpenIdOptions;
-  /** File URL of the built app, with a slash at the end; what `npm run build` makes unless said. */
+  /** File URL of the built app, with a trailing slash; by default the output of `npm run build`. */
   assets?: URL;
-  /** Told of every answer. */
+  /** Called for every response. */
   answered?: (answer: ResponseMetric) => void;
   clock: Clock;
   logger: Logger;
@@ -109,7 +109,7 @@ export interface DashboardOptions {
 export interface Dashboard {
   /** Binds and serves; resolves with the bound port. */
   start(): Promise<{ port: number }>;
-  /** Ends live views and sessions, lets running requests finish for 2 s, frees the port. */
+  /** Ends event streams and sessions, gives running requests a second to finish, and frees the port. */
   stop(): Promise<void>;
 }
 
@@ -124,7 +124,7 @@ export const DASHBOARD_ERROR_CODES = [
 ] as const;
 export type DashboardErrorCode = (typeof DASHBOARD_ERROR_CODES)[number];
 
-/** A dashboard that can not be made or started as asked. */
+/** Thrown when a dashboard cannot be created or started with the given options. */
 export class DashboardError extends Error {
   override readonly name = 'DashboardError';
   readonly code: DashboardErrorCode;

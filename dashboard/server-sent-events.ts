@@ -11,12 +11,12 @@ import type { NodeServices, ServiceEvent, Clock, Logger } from '#node/services';
 import { describeFailure, HttpError } from './api/errors.ts';
 import { StreamQuota, type StreamLimits, type StreamOwner } from './security/stream-quota.ts';
 
-/** A viewer that has heard nothing for longer than two of these may say that the connection is lost. */
+/** A viewer may report a lost connection after two of these intervals without an event. */
 export const SSE_HEARTBEAT_MS = 5_000;
 /** How soon a change of status that no event announced reaches the viewers. */
 export const STATUS_POLL_MS = 1_000;
 export const RECENT_BLOCKS_MAX = 20;
-/** A viewer that lets this many bytes pile up unread is cut off; its browser comes back by itself. */
+/** A viewer with this many unread bytes is disconnected; its browser reconnects automatically. */
 export const STREAM_BACKLOG_BYTES_MAX = 256 * 1024;
 /**
  * Each write to a stream is a system call on the thread that also votes. From this many streams, events are therefore sent
@@ -25,11 +25,11 @@ export const STREAM_BACKLOG_BYTES_MAX = 256 * 1024;
 export const BATCHED_STREAMS_MIN = 50;
 const BATCH_PAUSE_MS_MAX = 1_000;
 
-/** Who asks for events. */
+/** A client that requests events. */
 export interface Subscriber extends StreamOwner {
   /** The newest block that it knows (`Last-Event-ID`). */
   readonly afterHeight: number;
-  /** The live session that it came with, or what became of that session. */
+  /** The request's live session, or what happened to that session. */
   readonly session: { id: string } | 'ended' | 'closed' | undefined;
 }
 
@@ -41,10 +41,9 @@ interface Viewer {
 }
 
 /**
- * Live updates: `block`, `status`, `peer`, `session` and `advice`, as a stream of server-sent events or by polling.
- *
- * A new stream gets the status and the recent blocks at once. A status at least every SSE_HEARTBEAT_MS is the heartbeat.
- * The number of streams, and what may lie unread in each, are bounded.
+ * Live updates (`block`, `status`, `peer`, `session` and `advice`), as server-sent events or by polling. A
+ * new stream immediately gets the status and the recent blocks. The status is repeated at least every
+ * SSE_HEARTBEAT_MS as a heartbeat. The number of streams and the backlog of each are bounded.
  */
 export class SseHub {
   readonly #services: NodeServices;
@@ -93,7 +92,7 @@ export class SseHub {
    * @throws HttpError `streams-full`
    */
   attach(response: ServerResponse, subscriber: Subscriber): void {
-    // Before the first byte goes out: when the node can not say its status, the viewer gets an error instead.
+    // Get the status before sending anything, so that a failure can still be returned as an error.
     const first = [`retry: 2000\n\n`, frame('status', statusText(this.#services.status()))];
     const release = this.#quota.take(subscriber);
     if (release === undefined) throw new HttpError('streams-full', {}, { 'Retry-After': '10' });
@@ -112,7 +111,7 @@ export class SseHub {
     this.#cancelPoll ??= this.#clock.setTimeout(() => this.#pollStatus(), STATUS_POLL_MS);
   }
 
-  /** What a stream would have said, for a client that has none. */
+  /** The events that a stream would have delivered, for a polling client. */
   latest({ afterHeight, session, approvedAccount }: Subscriber): LatestEvents {
     const news = { status: this.#services.status(), blocks: this.#blocksAfter(afterHeight) };
     if (typeof session !== 'object') return { ...news, session: session ?? 'none', hasAdvice: false };
@@ -137,7 +136,7 @@ export class SseHub {
     }
   }
 
-  /** The streams of a session go on with the one that took its place. */
+  /** Moves a session's streams to the session that replaced it. */
   sessionReplaced(id: string, next: string): void {
     for (const viewer of this.#viewers) {
       if (viewer.session !== id) continue;
@@ -173,7 +172,7 @@ export class SseHub {
     for (const poller of this.#pollers.values()) if (poller.account === reader) poller.hasAdvice = true;
   }
 
-  /** Runs only while somebody looks. */
+  /** Runs only while there are viewers. */
   #pollStatus(): void {
     if (this.#viewers.size === 0) {
       this.#cancelPoll = undefined;

@@ -55,24 +55,28 @@ import { plainCookie, readCookie, readSessionToken, Sessions, type Admission } f
 import { networkMatcher } from './security/trusted-networks.ts';
 import { openTlsListener } from './tls-listener.ts';
 
-/** Of a refused body: one of 100 MB arrives in that time on a hospital's own lines. */
+/** How long a rejected body is drained. On a hospital's own network, 100 MB arrive in this time. */
 const READ_ON_MS = 10_000;
-/** Every request asks whether its session may go on; live views are looked through after blocks, and these may be dozens a second. */
+/**
+ * Minimum interval between checks of the event streams' sessions. The checks follow blocks, of which there
+ * may be dozens a second. Requests check their own session every time.
+ */
 const END_PAUSE_MS = 250;
 
 interface NodeDashboard extends Dashboard {
   /** The node's status, with what only its HTTP server knows. */
   readonly status: () => NodeStatus;
-  /** The end of the certificate that is served; undefined when it runs without one. */
+  /** When the served certificate expires; undefined if there is none. */
   readonly certificateExpiresAtMs: () => number | undefined;
   /** Undefined when it has no mail server. */
   readonly mailFigures: () => MailMetrics | undefined;
 }
 
 /**
- * The HTTP server of a node: API, live view, page.
+ * Creates a node's HTTP server, with the API, live events and the app.
  *
- * @throws DashboardError `bind-refused`, `name-invalid`, `origin-invalid` for options that can not be served safely
+ * @throws DashboardError `bind-refused`, `name-invalid` or `origin-invalid` for options that cannot be served
+ * safely
  */
 export function createDashboard(options: DashboardOptions): NodeDashboard {
   const { host, limits } = checkOptions(options);
@@ -107,7 +111,10 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
   };
 }
 
-/** Plain HTTP for this machine or a proxy, and TLS where there is a certificate: the same behind both. */
+/**
+ * Opens a plain HTTP listener for this machine or a proxy, and a TLS listener if there is a certificate. Both
+ * use the same router.
+ */
 async function openListeners(
   options: DashboardOptions,
   { host, limits, router }: { host: string; limits: DashboardLimits; router: RequestRouter },
@@ -128,13 +135,13 @@ async function openListeners(
   }
 }
 
-/** One request: who sent it, and which route it turned out to be. */
+/** The state of one request: its sender and its matched route. */
 interface RequestState {
   route: string;
   caller: Caller;
 }
 
-/** Everything that lives as long as the server: tables, limits, routes. */
+/** The state that lasts as long as the server: tables, limits and routes. */
 class RequestRouter {
   readonly #options: DashboardOptions;
   readonly #limits: DashboardLimits;
@@ -241,14 +248,14 @@ class RequestRouter {
     return (request, response) => void handle(request, response);
   }
 
-  /** Strict-Transport-Security once the proxy in front is known to speak TLS. */
+  /** Includes Strict-Transport-Security if the node is known to be served over TLS. */
   headersOf(kind: ResponseKind): Readonly<Record<string, string>> {
     return securityHeaders(kind, { isHttps: this.#options.publicOrigin !== undefined });
   }
 
   #application(): Koa {
     const app = new Koa();
-    // Koa would print what a stream of a client that went away throws.
+    // Koa would otherwise print the stream errors caused by a client that disconnects.
     app.on('error', (error: unknown) =>
       this.#options.logger.debug(describeFailure(error), 'connection-failed'),
     );
@@ -325,7 +332,7 @@ class RequestRouter {
       const answer = plain.get(`${ctx.method} ${ctx.path}`);
       if (answer !== undefined) return await answer(ctx);
       const methods = allowedMethods(ctx.path);
-      // HEAD too: the router would run a GET for it, and a live view has no end.
+      // HEAD is refused too: the router would run the GET handler, and an event stream never ends.
       if (methods.length > 0 && !methods.includes(ctx.method)) {
         throw new HttpError('method-refused', {}, { Allow: methods.join(', ') });
       }
@@ -365,14 +372,17 @@ class RequestRouter {
     );
   }
 
-  /** Proxies and many programs read the answer when they have sent all: it is dropped unread, for a moment. */
+  /**
+   * Briefly drains and discards the body, because proxies and many clients read the response only after
+   * sending everything.
+   */
   #readOn(request: IncomingMessage): void {
     if (request.complete) return;
     const cancel = this.#options.clock.setTimeout(() => request.destroy(), READ_ON_MS);
     request.once('close', cancel).resume();
   }
 
-  /** What is known of a request so far: at first that it came, and from where. */
+  /** The state of a request, which initially holds only its number and its address. */
   #stateOf(request: IncomingMessage): RequestState {
     const known = this.#states.get(request);
     if (known !== undefined) return known;
@@ -393,7 +403,10 @@ class RequestRouter {
     return state;
   }
 
-  /** Refuses foreign hosts and origins before anything else in the request is believed, and says who sent it. */
+  /**
+   * Rejects foreign hosts and origins before anything else in the request is trusted, and returns the kind of
+   * client.
+   */
   #checkOrigin(ctx: Context): ClientKind {
     const hosts = ctx.req.headersDistinct['host'] ?? [];
     const origin = hosts.length === 1 ? this.#hosts?.originOf(hosts[0]) : undefined;
@@ -406,7 +419,7 @@ class RequestRouter {
     throw new HttpError('origin-refused');
   }
 
-  /** Plain HTTP is spoken with this machine alone. */
+  /** Whether the request uses plain HTTP, which is served only to this machine. */
   #isPlain(ctx: Context): boolean {
     return this.#hosts?.originOf(ctx.headers.host)?.startsWith('http:') === true;
   }
@@ -422,7 +435,7 @@ class RequestRouter {
       accept: ctx.get('Accept'),
     };
     if (presented === undefined) return stranger;
-    // A browser always says where a changing request comes from; a cookie without that is not believed.
+    // Browsers always send the origin of an unsafe request, so a cookie without it is ignored.
     if (presented.from === 'cookie' && isUnsafeMethod(ctx.method) && client !== 'page') return stranger;
     const live = this.#sessions.use(presented.token);
     if (live === undefined)
@@ -446,7 +459,10 @@ class RequestRouter {
     };
   }
 
-  /** Behind a proxy the last entry is the one that the proxy wrote; all before it is the client's word. */
+  /**
+   * Behind a proxy, only the last entry was written by the proxy; earlier ones come from the client and are
+   * untrusted.
+   */
   #addressOf(request: IncomingMessage): string | undefined {
     if (this.#options.behindProxy !== true) return request.socket.remoteAddress;
     const forwarded = request.headersDistinct['x-forwarded-for']?.at(-1)?.split(',').at(-1)?.trim();
@@ -480,12 +496,12 @@ class RequestRouter {
     }
     ctx.set(this.headersOf('page'));
     if (assets === undefined) return sendAsset(ctx, 503, MISSING_PAGE);
-    // The app itself says that there is no such page: with its own words, in the language of the reader.
+    // The app shows its own "not found" page, in the reader's language.
     sendAsset(ctx, assets.isPage(ctx.path) ? 200 : 404, assets.page);
   }
 }
 
-/** A node whose app was not built goes on with its API. */
+/** A node whose app was not built still serves its API. */
 function assetsOf(logger: Logger, directory: URL | undefined): Assets | undefined {
   try {
     return loadAssets(directory);

@@ -10,7 +10,7 @@ import {
 import { closeGracefully, createHttpsServer, startListening } from './http-listener.ts';
 import type { DashboardLimits, TlsOptions } from './options.ts';
 
-/** A renewed certificate is served this soon. */
+/** How often the certificate files are checked for a renewal. */
 const CERTIFICATE_POLL_MS = 60_000;
 
 interface TlsListenerInit {
@@ -23,18 +23,19 @@ interface TlsListenerInit {
 }
 
 interface TlsListener {
-  /** The port. */
+  /** Starts listening and returns the port. */
   start(): Promise<number>;
   stop(): Promise<void>;
-  /** The end of the certificate that is served now. */
+  /** When the currently served certificate expires. */
   expiresAtMs(): number;
 }
 
 /**
- * The pages and the API once more, for browsers of other machines: with the institution's own certificate, which is read
- * again when its files change. Files that do not fit together, as in the middle of a renewal, change nothing.
+ * Serves the pages and the API to other machines over TLS, with the institution's own certificate. The
+ * certificate is reloaded when its files change. Mismatched files, as in the middle of a renewal, are
+ * ignored.
  *
- * @throws CertificateError for files that do not serve at the start
+ * @throws CertificateError if the files are unusable at start-up
  */
 export function openTlsListener(init: TlsListenerInit): TlsListener {
   const { tls, clock, logger } = init;

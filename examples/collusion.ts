@@ -1,6 +1,7 @@
 /**
- * The collusion drill of the scheme, to watch: any number of proxies put their shares together with the delegate's
- * secret key, and get the one compartment that he was granted; nothing else opens. Run: `node examples/collusion.ts`.
+ * Demonstrates the scheme's collusion resistance. Any number of proxies combine their shares with the
+ * delegate's secret key, and recover only the compartment that he was granted.
+ * Run: `node examples/collusion.ts`.
  */
 import {
   canOpen,
@@ -39,7 +40,7 @@ function inverse(value: bigint): bigint {
   return result;
 }
 
-/** Lagrange at zero over the shares that the colluders hold. */
+/** Lagrange interpolation at zero over the colluders' shares. */
 function interpolate(shares: readonly (readonly [index: bigint, share: bigint])[]): bigint {
   return shares.reduce((total, [i, share]) => {
     const others = shares.filter(([j]) => j !== i);
@@ -132,7 +133,7 @@ for (const count of [nodes.length, THRESHOLD, THRESHOLD - 1]) {
   );
   for (const [label, compartment] of Object.entries(compartments)) {
     const header = await sealedHeader(compartment);
-    // kappa and ix of every compartment are given away here, so that the scalar alone decides.
+    // The test reveals kappa and ix of every compartment, so that only the scalar matters.
     const opens = canOpen(backend, header, { kind: 'owner', compartment: { ...compartment, a } });
     expectThat(
       opens === (recovered && compartment === granted),

@@ -23,7 +23,7 @@ async function overHttp(): Promise<Answer> {
   return (await response.json()) as Answer;
 }
 
-/** A broker stands between, so the message proves where it comes from. */
+/** The message passes through a broker, so it must prove its own origin. */
 async function overMqtt(): Promise<Answer> {
   const hmac = createHmac('sha256', Buffer.from(secret ?? '', 'base64url'));
   for (const part of ['phr-mesh/v1/gateway-message', topic ?? '', message]) {
@@ -42,7 +42,7 @@ async function overMqtt(): Promise<Answer> {
   return answer;
 }
 
-// Only the gateway's answer says that the reading is kept: without one, send the same message again.
+// Only the gateway's answer confirms that the reading is stored. Without one, send the same message again.
 const answer = await (url.startsWith('http') ? overHttp() : overMqtt());
 if (answer.next === undefined) throw new Error(`refused: ${answer.error?.code}`);
 writeFileSync(counterFile, String(answer.next));

@@ -1,6 +1,6 @@
 /**
- * Preloaded into the processes of tests (`node --require`): moves their clock by PHR_CLOCK_AHEAD_MS, in every thread.
- * Time still passes; timers and monotonic time are as they were, and so are the times of files.
+ * Preloaded into test processes (`node --require`) to move their clock ahead by PHR_CLOCK_AHEAD_MS, in every
+ * thread. Time still passes. Timers, monotonic time and file times are unaffected.
  */
 const aheadMs = Number(process.env['PHR_CLOCK_AHEAD_MS']);
 if (!Number.isSafeInteger(aheadMs)) throw new Error('PHR_CLOCK_AHEAD_MS must be a number of milliseconds');

@@ -3,18 +3,21 @@ import { fileURLToPath } from 'node:url';
 const PRELOAD = fileURLToPath(new URL('moved-clock.ts', import.meta.url));
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 
-/** A day on which the tests run once more, with where in the world that is. */
+/** A date and time zone in which the tests run again. */
 export interface TestDay {
   readonly name: string;
   /** `YYYY-MM-DD` */
   readonly day: string;
-  /** One far from universal time on either side: there it is another day for half of the time. */
+  /** A zone far from UTC, in which the date differs from UTC for half of the day. */
   readonly zone: string;
 }
 
 const text = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10);
 
-/** The end of the next month, a year ahead, and the next leap day: what fails there would fail on everybody later. */
+/**
+ * The end of next month, a year ahead, and the next leap day. A test that fails on these dates would fail for
+ * everybody later.
+ */
 export function futureTestDays(nowMs: number): TestDay[] {
   const now = new Date(nowMs);
   const [year, month, date] = [now.getUTCFullYear(), now.getUTCMonth(), now.getUTCDate()];
@@ -27,7 +30,7 @@ export function futureTestDays(nowMs: number): TestDay[] {
   ];
 }
 
-/** Takes `--date YYYY-MM-DD` out of the arguments of the test command; `date` is undefined when it is no day. */
+/** Extracts `--date YYYY-MM-DD` from the test command's arguments; `date` is undefined if it is invalid. */
 export function parseDateArgument(args: readonly string[]): {
   asked: boolean;
   date: string | undefined;
@@ -40,14 +43,14 @@ export function parseDateArgument(args: readonly string[]): {
   return { asked: true, date: isDay ? date : undefined, rest: args.toSpliced(at, 2) };
 }
 
-/** The environment of processes for which it is that day, at the present time of day. */
+/** The environment for processes whose clock is set to that day, at the current time of day. */
 export function environmentForDate(
   day: string,
   environment: NodeJS.ProcessEnv,
   nowMs: number,
 ): NodeJS.ProcessEnv {
   const aheadMs = Date.parse(day) - Date.parse(text(nowMs));
-  // In quotes, with what a quoted word must escape: folders have names with spaces.
+  // Quote and escape the path, because folder names may contain spaces.
   const preload = `--require "${PRELOAD.replaceAll(/["\\]/g, String.raw`\$&`)}"`;
   return {
     ...environment,

@@ -6,7 +6,7 @@ export interface TestTally {
   passed: number;
   failed: number;
   skipped: number;
-  /** A line for each failure, to stand at the end of a long output. */
+  /** One line per failure, printed at the end of the output. */
   failures: readonly string[];
   files: readonly FileTime[];
 }
@@ -41,8 +41,8 @@ const VitestReport = z.object({
 });
 
 /**
- * Reads the JSON that vitest wrote and distrusts it: a file that broke before its tests, a run that ended badly though
- * every test passed, and a run without a test each count as one failure.
+ * Tallies vitest's JSON report conservatively. A file that failed to load, a non-zero exit although every
+ * test passed, and a run without tests each count as one failure.
  */
 export function tallyFromReport(report: unknown, exitCode: number): TestTally {
   const parsed = VitestReport.safeParse(report);

@@ -44,7 +44,7 @@ const REAL_TIME = /^tests\/(?:e2e|network)\//;
 const BROWSER = /^tests\/e2e\/dashboard\//;
 /** Scheduling priority ("nice") of the work that runs beside browsers. */
 const BACKGROUND = 10;
-/** Unit tests of code that may read the clock; the linter keeps it out of these three packages. */
+/** Unit tests of code that may read the clock. The linter forbids that in the three excluded packages. */
 const READS_CLOCK = /^tests\/unit\/(?!crypto\/|consensus\/|ledger\/)/;
 
 const say = (line: string): void => console.log(line);

@@ -20,10 +20,13 @@ import {
 import { formatProgressLine, type ProgressContext } from '../terminal/progress.ts';
 
 const COMPACTED_PAGES = /^compacted-\d+\.pages$/;
-/** The rows come in order, so nothing is gained by more at a time, and each takes ten times its bytes in memory. */
+/**
+ * Bytes of state per step. The rows arrive in order, so larger steps gain nothing, and each takes ten times
+ * its size in memory.
+ */
 const STATE_STEP_BYTES = 2 * 1024 * 1024;
 
-/** Bytes of a part of the ledger. */
+/** The size of one part of the ledger, in bytes. */
 export interface CompactionResult {
   readonly part: 'state' | 'database' | 'records';
   readonly before: number;
@@ -32,22 +35,23 @@ export interface CompactionResult {
 
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
-/** Of the files that are written anew. */
+/** The sizes of the files that are rewritten. */
 export const ledgerSizes = (directory: string): Record<'state' | 'database', number> => ({
   state: sizeOf(join(directory, PAGES_FILE)),
   database: sizeOf(join(directory, DATABASE_FILE)) + sizeOf(join(directory, `${DATABASE_FILE}-wal`)),
 });
 
-/** Of copies that a run left which was broken off. */
+/** The size of the partial copies left by an interrupted run. */
 export const partialCopyBytes = (directory: string): number =>
   readdirSync(directory)
     .filter((name) => name === COMPACTED_FILE || COMPACTED_PAGES.test(name))
     .reduce((sum, name) => sum + sizeOf(join(directory, name)), 0);
 
 /**
- * Gives back the dead space of a ledger whose data directory the caller has locked. Each file is written anew beside itself and
- * takes its place when it is whole: a kill loses nothing, and the next run goes on.
- * @param stepBytes what becomes durable at a time
+ * Reclaims unused space in a ledger whose data directory the caller has locked. Each file is rewritten beside
+ * the original and replaces it when complete, so an interruption loses nothing and the next run resumes.
+ *
+ * @param stepBytes bytes made durable per step
  * @throws StorageError
  */
 export async function compactLedger(
@@ -56,7 +60,7 @@ export async function compactLedger(
   stepBytes?: number,
 ): Promise<CompactionResult[]> {
   const before = ledgerSizes(directory);
-  // The database comes last, and whoever opens the ledger drops its copy.
+  // The database is compacted last, and opening the ledger discards its partial copy.
   if (!existsSync(join(directory, COMPACTED_FILE))) await compactPages(directory, work, stepBytes);
   const pause = createTimeSlicer(systemClock);
   for (const { bytes, total } of compactDatabase(directory, stepBytes)) {
@@ -68,7 +72,7 @@ export async function compactLedger(
   return (['state', 'database'] as const).map((part) => ({ part, before: before[part], after: after[part] }));
 }
 
-/** The file of pages is as large as the state has ever been; what is made from the present keys alone is not. */
+/** Rebuilds the page file from the current keys. The old file is as large as the state has ever been. */
 async function compactPages(directory: string, work: ProgressContext, stepBytes?: number): Promise<void> {
   const store = openLedgerStore(directory);
   const name = `compacted-${store.head()?.height ?? 0}.pages`;
@@ -104,7 +108,7 @@ async function copyState(
     const rebuilt = new StateStore({ store, pages, limits });
     const pause = createTimeSlicer(systemClock);
     for (const _ of rebuilt.storeRows(entriesAfter(state, rebuilt.stored.lastKey()), head.height)) {
-      // Keys are hashes: the first bytes of the last one say how far it is.
+      // Keys are hashes, so the first bytes of the last key indicate the progress.
       const share = Buffer.from(rebuilt.stored.lastKey() ?? [0, 0]).readUInt16BE() / 0x1_0000;
       const bytes = sizeOf(join(directory, name));
       show?.(() => formatProgressLine(bytes, share === 0 ? undefined : bytes / share, 'state'));

@@ -29,7 +29,7 @@ type Manifest = z.infer<typeof manifestSchema>;
 
 const sha256 = (bytes: Uint8Array | string): string => createHash('sha256').update(bytes).digest('hex');
 
-/** @throws UsageError for a file that is none, or whose hash is not that of its list */
+/** @throws UsageError if the file is not a manifest, or its hash does not match its list */
 function readManifest({ options }: CommandArgs): Manifest {
   const file = options.path('manifest') ?? pagesManifest;
   let value: unknown;
@@ -55,7 +55,7 @@ interface Difference {
 
 type FileResponse = { kind: 'served'; hash: string } | { kind: 'absent' | 'too-long' | 'no-answer' };
 
-/** Asks for a file as a browser does. */
+/** Requests a file as a browser does. */
 async function fetchFile(url: string, signal: AbortSignal): Promise<FileResponse> {
   try {
     const limits = AbortSignal.any([signal, AbortSignal.timeout(FILE_TIMEOUT_MS)]);
@@ -84,7 +84,7 @@ async function findDifferences(
   return found;
 }
 
-/** What the institution of this node declared on the ledger, when a key to read it with was given. */
+/** The release that this node's institution declared on the ledger, if credentials to read it were given. */
 async function declaredRelease(args: CommandArgs): Promise<string | null | undefined> {
   if (args.options.text('keystore') === undefined && args.options.text('vault') === undefined)
     return undefined;

@@ -14,7 +14,7 @@ export const devnetCommand: Command = {
     new Promise((resolve, reject) => {
       const args = ['--disable-warning=ExperimentalWarning', devnetProgram, ...positionals];
       const child = spawn(process.execPath, args, { cwd: io.cwd, stdio: 'inherit' });
-      // It ends its nodes in order and then itself; Ctrl-C reaches it from the terminal as well.
+      // The child stops its nodes cleanly and then exits. It also receives Ctrl-C directly from the terminal.
       const stop = (): void => void child.kill('SIGTERM');
       io.signal.addEventListener('abort', stop, { once: true });
       child.once('error', reject);

@@ -26,12 +26,12 @@ import { PATIENT_OPTION } from '../filter-options.ts';
 const MINUTE_MS = 60_000;
 const MINUTES_DEFAULT = 120;
 const MINUTES_MAX = 72 * 60;
-/** What was opened is for its reader alone. */
+/** Decrypted records are readable only by their owner. */
 const PRIVATE_MODE = 0o600;
 const PRIVATE_DIRECTORY_MODE = 0o700;
 
 const UNCONFIRMED = 'the summary may be out of date: an allergy, medication or condition may be missing';
-/** Why what was opened is not complete. */
+/** Reasons why the opened records may be incomplete. */
 const GAPS: Readonly<Record<SummaryStatus, string>> = {
   current: 'only part of the emergency records was opened',
   devices: 'the summary leaves out what devices have recorded since it was last checked',
@@ -42,7 +42,7 @@ const GAPS: Readonly<Record<SummaryStatus, string>> = {
 
 type Subcommand = (client: PhrClient, args: CommandContext) => Promise<ExitCode>;
 
-/** What concerns the reader, newest first, with what she is to do about it. */
+/** Lists the emergencies that concern the user, newest first, with the action required. */
 const list: Subcommand = async (client, { options, io }) => {
   const { signal } = io;
   const limit = options.integer('limit', { min: 1, max: 999_999_999 });
@@ -51,7 +51,7 @@ const list: Subcommand = async (client, { options, io }) => {
     ...(limit ? { limit } : {}),
   });
   if (older > 0) io.err(`${older} older ones were not checked: omit --limit to see all\n`);
-  // One block each; a reason that is damaged or out of reach hides no emergency.
+  // Each reason is a separate block. A damaged or unreachable one must not hide its emergency.
   const texts = await mapConcurrently(notices, async ({ emergency }) => {
     if (emergency.text === null) return null;
     const reason = await client.emergencies.reason(emergency.id, { signal }).catch(() => undefined);
@@ -132,7 +132,7 @@ const review: Subcommand = async (client, args) => {
   return printStep(args, emergency, height, `reviewed: ${verdict}`);
 };
 
-/** Opens the records through the institutions, into a directory that is new. */
+/** Opens the records through the institutions and writes them to a new directory. */
 const open: Subcommand = async (client, { options, io }) => {
   const emergency = options.requiredId('emergency');
   const directory = options.requiredPath('out');
@@ -166,7 +166,7 @@ const open: Subcommand = async (client, { options, io }) => {
   return printResult({ options, io }, report, text);
 };
 
-/** By a reader after an emergency: a new generation and a new deposit. */
+/** Run by a reader after an emergency, to create a new key generation and a new deposit. */
 const renew: Subcommand = async (client, args) => {
   const patient = args.options.id('patient') ?? client.keys.id;
   const { moved, deposit } = await client.emergencies.renew({ patient }, { signal: args.io.signal });

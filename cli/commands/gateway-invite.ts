@@ -30,7 +30,7 @@ export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-/** Enrols the gateway that answered, seals kits to it, and destroys the code. */
+/** Enrols the gateway that answered, seals writer kits to it, and destroys the code. */
 export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   const client = await connectPerson(args);
@@ -41,7 +41,8 @@ export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
   const device = readDeviceAnswer(await loadNativeBackend(), { code, answer, nowMs });
   const count = options.integer('months', { min: 1, max: MONTHS_MAX }) ?? MONTHS_DEFAULT;
   const categories = categoriesOf(options);
-  // What has no date, such as who a laboratory is, comes with the records of a system and never with readings.
+  // Undated resources, such as a laboratory's identity, come with a system's records but never with device
+  // readings.
   const months = [...monthsAround(nowMs, count), ...(categories === READINGS ? [] : [PERIOD_ALL])];
   const enrolled = await client.care.enrolDevice({ ...device, patient: code.patient, categories, months });
   rmSync(codeFile);
@@ -58,7 +59,9 @@ function categoriesOf(options: Options): readonly string[] {
   return names ?? READINGS;
 }
 
-/** The month before (for what a wearable has buffered), this one, and those ahead. */
+/**
+ * The previous month (for readings that a wearable has buffered), the current month, and the months ahead.
+ */
 function monthsAround(nowMs: number, ahead: number): string[] {
   const now = new Date(nowMs);
   const month = (offset: number): string =>

@@ -134,13 +134,16 @@ async function run(args: CommandArgs): Promise<ExitCode> {
   }
 }
 
-/** Code and facts of a failure of ours; of any other its message, which comes from this machine. */
+/**
+ * Log fields for a failure: the code and facts of our own errors, or the message of any other, which
+ * originates on this machine.
+ */
 function failureLogFields(error: unknown): { code: string; message: string } {
   const code = error instanceof Error && 'code' in error ? String(error.code) : 'internal';
   return { code, message: error instanceof Error ? error.message : '' };
 }
 
-/** The secrets of an enrolment's sources, as often as they were withdrawn. */
+/** Opens the secrets of an enrolment's sources, taking past withdrawals into account. */
 async function openSecrets(args: CommandArgs) {
   const { sourceAddress, openGatewayEnrolment, SourceEpochs, SourceSecrets } = await loadGateway();
   const name = enrolmentOption(args);
@@ -165,7 +168,7 @@ async function source(args: CommandArgs): Promise<ExitCode> {
   const { readingsTopic, authenticateMqttMessage } = await loadGateway();
   const { secrets, address } = await openSecrets(args);
   const [secret, topic] = [secrets.secretOf(name), readingsTopic(address(name))];
-  // Without a reading: what a device's code is checked against writes nothing when somebody sends it.
+  // The example has no readings, so sending it while testing a device's code writes nothing.
   const example = Buffer.from(
     authenticateMqttMessage(secret, topic, Buffer.from('{"readings":[]}')),
   ).toString();
@@ -174,7 +177,7 @@ async function source(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-/** With --name the secret of a source; without, a whole enrolment. */
+/** Withdraws a source's secret if --name is given, and otherwise a whole enrolment. */
 async function withdraw(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   const enrolment = enrolmentOption(args);

@@ -21,7 +21,7 @@ import {
   type InstitutionEntry,
 } from '../membership/institution-entry.ts';
 
-/** Below four institutions no fault at all is tolerated. */
+/** With fewer than four institutions, no fault is tolerated. */
 const INSTITUTIONS_MIN = 4;
 const INSTITUTIONS_MAX = 64;
 

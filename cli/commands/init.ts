@@ -115,7 +115,7 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
   return printResult({ options, io }, entry, text);
 }
 
-/** Who speaks TLS for the pages, where they have a public name. */
+/** The TLS settings for pages that have a public name: served by the node itself or by a proxy. */
 function tlsOptions(options: Options, cwd: string): Partial<ConfigInput['api']> {
   const publicOrigin = options.text('public-origin');
   const files = [options.text('certificate'), options.text('certificate-key')];

@@ -14,7 +14,10 @@ import { findMember } from './member/lookup.ts';
 
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 
-/** By the patient: to another institution, or back to where she is. */
+/**
+ * Run by the patient to request a move to another institution, or to cancel one by naming her current
+ * institution.
+ */
 export const runMoveRequest: MoveSubcommand = async (client, args) => {
   const { io } = args;
   const { id: home } = await findMember(client, 'home', args);
@@ -27,7 +30,7 @@ export const runMoveRequest: MoveSubcommand = async (client, args) => {
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
 
-/** By an administrator: who asks her institution. */
+/** Run by an administrator to list the requests to move to her institution. */
 export const runMoveList: MoveSubcommand = async (client, args) => {
   const { signal } = args.io;
   const self = await client.people.myself({ signal });
@@ -41,7 +44,10 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
   return printResult(args, lines, texts.join('') || 'nobody asks to move here (proven)\n');
 };
 
-/** By an administrator, who has seen a document; with its names and birthday the patient is found again elsewhere. */
+/**
+ * Run by an administrator who has checked an identity document. Its names and birth date let other
+ * institutions find the patient.
+ */
 export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const { options, io } = args;
   const person = options.requiredId('person');

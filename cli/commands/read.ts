@@ -33,7 +33,7 @@ import { joinRecords, readRecords, type ReadRecords } from './import/read-record
 
 type Print = (context: RecordContext, words: DisplayMessages) => string[];
 
-/** What people see of a record, by the place where they see it. */
+/** The views of a record, by name. */
 const VIEWS: Readonly<Record<string, { readonly title: string; readonly print: Print }>> = {
   banner: {
     title: 'Above every page',
@@ -126,7 +126,9 @@ function timeOf(text: string | undefined): number {
   return timeMs;
 }
 
-/** Lines of one view stand alone; several have their titles, several files their names. */
+/**
+ * Formats the output. Titles are added if there are several views, and file names if there are several files.
+ */
 function textOf(
   name: string,
   views: readonly (readonly [string, readonly string[]])[],
@@ -142,7 +144,10 @@ function textOf(
   return `${[...head, ...body].join('\n').trimEnd()}\n`;
 }
 
-/** A file of a birth, or of a ward: what is about others stands in the list under their names, and in no other view. */
+/**
+ * Warns about a file that covers several people, such as a birth or a ward. Their resources appear in the
+ * list under their names, and in no other view.
+ */
 function warnAboutOtherPatients(name: string, context: RecordContext, io: CliIo): void {
   const others = otherSubjects(context);
   if (others.length === 0) return;
@@ -154,7 +159,7 @@ function warnAboutOtherPatients(name: string, context: RecordContext, io: CliIo)
   );
 }
 
-/** Reasons to leave something out that are no fault of the file. */
+/** Rejections that do not indicate a fault in the file. */
 const HARMLESS: ReadonlySet<RejectCode> = new Set([
   'server-remark',
   'older-version',
@@ -188,7 +193,7 @@ function leftOutText(code: RejectCode, lines: readonly number[]): string {
   return `${linesText(lines)}: ${REJECT_TEXTS[code].replaceAll(/[:,]? ?[^:,]*\{\w+\}[^:,]*$/g, '') || code}`;
 }
 
-/** Says what of a file is not shown; false when something could not be read. */
+/** Reports the parts of a file that are not shown. Returns false if something could not be read. */
 function warnAboutHiddenContent(name: string, file: ReadRecords, io: CliIo): boolean {
   const faults = file.faults.length === 0 && isEmpty(file) ? [NOTHING_FOUND] : file.faults;
   const isRefused = file.faults.length > 0 && isEmpty(file);

@@ -4,7 +4,7 @@ import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts'
 import { readNodeKeyFile, type KeyLineage } from '#node/node-key.ts';
 import { whenAborted, withTimeout } from '../wait.ts';
 
-/** What a node is made of; the caller of `runCli` brings backend and logger. */
+/** The inputs of a node. The caller of `runCli` supplies the backend and the logger. */
 export interface NodeStartInputs {
   config: Config;
   /** Canonical genesis bytes. */
@@ -18,13 +18,13 @@ export interface RunningNode {
   start(): Promise<void>;
   stop(): Promise<void>;
   dashboardUrl: string;
-  /** Settles with the reason when the node can no longer go on (a failed sync of its journal, say). */
+  /** Resolves with the reason if the node cannot continue, for example after a failed journal sync. */
   failure?: Promise<unknown>;
 }
 
 export type StartNode = (parts: NodeStartInputs) => Promise<RunningNode>;
 
-/** How long a node may take to stop before the process ends without it. */
+/** How long a node may take to stop before the process exits anyway. */
 export const STOP_TIMEOUT_MS = 2_500;
 
 export function startCommand(startNode: StartNode): Command {

@@ -63,7 +63,7 @@ Exit codes: 0 records can be saved through this node, and there are at most warn
   },
 };
 
-/** What people have to know of the ledger's rules: the versions, what is to come, who can not go along. */
+/** Rows about the ledger's rules: their versions, pending upgrades, and members that do not support them. */
 export function rulesRows(status: NodeStatus): Row[] {
   const { rules } = status;
   if (rules === undefined) return [];
@@ -90,7 +90,7 @@ export function rulesRows(status: NodeStatus): Row[] {
   return rows;
 }
 
-/** Of the certificate for TLS, where the node serves one itself. */
+/** Rows about the TLS certificate, if the node serves one itself. */
 function certificateRows({ certificateExpiresAtMs }: NodeStatus): Row[] {
   if (certificateExpiresAtMs === undefined) return [];
   const { isGood, text, mend } = describeCertificateExpiry(certificateExpiresAtMs);

@@ -91,7 +91,10 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-/** What of an upload outlives its end: whole parts alone, and of the last one this side may not have heard. */
+/**
+ * Describes what an interrupted upload has stored. Only complete parts are kept, and the last may not have
+ * been acknowledged.
+ */
 const resumeStore = ({ committed, size }: FileProgress): string =>
   committed === 0
     ? 'Perhaps no part of it is stored yet;\nrun the same command to check and resume'

@@ -1,6 +1,9 @@
 import type { ErrorHelp } from './error-help.ts';
 
-/** Of `DashboardError`: a test compares them with its codes, since nothing here may know the dashboard. */
+/**
+ * Texts for `DashboardError`. This folder may not import the dashboard, so a test compares them with its
+ * codes.
+ */
 export const DASHBOARD_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   'bind-refused': [
     'Without TLS the dashboard binds to a loopback address only.',

@@ -24,7 +24,7 @@ export interface ErrorExplanation {
 /** The codes of one package. */
 interface ErrorGroup {
   readonly name: string;
-  /** Where a person or a program meets these codes. */
+  /** Where users or programs encounter these codes. */
   readonly about: string;
   /** What is safe whatever the code. */
   readonly safe: string;
@@ -34,7 +34,7 @@ interface ErrorGroup {
 const UNCHANGED = 'Nothing was changed.';
 const ON_DISK = 'The other institutions also hold every committed block.';
 
-/** Every package but the API. Where two share a code, "phr explain" says what the first of them means. */
+/** Every package except the API. If two share a code, "phr explain" uses the first. */
 export const ERROR_GROUPS: readonly ErrorGroup[] = [
   {
     name: 'Command line',
@@ -109,7 +109,7 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   { name: 'Cryptography', about: 'Keys and encrypted bytes.', safe: UNCHANGED, texts: CRYPTO_ERROR_TEXTS },
 ];
 
-/** Every code. Where two packages share one, the one nearest to the person wins. */
+/** Every code. If two packages share one, the package closest to the user wins. */
 const ERROR_GUIDE: Readonly<Record<string, ErrorExplanation>> = {
   ...Object.fromEntries(
     ERROR_GROUPS.toReversed().flatMap(({ texts, safe }) =>

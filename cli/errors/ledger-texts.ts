@@ -351,7 +351,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
 };
 
-/** Bytes that are not what they claim to be. */
+/** Errors for malformed ledger data. */
 export const LEDGER_ERROR_TEXTS: Readonly<Record<LedgerErrorCode, ErrorHelp>> = {
   'transaction-malformed': [
     'The bytes are not a transaction.',

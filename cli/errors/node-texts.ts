@@ -53,7 +53,7 @@ export const NODE_ERROR_TEXTS: Readonly<
   stopped: ['This node’s consensus engine was started twice.', 'Start the node again.'],
 };
 
-/** What the operating system says, by the codes of Node.js. */
+/** Operating system errors, by their Node.js codes. */
 export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   EADDRINUSE: [
     'The port is already in use, perhaps by this node.',

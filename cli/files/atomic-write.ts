@@ -11,19 +11,21 @@ import {
 import { basename, dirname } from 'node:path';
 import { UsageError } from '../command.ts';
 
-/** @throws UsageError when there is something of that name, or no place for it */
+/** @throws UsageError if the path exists, or its directory does not */
 export function requireUnusedPath(path: string): void {
   if (existsSync(path)) throw new UsageError(`${basename(path)} already exists, and is not overwritten`);
   if (!existsSync(dirname(path))) throw new UsageError(`there is no folder ${dirname(path)}`);
 }
 
-/** Where a file is until it is whole. */
+/** The path of a file while it is being written. */
 export const partialFilePath = (file: string): string => `${file}.part`;
 
 /**
- * A file that is there whole or not at all, for its owner alone.
- * @param keptBytes so much of an earlier part stays, and the part outlives a failure
- * @throws UsageError when there is one already
+ * Writes a file atomically, readable only by its owner.
+ *
+ * @param keptBytes the number of bytes to keep from an earlier partial file; if set, the partial file also
+ * survives a failure
+ * @throws UsageError if the file already exists
  */
 export async function writeFileAtomically<T>(
   file: string,

@@ -4,14 +4,14 @@ import { UsageError } from '../command.ts';
 
 const TEXT_BYTES_MAX = 64 * 1024;
 
-/** A short text that a person handed over. @throws UsageError */
+/** Reads a short text file that the user named. @throws UsageError */
 export const readSmallTextFile = (file: string): string =>
   new TextDecoder().decode(readSmallFile(file, TEXT_BYTES_MAX, basename(file)));
 
-/** A secret in a file of its own. @throws UsageError */
+/** Reads a secret from the first line of a file. @throws UsageError */
 export const readFirstLine = (file: string): string => readSmallTextFile(file).split(/\r?\n/)[0] ?? '';
 
-/** A file that a person named; `called` is what she is told about. @throws UsageError */
+/** Reads a small file that the user named; `called` is its name in error messages. @throws UsageError */
 export function readSmallFile(file: string, bytesMax: number, called: string): Uint8Array {
   const stat = statSync(file, { throwIfNoEntry: false });
   if (stat?.isDirectory() === true) throw new UsageError(`${called} is a folder, not a file`);
@@ -23,7 +23,9 @@ export function readSmallFile(file: string, bytesMax: number, called: string): U
   }
 }
 
-/** Writes a file for its owner alone; one that is there is left alone. @throws UsageError */
+/**
+ * Writes a new file that only its owner can read. An existing file is never overwritten. @throws UsageError
+ */
 export function writeNewPrivateFile(file: string, contents: string | Uint8Array): void {
   try {
     writeFileSync(file, contents, { flag: 'wx', mode: 0o600, flush: true });

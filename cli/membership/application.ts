@@ -17,8 +17,8 @@ import {
 } from './institution-entry.ts';
 
 /**
- * What an institution sends to the members of a running network: its public entry, and its validator key's signature
- * over what is in it, for that network alone. Not secret.
+ * An institution's application to join a running network: its public entry, signed with its validator key for
+ * that network only. It is not secret.
  */
 export const APPLICATION_FORMAT = 'phr-mesh/application/1';
 
@@ -27,7 +27,7 @@ export const applicationSchema = z.strictObject({
   /** Hex of the network's chain id. */
   chain: z.string().regex(/^[0-9a-f]{64}$/),
   entry: institutionEntrySchema,
-  /** Block time, Unix milliseconds: from then on it is void. */
+  /** The block time at which the application expires, in Unix milliseconds. */
   expiresAtMs: z.int().min(0),
   signature: z.base64url().length(86),
 });
@@ -49,7 +49,7 @@ function applicantFrom(backend: Backend, entry: InstitutionEntry, expiresAtMs: n
   return applicant;
 }
 
-/** The application of the institution with these keys to the network of this genesis. @throws EntryError */
+/** Creates an institution's signed application to the network with this genesis. @throws EntryError */
 export function createMemberApplication(
   backend: Backend,
   init: { genesis: Genesis; entry: InstitutionEntry; keys: NodeKeys; nowMs: number },
@@ -74,7 +74,10 @@ export function createMemberApplication(
   };
 }
 
-/** What a member proposes to admit. @throws EntryError when it is for another network, or was altered */
+/**
+ * Converts an application to the admission that a member proposes. @throws EntryError if it is for another
+ * network or was altered
+ */
 export function admissionFromApplication(
   backend: Backend,
   genesis: Genesis,

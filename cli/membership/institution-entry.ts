@@ -13,8 +13,8 @@ import type { Institution } from '#consensus/ledger';
 import { institutionFingerprint } from '#client/sdk';
 
 /**
- * What an institution shows the others before the first block: the public half of its node key, its addresses, and the
- * public keys of its first administrators. Entries are assembled to the genesis file.
+ * What an institution gives the others before the first block: its public node key, its addresses, and the
+ * public keys of its first administrators. The entries are combined into the genesis file.
  */
 export const INSTITUTION_ENTRY_FORMAT = 'phr-mesh/institution/1';
 /** Two must agree on most decisions, so an institution with three can lose one. */
@@ -129,7 +129,10 @@ export function entryFingerprint(entry: InstitutionEntry): string {
   return institutionFingerprint(decodeEntry(entry), entry.devnet);
 }
 
-/** Reads a JSON file of one shape. @throws EntryError `entry-unreadable`, `entry-malformed` */
+/**
+ * Reads a JSON file and validates it against a schema. @throws EntryError `entry-unreadable`,
+ * `entry-malformed`
+ */
 export function readJsonFile<T>(file: string, schema: z.ZodType<T>): T {
   let text: string;
   try {

@@ -16,13 +16,13 @@ export function formatProgressLine(done: number, total: number | undefined, coun
   return `${bar} ${String(Math.floor(share * 100)).padStart(3)} %  ${megabytes}  ${counts}`;
 }
 
-/** What may take hours: it can be broken off, and says how far it is. */
+/** The context of a long-running task, which can be cancelled and reports its progress. */
 export interface ProgressContext {
   readonly signal?: AbortSignal | undefined;
   readonly show?: (line: () => string) => void;
 }
 
-/** Runs it with a line on the terminal. */
+/** Runs a task with a progress line on the terminal. */
 export async function withProgress<T>(
   io: CliIo,
   isJson: boolean,
@@ -36,7 +36,7 @@ export async function withProgress<T>(
   }
 }
 
-/** Draws over itself on a terminal, and says nothing anywhere else. */
+/** A progress line that redraws itself on a terminal, and prints nothing elsewhere. */
 export class ProgressDisplay {
   readonly #io: CliIo;
   readonly #isJson: boolean;
@@ -54,7 +54,7 @@ export class ProgressDisplay {
     if (columns === undefined || (this.#hasLine && nowMs - this.#drawnMs < REDRAW_MS)) return;
     this.#drawnMs = nowMs;
     this.#hasLine = true;
-    // A line that wraps could not be drawn over, and the last column is where some terminals wrap already.
+    // A wrapped line cannot be redrawn, and some terminals already wrap at the last column.
     this.#io.err(`${CLEAR_LINE}${line().slice(0, Math.max(0, columns - 1))}`);
   }
 

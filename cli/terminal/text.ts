@@ -5,12 +5,12 @@ const COLUMNS_DEFAULT = 80;
 const COLUMNS_MAX = 100;
 const STATE_STYLES = { ok: 'green', skipped: 'yellow', warning: 'yellow', failed: 'red' } as const;
 
-/** Takes back the line that a progress display has drawn. */
+/** Clears the line that a progress display has drawn. */
 export const CLEAR_LINE = '\r\u001B[2K';
 // oxlint-disable-next-line no-control-regex -- these are what it takes out
 const CONTROL = /[\u0000-\u0008\u000B-\u001F\u007F-\u009F]/g;
 
-/** Text without characters that steer a terminal: headings, names and messages come from files and from others. */
+/** Removes terminal control characters, since headings, names and messages come from untrusted sources. */
 export const stripControlCharacters = (text: string): string =>
   text.startsWith(CLEAR_LINE)
     ? `${CLEAR_LINE}${stripControlCharacters(text.slice(CLEAR_LINE.length))}`
@@ -20,7 +20,7 @@ export const stripControlCharacters = (text: string): string =>
 export const wrapWidth = (columns: number | undefined): number =>
   columns === undefined || columns === 0 ? COLUMNS_DEFAULT : Math.min(COLUMNS_MAX, columns);
 
-/** A sentence; what does not fit on its first line is indented. */
+/** Wraps a line, indenting the continuation lines. */
 export function wrapLine(line: string, columns: number | undefined): string {
   const indent = /^ */.exec(line)?.[0] ?? '';
   return wrapWords(indent, line.slice(indent.length).split(' '), indent === '' ? '  ' : indent, columns);

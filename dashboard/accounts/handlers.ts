@@ -32,7 +32,10 @@ export interface AccountHandlerDeps extends CredentialProofDeps, AdmissionDeps {
   clock: Pick<Clock, 'now'>;
 }
 
-/** A person's own wrapped roots, sessions and sealed pages. Whose they are is said by the session, never by the request. */
+/**
+ * Handlers for a user's own wrapped roots, sessions and encrypted views. The owner is taken from the session,
+ * never from the request.
+ */
 export const accountHandlers = (deps: AccountHandlerDeps) => ({
   ...wrapHandlers(deps),
   ...viewHandlers(deps),
@@ -173,7 +176,7 @@ function sessionHandlers({ services, sessions }: AccountHandlerDeps) {
   } satisfies Partial<RouteHandlers>;
 }
 
-/** Oneself, and the administrators of a person's own institution. */
+/** A person may end her own sessions, and so may the administrators of her institution. */
 function mayEndSessions(actor: HandlerRequest<unknown>['actor'], person: LedgerAccount | undefined): boolean {
   if (actor.kind !== 'account' || person === undefined) return false;
   const { id, role, home } = actor.account;

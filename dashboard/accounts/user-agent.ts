@@ -1,10 +1,10 @@
-/** What a person recognises her own device by. */
+/** The details by which a user recognises her own device. */
 export interface UserAgentSummary {
   readonly browser: (typeof BROWSERS)[number][0] | 'program' | 'other';
   readonly system: (typeof SYSTEMS)[number][0] | 'other';
 }
 
-/** First match counts: most browsers also claim to be the older ones. */
+/** The first match wins, because most browsers also claim to be older ones. */
 const BROWSERS = [
   ['edge', /\bEdg(e|A|iOS)?\//],
   ['opera', /\bOPR\//],
@@ -21,7 +21,10 @@ const SYSTEMS = [
   ['linux', /\bLinux\b/],
 ] as const;
 
-/** Browser and system of a User-Agent, as words of a fixed list: the text itself is somebody's word and is not kept. */
+/**
+ * Maps a User-Agent to a browser and a system from fixed lists. The header itself is untrusted and is not
+ * stored.
+ */
 export function summarizeUserAgent(userAgent: string | undefined): UserAgentSummary {
   const text = (userAgent ?? '').slice(0, 512);
   const system = SYSTEMS.find(([, pattern]) => pattern.test(text))?.[0] ?? 'other';

@@ -3,11 +3,11 @@ import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { inTransaction, openDisposable } from '../sqlite.ts';
 
-/** Of one person: the oldest go first. */
+/** The limit per person; the oldest views are evicted first. */
 const PERSON_BYTES_MAX = 4 * 1024 * 1024;
-/** Of everybody together. */
+/** The limit for all users together. */
 const ALL_BYTES_MAX = 1024 * 1024 * 1024;
-/** Who has not come for so long waits for the first page as on a first day. */
+/** How long views are kept. After a longer absence, the first page loads as slowly as on first use. */
 const KEPT_MS = 30 * 86_400_000;
 
 const SCHEMA = `
@@ -22,19 +22,19 @@ const SCHEMA = `
 `;
 
 /**
- * What pages said last, sealed by those who read them: a new device of theirs shows it while it makes it anew. Nothing here is
- * of use to anybody else, and nothing is lost without it.
+ * Caches the last content of each page, encrypted by its reader, so that a new device can show it while
+ * recomputing it. The content is useless to anybody else, and can be discarded safely.
  */
 export class EncryptedViewCache {
   readonly #database: DatabaseSync;
 
-  /** @param accountsFile beside which they lie, in a file of their own; in memory when there is none */
+  /** @param accountsFile the cache is stored in a separate file beside it, or in memory if there is none */
   constructor(accountsFile: string | undefined) {
     const file = accountsFile === undefined ? ':memory:' : join(dirname(accountsFile), 'views.sqlite');
     try {
       this.#database = openDisposable(file, SCHEMA);
     } catch {
-      // Damaged: it is made anew.
+      // The file is damaged, so recreate it.
       for (const end of ['', '-wal', '-shm']) rmSync(`${file}${end}`, { force: true });
       this.#database = openDisposable(file, SCHEMA);
     }

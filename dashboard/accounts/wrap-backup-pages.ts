@@ -16,30 +16,33 @@ import { blob, inTransaction, truncateLog } from '../sqlite.ts';
 import type { VerifiedSelect } from './verified-select.ts';
 
 const PAGE_BYTES_MAX = 7 * 1024 * 1024;
-/** A page of this size takes nothing more. The rest is room for the largest wrap that the API accepts, and for sealing. */
+/**
+ * A page of this size is full. The remainder is room for the largest wrap that the API accepts, and for
+ * encryption overhead.
+ */
 const PAGE_FULL_BYTES = PAGE_BYTES_MAX - 512 * 1024;
 /** Upper bounds of what a wrap and a hardened wrap take on a page, besides their boxes and the label. */
 const WRAP_OVERHEAD_BYTES = 160;
 const HARDENED_OVERHEAD_BYTES = 50;
 const FIELD_BYTES_MAX = 4096;
 const ROWS_MAX = 100_000;
-/** The first byte of its id says on which page a wrap is. */
+/** The first byte of a wrap's id selects its page. */
 const ON_PAGE = 'lookup >= ? AND lookup < ?';
 const ADDRESS_ON_PAGE = 'person >= ? AND person < ?';
-/** What sealing adds to a page, at most. */
+/** Maximum encryption overhead of a page. */
 const SEALING_BYTES = 1024;
 
 /**
- * The wraps and e-mail addresses in pages that other institutions keep, sealed: the disk of this node is the only place where they are, and people
- * open their accounts with them.
+ * Presents the wraps and e-mail addresses as pages, which other institutions store encrypted. Without this
+ * backup they would exist only on this node's disk, and people need them to open their accounts.
  */
 export class WrapBackupPages implements PeerBackupSource {
   readonly #database: DatabaseSync;
   readonly #select: VerifiedSelect;
   readonly #now: () => number;
-  /** All pages are asked for in a row. */
+  /** Prepared once, because all pages are queried in a row. */
   readonly #revision: StatementSync;
-  /** Pages changed before it was known what the others keep; undefined from then on. */
+  /** Pages that changed before the other members' copies were known; undefined afterwards. */
   #early: Set<number> | undefined = new Set();
   #onChange: () => void = () => undefined;
 
@@ -110,7 +113,7 @@ export class WrapBackupPages implements PeerBackupSource {
     const database = this.#database;
     inTransaction(database, () => {
       this.#mergeAddresses(page, revision, entries.filter(isAddress).map(addressOf));
-      // What the page lacks was removed, unless it is younger than the page.
+      // A wrap that is missing from the page was removed, unless it is newer than the page.
       const old = database.prepare(`SELECT lookup FROM wraps WHERE ${ON_PAGE} AND created <= ?`);
       for (const row of old.all(...boundsOf(page), revision)) {
         database.prepare('DELETE FROM doors WHERE wrap = ?').run(blob(row['lookup']));
@@ -126,14 +129,18 @@ export class WrapBackupPages implements PeerBackupSource {
         if (!isTaken) for (const hardened of doors) open.run(hardened.lookup, lookup, hardened.box);
       }
       database.prepare('INSERT OR REPLACE INTO pages VALUES (?, ?)').run(page, revision);
-      // The others have to have that as well.
+      // Newer local data must be sent to the other members too.
       if (isYounger !== undefined || this.#hasUnsentAddress(page)) this.changed(Uint8Array.of(page));
     });
-    // As after every change of a wrap: the log keeps no removed box, and never the only copy of a new one.
+    // As after every change to a wrap: the log must hold no removed box, and never the only copy of a new
+    // one.
     truncateLog(database);
   }
 
-  /** Pages that nobody keeps yet begin here: those of an earlier release, and what was changed meanwhile. */
+  /**
+   * Marks the pages that no member stores yet as changed: those from an earlier release, and those modified
+   * in the meantime.
+   */
   settle(): void {
     const early = this.#early ?? [];
     this.#early = undefined;

@@ -9,13 +9,16 @@ import { WrapBackupPages } from './wrap-backup-pages.ts';
 
 /** A passphrase, a recovery code, and a passkey for each of a person's devices. */
 export const WRAPS_PER_PERSON_MAX = 16;
-/** One for each of a million people would be a national network; beyond it nothing new is kept. */
+/** Enough for a national network of a million people with one wrap each. Beyond it, new wraps are refused. */
 export const WRAPS_MAX = 1_000_000;
 
-/** What a box of 64 sealed bytes looks like: nonce, commitment, ciphertext with its tag. */
+/** The field sizes of a real box with 64 encrypted bytes: nonce, commitment, and ciphertext with its tag. */
 const DECOY = { nonce: 24, commitment: 32, box: 80 } as const;
 
-/** Made with a passphrase alone: its id is what that gives, so whoever has it can try passphrases. */
+/**
+ * A legacy wrap's id is derived from the passphrase alone, so anybody who has it can guess passphrases
+ * offline.
+ */
 const IS_LEGACY = `kind = 'passphrase' AND lookup NOT IN (SELECT lookup FROM doors)`;
 const IS_UNHARDENED = `${IS_LEGACY} AND lookup NOT IN (SELECT wrap FROM doors)`;
 
@@ -25,23 +28,26 @@ export interface StoredHardenedWrap {
   readonly box: Uint8Array;
 }
 
-/** One way to unlock an account, as the node keeps it. The node can open neither box nor label. */
+/**
+ * One credential that unlocks an account, as the node stores it. The node can decrypt neither the box nor the
+ * label.
+ */
 export interface StoredWrap {
-  /** 32 bytes; nobody can name it without the secret that opens the box. */
+  /** 32 bytes, which cannot be derived without the secret that opens the box. */
   readonly lookup: Uint8Array;
   readonly kind: WrapKind;
   readonly box: Uint8Array;
-  /** What the person calls it, sealed under her root. */
+  /** The user's name for the credential, encrypted under her root key. */
   readonly label: Uint8Array;
   readonly createdAtMs: number;
 }
 
 /**
- * Wrapped roots in one SQLite file, every change on the disk when it returns. Nothing else of a person is kept here:
- * keyrings are on the network, sealed to the keys that the root gives.
+ * Stores wrapped root keys in one SQLite file. Every change is on disk when the call returns. No other key
+ * material is stored here: keyrings are on the network, encrypted to keys derived from the root.
  */
 export class WrapStore {
-  /** The same in pages, for others to keep. */
+  /** The same data as pages, for other members to back up. */
   readonly pages: WrapBackupPages;
   readonly #database: DatabaseSync;
   readonly #select: VerifiedSelect;
@@ -51,9 +57,9 @@ export class WrapStore {
 
   /**
    * @param file path of the database, or `:memory:`
-   * @param random 32 bytes that the answers for unknown ids are made from, kept from the first opening on
+   * @param random 32 bytes from which the decoys for unknown ids are derived; stored at the first opening
    * @param now Unix milliseconds
-   * @param onDamage hears of a damaged row before the call that met it throws
+   * @param onDamage called for a damaged row, before the call that found it throws
    * @throws DashboardError `accounts-failed`
    */
   constructor(file: string, random: Uint8Array, now: () => number = Date.now, onDamage?: DamageListener) {
@@ -72,8 +78,8 @@ export class WrapStore {
   }
 
   /**
-   * Keeps a wrap; `taken` when one of its ids is somebody else's, `full` when nothing more is kept. Same id: replaced, and so
-   * is what the same passphrase had opened alone.
+   * Stores a wrap. Returns `taken` if one of its ids belongs to somebody else, and `full` if a limit is
+   * reached. It replaces a wrap with the same id, and the legacy wrap of the same passphrase.
    */
   put(
     person: Uint8Array,
@@ -161,7 +167,7 @@ export class WrapStore {
     }));
   }
 
-  /** Removes a wrap of this person; another's, or none, stays as it is. @returns whether there was one */
+  /** Removes a wrap if it belongs to this person. @returns whether one was removed */
   remove(person: Uint8Array, lookup: Uint8Array): boolean {
     const isGone = inTransaction(this.#database, () => {
       const gone = this.#database.prepare('DELETE FROM wraps WHERE lookup = ? AND person = ?');
@@ -169,14 +175,14 @@ export class WrapStore {
       if (isHers) this.#putHardenedWraps(lookup, []);
       return isHers;
     });
-    // A removed box still opens for whoever guesses its passphrase.
+    // A removed box left in the log could still be opened by guessing its passphrase.
     if (isGone) truncateLog(this.#database);
     return isGone;
   }
 
   /**
-   * The box behind an id. For an id that is not known: bytes of the same shape, always the same ones, that no key opens;
-   * so the answer does not say whether there is an account. `isKnown` is for the node's own log.
+   * The box for an id. An unknown id gets a deterministic decoy of the same shape that no key opens, so the
+   * response does not reveal whether an account exists. `isKnown` is for the node's own log.
    */
   find(lookup: Uint8Array): { box: Uint8Array; isKnown: boolean } {
     const row =

@@ -14,13 +14,13 @@ const BYTES_MAX: Record<BodyKind, number> = {
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
-/** A received body; `release` gives its bytes back to the budget once the answer is made. */
+/** A received body. `release` returns its bytes to the budget once the response is ready. */
 export interface ReceivedBody {
   value: unknown;
   release: () => void;
 }
 
-/** Receives bodies under a limit for each and one for all together, counted while they stream in. */
+/** Receives request bodies, enforcing a limit on each and on their total as they stream in. */
 export class BodyReader {
   readonly #inFlightMax: number;
   #inFlight = 0;
@@ -29,7 +29,7 @@ export class BodyReader {
     this.#inFlightMax = inFlightMax;
   }
 
-  /** Bytes that requests hold at present. */
+  /** The number of bytes that requests currently hold. */
   get inFlight(): number {
     return this.#inFlight;
   }
@@ -72,7 +72,7 @@ export class BodyReader {
       chunks.push(bytes);
     };
     try {
-      // A short body has come with the head of its request, and is parsed right after that.
+      // A short body arrives with the request's headers, and is parsed immediately after them.
       await Promise.resolve();
       if (announced > 0 && request.readableLength === announced) {
         take(request.read() as Buffer);

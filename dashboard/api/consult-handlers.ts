@@ -2,7 +2,10 @@ import { fromHex, toBase64Url, toHex } from '#crypto';
 import type { NodeServices } from '#node/services';
 import { accountOf, decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
 
-/** Sealed notes under a grant. Who reads or writes is said by the session, never by the request. */
+/**
+ * Handlers for encrypted notes under a grant. The reader or writer is taken from the session, never from the
+ * request.
+ */
 export function consultHandlers(services: Pick<NodeServices, 'consults'>) {
   return {
     'GET /advice': ({ actor }) =>

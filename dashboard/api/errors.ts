@@ -33,7 +33,7 @@ export interface ErrorResponse {
   body: { error: ApiErrorBody };
 }
 
-/** The answer for anything thrown. What nobody foresaw is `internal`, and nothing of it is shown. */
+/** Converts any thrown value to a response. An unexpected error becomes `internal`, with no details. */
 export function toErrorResponse(error: unknown): ErrorResponse {
   if (error instanceof HttpError) return buildErrorResponse(error.code, error.facts, error.headers);
   if (error instanceof ServiceError && SERVICE_ERROR_CODES.includes(error.code)) {
@@ -59,7 +59,10 @@ function buildErrorResponse(
   return { status, headers, body: { error } };
 }
 
-/** What of an unforeseen error is fit for a log: its name and code, and where it happened, without its message. */
+/**
+ * The parts of an unexpected error that are safe to log: its name, code and stack location, but not its
+ * message.
+ */
 export function describeFailure(error: unknown): { error: string; at: string[] } {
   if (!(error instanceof Error)) return { error: typeof error, at: [] };
   const code: unknown = 'code' in error ? error.code : undefined;

@@ -5,16 +5,16 @@ import type { Requester } from '../security/authorize.ts';
 import type { SecurityEvent } from '../security/security-log.ts';
 import type { ApiRoute, RequestOf, RouteKey } from './schemas.ts';
 
-/** What a handler is given: everything is decoded, shape-checked and allowed already. */
+/** The request as a handler receives it: already decoded, validated and authorised. */
 export interface HandlerRequest<Body> {
   actor: Requester;
   body: Body;
   parameters: Readonly<Record<string, string>>;
   /** The session token that the request came with. */
   token: string | undefined;
-  /** The id of that session, while it lives. */
+  /** The id of that session, if it is live. */
   session: string | undefined;
-  /** What the sender says that it is. */
+  /** The `User-Agent` header. */
   agent: string | undefined;
   accept: string | undefined;
   client: ClientKind;
@@ -58,7 +58,7 @@ export function decodeBase64Field(text: string, field: string, length?: number):
   return bytes;
 }
 
-/** @param more headers of the answer, and what it puts into the log */
+/** @param more response headers, and the event to log */
 export function replyJson(
   value: unknown,
   more: { headers?: Readonly<Record<string, string>>; event?: SecurityEvent } = {},

@@ -12,20 +12,20 @@ import type { BodyReader } from './body-reader.ts';
 import { decodeBase64Field, type HandlerRequest, type HandlerResponse } from './handler-types.ts';
 import { bodyKindOf, requestSchemaOf, responseSchemaOf, type ApiRoute } from './schemas.ts';
 
-/** Who sent a request, found out once for every request, before any route. */
+/** The sender of a request, determined once before routing. */
 export interface Caller {
-  /** Counts up with the requests of this process: joins the lines that a log has of one. */
+  /** A sequence number within this process, which correlates the log lines of one request. */
   request: number;
   actor: Requester;
   client: ClientKind;
-  /** The key under which limits count the address. */
+  /** The rate-limit key of the address. */
   address: string;
   /** The whole IP address. */
   ip: string | undefined;
   /** Whether that address is in `api.trustedNetworks`. */
   isTrusted: boolean;
   token: string | undefined;
-  /** The live session that it came with, or what became of that session. */
+  /** The request's live session, or what happened to that session. */
   session: Subscriber['session'];
   agent?: string | undefined;
   accept?: string | undefined;
@@ -44,7 +44,7 @@ export interface PipelineDeps {
   openIdCookieOf(ctx: Context): string | undefined;
 }
 
-/** Where somebody without a session tries secrets. */
+/** Routes on which a caller without a session can try secrets. */
 const SIGN_IN_ROUTES: ReadonlySet<string> = new Set([
   '/openid/authorization',
   '/openid/callback',
@@ -54,12 +54,12 @@ const SIGN_IN_ROUTES: ReadonlySet<string> = new Set([
   '/unlock/recovered',
 ]);
 
-/** A handler of one route, whichever its body. */
+/** A handler for any route, regardless of its body type. */
 export type AnyHandler = (call: HandlerRequest<never>) => HandlerResponse | Promise<HandlerResponse>;
 
 /**
- * The way of every request of the API: access, body under its limit, shape, handler under a deadline, shape of the
- * answer. Routes differ in their row of ROUTES and their handler only.
+ * The pipeline of every API request: authorise, read the body within its limit, validate it, run the handler
+ * with a deadline, and validate the response. Routes differ only in their entry in ROUTES and their handler.
  */
 export async function handleApiRequest(
   ctx: Context,
@@ -122,7 +122,7 @@ function checked(route: ApiRoute, value: unknown): unknown {
   throw new ServiceError('malformed', { field: path.join('.'), problem });
 }
 
-/** Runs the handler until it answers, the client goes away, or its time is over. */
+/** Runs the handler until it returns, the client disconnects or the deadline passes. */
 async function withDeadline(
   ctx: Context,
   route: ApiRoute,
@@ -130,7 +130,7 @@ async function withDeadline(
   run: (signal: AbortSignal) => HandlerResponse | Promise<HandlerResponse>,
 ): Promise<HandlerResponse> {
   const controller = new AbortController();
-  // Made when it is needed: an error notes where it was made, which takes longer than all else here.
+  // Created lazily, because capturing a stack trace takes longer than everything else here.
   const late = (): ServiceError =>
     new ServiceError(route.path === '/transactions' ? 'not-committed-in-time' : 'unavailable', {
       waitedMs: limits.serviceTimeoutMs,
@@ -146,7 +146,7 @@ async function withDeadline(
   try {
     return await Promise.race([run(controller.signal), aborted]);
   } catch (error) {
-    // A service that gave up because we told it to has no better reason than ours.
+    // If the service failed because we aborted it, report our reason.
     throw controller.signal.aborted && !(error instanceof ServiceError) ? controller.signal.reason : error;
   } finally {
     cancel();
@@ -160,7 +160,7 @@ function send(ctx: Context, route: ApiRoute, answer: HandlerResponse, caller: Ca
       const schema = responseSchemaOf(route);
       const text = JSON.stringify(schema === undefined ? answer.value : schema.parse(answer.value));
       if (answer.headers !== undefined) ctx.set(answer.headers);
-      // Before the body, or Koa guesses one.
+      // Set before the body, or Koa guesses the type.
       ctx.res.setHeader('Content-Type', 'application/json; charset=utf-8');
       ctx.body = text;
       return;
@@ -168,7 +168,7 @@ function send(ctx: Context, route: ApiRoute, answer: HandlerResponse, caller: Ca
     case 'bytes':
       ctx.body = Buffer.from(answer.bytes);
       ctx.type = 'application/octet-stream';
-      // Whoever is led to open it gets a file with a name of ours, and no browser tries to show it.
+      // Force a download under a fixed name, so that no browser tries to display it.
       ctx.set('Content-Disposition', 'attachment; filename="sealed-block.bin"');
       return;
     case 'none':
@@ -196,12 +196,12 @@ function subscriberOf(ctx: Context, { actor, address, isTrusted, session }: Call
   };
 }
 
-/** The key under which limits count an account. */
+/** The rate-limit key of an account. */
 export function accountKey(actor: Requester): string | undefined {
   return actor.kind === 'account' ? toHex(actor.account.id) : undefined;
 }
 
-/** Whom a line of the log is about, as far as it is known. */
+/** The subject of a log line, as far as it is known. */
 export function logSubject({ request, address, actor }: Caller): LogSubject {
   return { request, address, account: actor.kind === 'account' ? actor.account.id : undefined };
 }

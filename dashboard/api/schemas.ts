@@ -35,7 +35,7 @@ export function bodyKindOf(route: ApiRoute): BodyKind {
   return route.request === 'dag-cbor' ? 'dag-cbor' : 'json';
 }
 
-/** What the decoded body of a route is checked with; undefined for a route without a body. */
+/** The schema of a route's decoded body; undefined for a route without a body. */
 export function requestSchemaOf(route: ApiRoute): z.ZodMiniType | undefined {
   if (!('request' in route)) return undefined;
   return route.request === 'dag-cbor' ? storeRequestSchema : SCHEMAS[route.request];

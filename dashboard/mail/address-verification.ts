@@ -4,7 +4,7 @@ import { ServiceError, type Clock } from '#node/services';
 import { RateLimiter } from '../security/rate-limits.ts';
 import type { Subscriber } from './subscriber-store.ts';
 
-/** Mails with a code that one person can set off in an hour, and that one address gets, whoever names it. */
+/** Maximum verification mails per hour, both for each person and for each address, whoever requests them. */
 export const CODES_PER_HOUR = 3;
 export const CODE_LIFETIME_MS = 30 * 60_000;
 const TRIES_MAX = 5;
@@ -18,7 +18,7 @@ interface PendingVerification {
   triesLeft: number;
 }
 
-/** Addresses that nobody has confirmed yet: in memory alone, for half an hour. */
+/** Unconfirmed addresses, which are kept only in memory, for half an hour. */
 export class AddressVerification {
   readonly #clock: Clock;
   readonly #open = new Map<string, PendingVerification>();
@@ -32,7 +32,7 @@ export class AddressVerification {
     this.#addresses = new RateLimiter(rate, clock);
   }
 
-  /** A code to be mailed to the address of the wish. @throws ServiceError `rate-limited` */
+  /** Returns a code to mail to the requested address. @throws ServiceError `rate-limited` */
   begin(person: Uint8Array, wish: Subscriber): string {
     this.#people.enforce(toHex(person));
     this.#addresses.enforce(wish.address.toLowerCase());
@@ -45,7 +45,10 @@ export class AddressVerification {
     return code;
   }
 
-  /** The wish whose code this is; undefined for any other, and for one that came too late or after too many tries. */
+  /**
+   * Returns the pending subscription if the code is right; undefined if it is wrong, expired or tried too
+   * often.
+   */
   finish(person: Uint8Array, code: string): Subscriber | undefined {
     const open = this.#open.get(toHex(person));
     if (open === undefined) return undefined;

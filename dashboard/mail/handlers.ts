@@ -3,7 +3,10 @@ import { accountOf, replyJson, type RouteHandlers } from '../api/handler-types.t
 import { MailError } from './smtp-client.ts';
 import type { MailNotifier } from './mail-notifier.ts';
 
-/** What the institution mails to a person. Whose address it is is said by the session, never by the request. */
+/**
+ * Handlers for a user's mail settings. The owner of the address is taken from the session, never from the
+ * request.
+ */
 export function mailHandlers(notifier: () => MailNotifier | undefined) {
   const offered = (): MailNotifier => {
     const found = notifier();
@@ -23,7 +26,7 @@ export function mailHandlers(notifier: () => MailNotifier | undefined) {
       try {
         return replyJson({ isConfirmed: await offered().choose(accountOf(actor), body) });
       } catch (cause) {
-        // Why is for the operator, who has it in the log.
+        // The cause is only for the operator, who finds it in the log.
         throw cause instanceof MailError ? new ServiceError('unavailable', { what: 'mail' }) : cause;
       }
     },

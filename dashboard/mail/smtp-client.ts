@@ -1,16 +1,16 @@
 import { readFile } from 'node:fs/promises';
 import type { Transporter } from 'nodemailer';
 
-/** The institution's own server, which takes mails for anybody. */
+/** The institution's own mail relay. */
 export interface MailOptions {
   readonly host: string;
   readonly port: number;
-  /** TLS from the first byte, or begun by STARTTLS and not without it; none for a server on this machine. */
+  /** Implicit TLS, mandatory STARTTLS, or no encryption for a server on this machine. */
   readonly security: 'tls' | 'starttls' | 'none';
   readonly user?: string | undefined;
-  /** Read for each mail, so that a new password counts at once. */
+  /** Read for each mail, so that a new password applies immediately. */
   readonly passwordFile?: string | undefined;
-  /** The address from which mails come. */
+  /** The sender's address. */
   readonly from: string;
 }
 
@@ -33,7 +33,10 @@ const SEND_MS_MAX = 12 * 60_000;
  */
 const BAD_ADDRESS = /^5\d\d[ -]5\.1\.(?:[1-46]|10)\b/;
 
-/** Why a mail did not go out: a code of the library or the system, and that of the server. Never an address. */
+/**
+ * A failure to send, with the error code of the library or system and the server's reply code. It never
+ * contains an address.
+ */
 export class MailError extends Error {
   override readonly name = 'MailError';
   readonly facts: Readonly<Record<string, string | number>>;
@@ -68,7 +71,7 @@ export async function verifyMailServer(options: MailOptions): Promise<void> {
   }
 }
 
-/** Hands over one mail. @throws MailError */
+/** Sends one mail. @throws MailError */
 export async function sendMail(
   options: MailOptions,
   { to, subject, text, language }: OutgoingMail,
@@ -82,7 +85,7 @@ export async function sendMail(
       subject,
       text,
       xMailer: false,
-      // No mailbox is to answer that its owner is on holiday.
+      // Suppresses automatic replies such as out-of-office messages.
       headers: { 'Auto-Submitted': 'auto-generated', 'Content-Language': language },
       signal: AbortSignal.any([signal, AbortSignal.timeout(SEND_MS_MAX)]),
     });

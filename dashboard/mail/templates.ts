@@ -2,8 +2,8 @@ import type { MailLanguage } from '#node/api';
 import type { OutgoingMail } from './smtp-client.ts';
 
 /**
- * What a mail says. Whoever else reads it learns that somebody has an account at this institution, and of a doctor
- * that one of his patients needs him. It names no patient and no value.
+ * The content of a mail. An eavesdropper learns that the recipient has an account at this institution and,
+ * for a doctor, that a patient needs attention. No mail names a patient or a value.
  */
 export type MailContent =
   | { kind: 'code'; code: string }
@@ -24,7 +24,7 @@ interface Texts {
   readonly alert: string;
   readonly reminder: string;
   readonly escalation: string;
-  /** By the plural of the language. */
+  /** By the language's plural category. */
   readonly news: Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
   readonly signIn: string;
   readonly foot: string;

@@ -2,15 +2,17 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { isIPv6 } from 'node:net';
 
 /**
- * Under which names the node answers, and which pages may change something through it.
- *
- * A page of another site can point a name of its own at 127.0.0.1 (DNS rebinding): it then speaks to the node
- * with its own name in the Host header, and is refused here before anything else is looked at.
+ * The host names that the node answers to, and the origins that may make changes through it. Another site can
+ * point its own name at 127.0.0.1 (DNS rebinding). Its requests then carry that name in the Host header, and
+ * are rejected here before anything else is examined.
  */
 export class AllowedHosts {
   readonly #origins = new Map<string, string>();
 
-  /** @param init.host that is listened on: a page elsewhere has no name that is an address */
+  /**
+   * @param init.host the listening address. It is safe as a host name, because no foreign page can have that
+   * address as its name.
+   */
   constructor(init: {
     name: string;
     host?: string | undefined;
@@ -46,16 +48,15 @@ export function isUnsafeMethod(method: string): boolean {
   return method !== 'GET' && method !== 'HEAD';
 }
 
-/** A request that carries one of these headers comes out of a browser. */
+/** Whether a request has headers that only browsers send. */
 export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
   return headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 }
 
 /**
- * Whether a browser sent this on behalf of a foreign page.
- *
- * Changing methods: only from a page of this very origin. Reading the API: the same, as far as the browser says.
- * A page itself may be opened from anywhere (a link, a bookmark). Programs send neither header and pass.
+ * Whether a browser sent this request on behalf of a foreign page. Unsafe methods must come from a page of
+ * the same origin, and so must API reads, as far as the browser reports it. A page itself may be opened from
+ * anywhere, such as a link or a bookmark. Other clients send neither header, and are allowed.
  */
 export function isCrossOriginRequest(init: {
   headers: IncomingHttpHeaders;

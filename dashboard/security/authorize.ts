@@ -2,12 +2,12 @@ import { concatBytes, equalBytes, toHex } from '#crypto';
 import type { ROUTES } from '#node/api';
 import type { LedgerAccount, ServiceErrorDetails } from '#node/services';
 
-/** Who asks: somebody without a session, or the account of a session as the ledger knows it now. */
+/** The caller: somebody without a session, or a session's account in its current ledger state. */
 export type Requester = { kind: 'stranger' } | { kind: 'account'; account: LedgerAccount };
 
 export type ApiAccessLevel = (typeof ROUTES)[number]['access'];
 
-/** What is asked: the access that the route demands, and the transaction where one is sent. */
+/** The requested action: the access level that the route requires, and the transaction if one is sent. */
 export interface RequestedAction {
   access: ApiAccessLevel;
   transaction?: { sender: Uint8Array; kind: string };
@@ -17,7 +17,7 @@ export type AuthorizationDecision =
   | { allowed: true; /** The rule that allowed it. */ by: string }
   | { allowed: false; code: 'unauthorized' | 'forbidden'; facts: ServiceErrorDetails };
 
-/** The one kind that an id sends which the ledger does not know yet. */
+/** The only kind of transaction that may come from an id that is not on the ledger yet. */
 export const REGISTER_KIND = 'person.register';
 
 /** The kinds that the ledger takes from a suspended sender. */
@@ -36,11 +36,10 @@ const forbidden = ({ state }: LedgerAccount): AuthorizationDecision => ({
 });
 
 /**
- * The one place that decides. Nothing is allowed unless a rule says so.
- *
- * A waiting (pending) account keeps its session, because it has to read its own state; it may send transactions,
- * and it is the ledger that refuses them. What touches records wants an active account. A suspended account may be in
- * a thief's hands, or silenced on purpose: it can read the ledger and send objections, and nothing else.
+ * Makes every authorisation decision, and denies by default. A pending account keeps its session, because it
+ * must read its own state; it may send transactions, which the ledger then refuses. Access to records
+ * requires an active account. A suspended account may have been stolen, or suspended to silence its owner, so
+ * it can only read the ledger and send objections.
  */
 export function authorize(actor: Requester, action: RequestedAction): AuthorizationDecision {
   switch (action.access) {

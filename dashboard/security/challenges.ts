@@ -13,11 +13,10 @@ const MAC_BYTES = CHALLENGE_BYTES - EXPIRY_BYTES - NONCE_BYTES;
 export type Redemption = 'redeemed' | 'invalid' | 'full';
 
 /**
- * Sign-in challenges: `expiry (6 bytes, Unix ms) | nonce (10) | MAC (16)`, 32 bytes.
- *
- * The node remembers nothing of a challenge that it hands out: the MAC, under a key of this process, binds it to
- * the person and to its expiry. So strangers have no table to fill and nobody can be locked out of signing in.
- * Only challenges that were answered with a good signature are remembered, until they expire: each works once.
+ * Sign-in challenges of 32 bytes: `expiry (6 bytes, Unix ms) | nonce (10) | MAC (16)`. Issuing one is
+ * stateless: the MAC, under a per-process key, binds it to the person and the expiry. So strangers cannot
+ * fill a table or lock anybody out. Only challenges that were answered with a valid signature are remembered,
+ * until they expire, so that each works once.
  */
 export class Challenges {
   readonly #backend: Backend;

@@ -34,12 +34,12 @@ const BASELINE: Readonly<Record<string, string>> = {
   'X-DNS-Prefetch-Control': 'off',
 };
 
-/** What kind of thing an answer is, as far as a browser treats it differently. */
+/** The kinds of response that need different security headers. */
 export type ResponseKind = 'page' | 'asset' | 'key-worker' | 'service-worker' | 'data';
 
 const POLICIES: Readonly<Record<ResponseKind, string>> = {
-  // What the page needs and nothing more: its own script, worker, style, picture and API. No inline anything. A record
-  // that the page itself opened is shown from `blob:`, as a picture or in a frame; such a frame inherits this policy.
+  // Allows only the page's own scripts, workers, styles, images and API, and nothing inline. A record that
+  // the page has decrypted is shown from `blob:`, as an image or in a frame, which inherits this policy.
   page: policy(
     [
       "script-src 'self'",
@@ -54,22 +54,24 @@ const POLICIES: Readonly<Record<ResponseKind, string>> = {
   asset: policy(["script-src 'self'", "connect-src 'self'"]),
   // A worker obeys the policy of its own script. This one alone may compile WebAssembly, for libsodium.
   'key-worker': policy(["script-src 'self' 'wasm-unsafe-eval'", "connect-src 'self'"]),
-  // The service worker fetches what this node serves and nothing else.
+  // The service worker may fetch only from this node.
   'service-worker': policy(["connect-src 'self'"]),
-  // An answer that is no page shows nothing and runs nothing, even when a browser is made to open it.
+  // Any other response can neither display nor run anything, even if a browser is tricked into opening it.
   data: `${policy([])}; sandbox`,
 };
 
 /** The name of an asset changes with its content. */
 const IMMUTABLE = 'public, max-age=31536000, immutable';
 
-/** A year, and for all names below it: browsers ask this host over TLS alone. Over plain HTTP they ignore it. */
+/**
+ * Makes browsers use only TLS for this host and its subdomains for a year. They ignore it over plain HTTP.
+ */
 const STRICT_TRANSPORT = { 'Strict-Transport-Security': 'max-age=31536000; includeSubDomains' };
 
 /**
- * The headers of every answer, refusals included.
+ * The headers of every response, including errors.
  *
- * @param init.isHttps a proxy with TLS is in front, under a name of its own
+ * @param init.isHttps whether the node is served over TLS under a public name
  */
 export function securityHeaders(
   kind: ResponseKind,

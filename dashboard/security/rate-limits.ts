@@ -13,10 +13,9 @@ interface Bucket {
 export type RateLimitResult = { admitted: true } | { admitted: false; retryAfterMs: number };
 
 /**
- * Token buckets by key, in a table of bounded size.
- *
- * A full table forgets buckets that are full again, and nobody else's: newcomers then share one bucket, so that
- * a flood of addresses neither fills memory nor refills anybody's bucket.
+ * Token buckets by key, in a bounded table. When the table is full, only buckets that have refilled
+ * completely are evicted. Further keys share one bucket, so a flood of addresses can neither exhaust memory
+ * nor reset anybody's bucket.
  */
 export class RateLimiter {
   readonly #rate: TokenBucketRate;
@@ -84,7 +83,7 @@ export class RateLimiter {
     bucket.atMs = nowMs;
   }
 
-  /** Walks the table at most once a second, whatever arrives. */
+  /** Scans the table at most once a second, regardless of traffic. */
   #sweep(nowMs: number): void {
     if (nowMs - this.#sweptAtMs < 1000) return;
     this.#sweptAtMs = nowMs;
@@ -95,7 +94,10 @@ export class RateLimiter {
   }
 }
 
-/** An address in `api.trustedNetworks` may stand for a whole hospital, and gets this many times the rates of another. */
+/**
+ * An address in `api.trustedNetworks` may represent a whole hospital, so its rate limits are multiplied by
+ * this.
+ */
 export const TRUSTED_RATE_FACTOR = 20;
 
 /** Token buckets by address. */
@@ -115,7 +117,7 @@ export class AddressRateLimiter {
   }
 }
 
-/** The key under which an address is counted: IPv4 whole, IPv6 by its network of 64 bits. */
+/** The rate-limit key of an address: the whole IPv4 address, or the /64 prefix for IPv6. */
 export function addressKey(address: string | undefined): string {
   if (address === undefined) return 'unknown';
   if (!address.includes(':')) return address.slice(0, 64);

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import type { Clock, Logger } from '#node/services';
 
-/** Lines of one event that are written in a minute; what comes beyond is counted and said with the next line. */
+/** Maximum lines per event per minute. Further ones are counted and reported with the next line. */
 export const LINES_PER_MINUTE_MAX = 120;
 
 const PSEUDONYM_CHARS = 16;
@@ -18,29 +18,28 @@ export type SecurityEventName =
   | 'way-in-removed'
   | 'request-refused';
 
-/** Something that whoever watches over a node wants to see. `facts` hold counts, codes and ids of sessions only. */
+/** An event of interest to a node's operator. `facts` contains only counts, codes and session ids. */
 export interface SecurityEvent {
   readonly name: SecurityEventName;
-  /** Whose account it is about, where that is not the one who asks. */
+  /** The affected account, if it is not the caller's. */
   readonly account?: Uint8Array;
   readonly facts?: Readonly<Record<string, string | number>>;
 }
 
-/** Who sent a request: the key under which limits count the address, and the account of the session. */
+/** The sender of a request: the rate-limit key of its address, and the session's account. */
 export interface LogSubject {
   readonly request: number;
   readonly address: string;
   readonly account: Uint8Array | undefined;
 }
 
-/** Statuses that say that somebody was kept from something, or sent what no client of ours sends. */
+/** Status codes that mean that access was denied, or that the request was one that our clients never send. */
 const REFUSALS = new Set([400, 401, 403, 405, 413, 415, 421, 429]);
 
 /**
- * Sign-ins, ends of sessions and refusals of the API as log lines.
- *
- * A line names neither person nor address: both become pseudonyms under a key that dies with the process. So the lines
- * of one attacker can be told from those of another, and a log that gets away says nothing of who was at the node.
+ * Logs sign-ins, session ends and API refusals. People and addresses appear only as pseudonyms, under a key
+ * that lasts as long as the process. Different attackers can therefore be told apart, but a leaked log does
+ * not reveal who used the node.
  */
 export class SecurityLog {
   readonly #logger: Logger;
@@ -48,7 +47,7 @@ export class SecurityLog {
   readonly #key: Uint8Array;
   readonly #minutes = new Map<SecurityEventName, { sinceMs: number; lines: number; leftOut: number }>();
 
-  /** @param key 32 random bytes of this process */
+  /** @param key 32 random bytes, generated for this process */
   constructor(logger: Logger, clock: Pick<Clock, 'now'>, key: Uint8Array) {
     this.#logger = logger;
     this.#clock = clock;
@@ -71,14 +70,18 @@ export class SecurityLog {
     else this.#logger.info(facts, event.name);
   }
 
-  /** A refusal, if it is one that counts. @param route of ROUTES, never the path, in which there may be an id */
+  /**
+   * Logs a refusal if its status is security-relevant.
+   *
+   * @param route the pattern from ROUTES, never the actual path, which may contain an id
+   */
   refused(refusal: { route: string; status: number; code: string }, from: LogSubject): void {
     if (!REFUSALS.has(refusal.status)) return;
     const name = refusal.route === 'POST /session' ? 'sign-in-refused' : 'request-refused';
     this.note({ name, facts: refusal }, from);
   }
 
-  /** How many lines were left out since the last one; undefined when this one is left out too. */
+  /** The number of lines suppressed since the last one; undefined if this one is suppressed too. */
   #admit(name: SecurityEventName): number | undefined {
     const nowMs = this.#clock.now();
     const known = this.#minutes.get(name);

@@ -21,7 +21,7 @@ export interface Admission {
 }
 
 interface Session {
-  /** Names the session to its owner; has nothing to do with the token. */
+  /** Identifies the session to its owner; unrelated to the token. */
   id: string;
   agent: UserAgentSummary;
   account: string;
@@ -29,7 +29,7 @@ interface Session {
   binding: string;
   openedAtMs: number;
   usedAtMs: number;
-  /** Opened by an account that nobody has approved yet; these give way first. */
+  /** Opened by an account that is not approved yet. These sessions are evicted first. */
   tentative: boolean;
   /** Opened outside a browser. */
   isProgram: boolean;
@@ -38,10 +38,9 @@ interface Session {
 }
 
 /**
- * Sessions by the SHA-256 of their token: what lies in memory or a heap dump opens nothing.
- *
- * The table is kept in order of last use. An account's seventeenth session ends its least recently used one. A
- * full table ends sessions of unapproved accounts first, so that strangers who register can not push anybody out.
+ * Sessions by the SHA-256 of their token, so that a memory or heap dump reveals no token. The table is in
+ * order of last use. An account's seventeenth session ends its least recently used one. A full table evicts
+ * the sessions of unapproved accounts first, so that strangers who register cannot push anybody out.
  */
 export class Sessions {
   readonly #backend: Backend;
@@ -52,9 +51,12 @@ export class Sessions {
   readonly #byAccount = new Map<string, Set<string>>();
   /** Token hashes of the sessions that were closed last, for pages that had no stream at that moment. */
   readonly #closed = new Set<string>();
-  /** Called with the id of every session that ends, and whether its account, or its key, may hold none any more. */
+  /**
+   * Called with the id of every session that ends, and whether its account or key has lost the right to a
+   * session.
+   */
   onEnd: (id: string, isClosed: boolean) => void = () => undefined;
-  /** Called before that, when a session goes on as another one of the same account. */
+  /** Called before `onEnd` when a session is replaced by another of the same account. */
   onReplace: (id: string, next: string) => void = () => undefined;
 
   constructor(
@@ -102,7 +104,10 @@ export class Sessions {
     return { id, token: toBase64Url(token), expiresAtMs: nowMs + SESSION_ABSOLUTE_MS };
   }
 
-  /** The account, the key that opened it (both lowercase hex) and the id of a live session, whose idle time starts anew. */
+  /**
+   * Looks up a live session and resets its idle timer. Returns its id, its account and the key that opened it
+   * (both lowercase hex).
+   */
   use(token: string): Pick<Session, 'account' | 'admission' | 'binding' | 'id'> | undefined {
     const hash = hashOf(token);
     const session = hash === undefined ? undefined : this.#byHash.get(hash);
@@ -117,12 +122,12 @@ export class Sessions {
     return session;
   }
 
-  /** Whether this session ended because its account, or its key, may hold none any more. */
+  /** Whether this session ended because its account or key lost the right to a session. */
   wasClosed(token: string): boolean {
     return this.#closed.has(hashOf(token) ?? '');
   }
 
-  /** Under which a browser keeps the account of a live session for its next page. */
+  /** The key with which a browser encrypts a live session's account for the next page load. */
   wrappingKeyOf(token: string): Uint8Array | undefined {
     return this.#byHash.get(hashOf(token) ?? '')?.wrappingKey.bytes;
   }
@@ -133,13 +138,13 @@ export class Sessions {
     return session?.isProgram === true && this.#clock.now() - session.openedAtMs < FRESH_MS;
   }
 
-  /** The first page of a session was opened, or its last one closed. */
+  /** Records that a session's first page was opened, or its last one closed. */
   watch(id: string, isWatched: boolean): void {
     for (const session of this.#byHash.values())
       if (session.id === id) session.wrappingKey.isWatched = isWatched;
   }
 
-  /** The live sessions of an account (lowercase hex), the one used last first. */
+  /** The live sessions of an account (lowercase hex), most recently used first. */
   list(account: string, currentToken: string): SessionInfo[] {
     const current = hashOf(currentToken);
     const own = [...(this.#byAccount.get(account) ?? [])].flatMap((hash) => {
@@ -151,7 +156,7 @@ export class Sessions {
     return own.toSorted((a, b) => b.usedAtMs - a.usedAtMs);
   }
 
-  /** Ends a session of this account; another's stays. @returns whether it was the one of the token */
+  /** Ends a session if it belongs to this account. @returns whether it was the current token's session */
   endById(account: string, id: string, currentToken: string): boolean {
     for (const hash of this.#byAccount.get(account) ?? []) {
       const session = this.#byHash.get(hash);
@@ -162,7 +167,7 @@ export class Sessions {
     return false;
   }
 
-  /** Ends all sessions of this account but the one of the token. @returns how many */
+  /** Ends all of this account's sessions except the current token's. @returns how many were ended */
   endOthers(account: string, currentToken: string): number {
     const current = hashOf(currentToken);
     let ended = 0;
@@ -181,7 +186,10 @@ export class Sessions {
     if (hash !== undefined && session !== undefined) this.#remove(hash, session);
   }
 
-  /** Ends the session of a token for a newer one, which takes over its live views if it is the same account's. */
+  /**
+   * Replaces a token's session with a newer one, which takes over its event streams if the account is the
+   * same.
+   */
   replace(token: string, next: string): void {
     const [before, after] = [token, next].map((each) => this.#byHash.get(hashOf(each) ?? ''));
     if (before === undefined || before === after) return;
@@ -189,7 +197,7 @@ export class Sessions {
     this.end(token);
   }
 
-  /** Ends the sessions of accounts (lowercase hex) that may hold none any more, under the key that opened them. */
+  /** Ends every session whose account (lowercase hex) and key are no longer allowed to hold one. */
   endUnless(mayHoldSession: (account: string, binding: string, admission: Admission) => boolean): void {
     for (const [hash, session] of this.#byHash) {
       if (!mayHoldSession(session.account, session.binding, session.admission))
@@ -254,8 +262,9 @@ export class Sessions {
 const SECURE_PREFIX = '__Host-';
 
 /**
- * The token of a request: `Authorization: Bearer` of a program, else the cookie of a browser.
- * @param init.isPlain whether it came over the plain HTTP of this machine
+ * The token of a request: from `Authorization: Bearer` for a program, or else from a browser's cookie.
+ *
+ * @param init.isPlain whether the request came over local plain HTTP
  */
 export function readSessionToken(
   headers: { authorization?: string | undefined; cookie?: string | undefined },
@@ -281,28 +290,28 @@ export function readCookie(
   const name = isPlain ? secureName.replace(SECURE_PREFIX, '') : secureName;
   const cookies = (header ?? '').split(';').map((part) => part.trim());
   const own = cookies.filter((part) => part.startsWith(`${name}=`));
-  // Two cookies of that name: somebody else planted one, and it is not for us to guess which.
+  // If there are two cookies with this name, somebody planted one, and we cannot tell which.
   return own.length === 1 ? own[0]?.slice(name.length + 1) : undefined;
 }
 
 /**
- * `Set-Cookie` that hands a browser its session, or takes it away when `token` is undefined. It names no age: the session
- * goes when the browser is closed.
+ * The `Set-Cookie` value that sets the session, or clears it if `token` is undefined. It has no maximum age,
+ * so the session ends when the browser is closed.
  */
 export function sessionCookie(token: string | undefined): string {
   const age = token === undefined ? ' Max-Age=0;' : '';
   return `${SESSION_COOKIE}=${token ?? ''}; Path=/;${age} Secure; HttpOnly; SameSite=Strict`;
 }
 
-/** A `Set-Cookie` of ours for plain HTTP, where Safari takes no `Secure` one, not even from this machine. */
+/** Adapts a `Set-Cookie` value for plain HTTP, where Safari rejects `Secure` cookies even from localhost. */
 export function plainCookie(cookie: string): string {
   return cookie.replace(SECURE_PREFIX, '').replace(' Secure;', '');
 }
 
 /**
- * What a browser is told when it signs out: no session any more, and no answer kept. What the page itself stored is
- * sealed drafts, which the person keeps or removes when she signs out, and the newest height that was verified, which
- * guards the next visit against an older copy of the network.
+ * The sign-out headers, which clear the session cookie and the HTTP cache. The page's own storage is left
+ * alone. It holds encrypted drafts, which the user keeps or deletes when signing out, and the newest verified
+ * height, which protects the next visit against an older copy of the network.
  */
 export const SIGN_OUT_HEADERS: Readonly<Record<string, string>> = {
   'Set-Cookie': sessionCookie(undefined),
@@ -314,7 +323,7 @@ function hashOf(token: string): string | undefined {
   try {
     return toHex(sha256(fromBase64Url(token)));
   } catch {
-    // Not the canonical writing of 32 bytes: no token of ours.
+    // Not a canonical encoding of 32 bytes, so not one of our tokens.
     return undefined;
   }
 }

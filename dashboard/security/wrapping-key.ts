@@ -2,13 +2,16 @@ import { wipe, type Backend } from '#crypto';
 import type { Clock } from '#node/services';
 
 const KEY_BYTES = 32;
-/** A reload takes seconds. Then what the browser kept opens no more. */
+/**
+ * How long the key survives without an open page. It is enough for a reload; afterwards the browser's copy
+ * cannot be decrypted.
+ */
 export const UNWATCHED_MS = 30_000;
 
 /**
- * Under which a browser keeps an account from one page to the next, so that a reload asks for no passphrase. It is in
- * memory alone, and goes with the session or when no page of it has been open for a while: without the node the browser's
- * disk opens nothing, and without the browser's disk neither does the node.
+ * The key with which a browser encrypts an account between page loads, so that a reload needs no passphrase.
+ * It is kept only in memory, and is discarded with the session or when no page has been open for a while.
+ * Neither the browser's disk nor the node can open the account without the other.
  */
 export class WrappingKey {
   readonly #backend: Backend;
@@ -22,7 +25,7 @@ export class WrappingKey {
     this.#clock = clock;
   }
 
-  /** Made when it is first asked for: programs never do. */
+  /** Created on first use, since programs never ask for it. */
   get bytes(): Uint8Array {
     this.#bytes ??= this.#backend.random(KEY_BYTES);
     if (!this.#isWatched) this.#stopWaiting ??= this.#clock.setTimeout(() => this.forget(), UNWATCHED_MS);

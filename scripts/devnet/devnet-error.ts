@@ -11,7 +11,7 @@ export type DevnetErrorCode =
   | 'state-malformed'
   | 'wrong-plan';
 
-/** A devnet that cannot do what was asked; `lines` are sentences for the person at the terminal. */
+/** A failed devnet operation; `lines` are the messages for the user. */
 export class DevnetError extends Error {
   override readonly name = 'DevnetError';
   readonly code: DevnetErrorCode;

@@ -1,7 +1,10 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** What the devnet starts and reads. Found from this folder, in the sources as in the package that is made of them. */
+/**
+ * The programs and files that the devnet uses. Paths are relative to this folder, so they work in both the
+ * sources and the package.
+ */
 const place = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const ENDING = extname(import.meta.url);
 
@@ -15,5 +18,5 @@ export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
 export const RECORDER_ENTRY = place(`canary/traffic-recorder${ENDING}`);
 /** Synthetic patients as FHIR Bundles. */
 export const FHIR_FIXTURES = place('../../tests/fixtures/fhir/');
-/** How a person calls the devnet. */
+/** The command with which a user runs the devnet. */
 export const DEVNET_COMMAND = ENDING === '.ts' ? 'npm run devnet --' : 'phr devnet';

@@ -5,9 +5,9 @@ export const NODES_DEFAULT = 4;
 export const NODES_MAX = 16;
 export const SEED_DEFAULT = 'demo';
 export const BASE_PORT_DEFAULT = 7400;
-/** Every node has a block of ports of its own: peers on the first, HTTP on the second. */
+/** Each node has its own block of ports: the first is for peers and the second for HTTP. */
 export const PORTS_PER_NODE = 10;
-/** Administrators of every institution; two, because a doctor needs the word of both. */
+/** Two administrators per institution, because a doctor needs the approval of both. */
 export const ADMINISTRATORS_PER_NODE = 2;
 
 export interface NodePlan {
@@ -16,7 +16,7 @@ export interface NodePlan {
   apiPort: number;
   /** For programs: `fetch` of Node does not resolve `*.localhost`. */
   apiUrl: string;
-  /** For browsers: a host of its own, so that no two dashboards share cookies. */
+  /** For browsers. Each dashboard has its own host name, so that they share no cookies. */
   dashboardUrl: string;
   listen: string;
   administrators: string[];
@@ -30,7 +30,7 @@ export interface DevnetPlan {
   founders: number;
 }
 
-/** The devnet that a seed, a size and a base port name. */
+/** Computes the plan of a devnet from its seed, size and base port. */
 export function planDevnet(init: {
   seed: string;
   nodes: number;

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 export const POLL_MS = 50;
 
 /**
- * Asks until the answer is there or the deadline comes.
+ * Polls until there is an answer or the deadline passes.
  *
  * @param ask returns undefined for "not yet"
  * @returns the answer, or undefined after `timeoutMs`

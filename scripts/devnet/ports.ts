@@ -18,8 +18,10 @@ export async function requireFreePorts(
 }
 
 /**
- * The first base port from the default on whose whole block is free. The last port of each node, which it does not use, stays
- * taken while this process lives: who looks meanwhile, for any number of nodes, finds another block. @throws DevnetError `ports-taken`
+ * Finds the first base port, starting at the default, whose whole block is free. Each node's last port, which
+ * it does not use, is held for the life of this process, so that concurrent searches choose another block.
+ *
+ * @throws DevnetError `ports-taken`
  */
 export async function findFreeBasePort(nodes: number, from: number = BASE_PORT_DEFAULT): Promise<number> {
   const stride = nodes * PORTS_PER_NODE;
@@ -34,7 +36,7 @@ export async function findFreeBasePort(nodes: number, from: number = BASE_PORT_D
   throw new DevnetError('ports-taken', ['no free block of ports was found']);
 }
 
-/** For all nodes or for none. */
+/** Reserves the ports of all nodes, or of none. */
 async function reserve(basePort: number, nodes: number): Promise<boolean> {
   const ports = Array.from({ length: nodes }, (_, node) => basePort + (node + 1) * PORTS_PER_NODE - 1);
   const servers = await Promise.all(ports.map(listen));

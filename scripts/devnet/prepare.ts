@@ -20,14 +20,14 @@ import { DEVNET_COMMAND } from './entry-points.ts';
 import { seededNodeRoot, seededPersonKeys } from './seeded-keys.ts';
 import { aliveProcesses, readDevnetState, writeDevnetState } from './state-file.ts';
 
-/** Every devnet began at this moment, so that the same seed and ports give the same genesis. */
+/** The fixed start time of every devnet, so that the same seed and ports give the same genesis. */
 export const GENESIS_TIME_MS = Date.UTC(2026, 0, 1);
 
 export function genesisFile(dataDir: string): string {
   return join(dataDir, 'genesis.cbor');
 }
 
-/** The genesis of a plan, with rules of this version: the same bytes whenever and wherever it is computed. */
+/** The genesis of a plan for the given rules version. It is deterministic. */
 export async function devnetGenesis(plan: DevnetPlan, version = RULES_KNOWN): Promise<Uint8Array> {
   const institutions = await Promise.all(
     plan.nodes.slice(0, plan.founders).map((node) => seededInstitution(plan.seed, node)),
@@ -53,21 +53,21 @@ export async function seededInstitution(seed: string, node: NodePlan): Promise<I
     peerId: await peerIdFromSeed(keys.peerSeed),
     addresses: [node.listen],
     administrators: node.administrators.map(
-      // Each with a stream of its own: the order of the work must not show in the bytes.
+      // Each person has a separate random stream, so that the order of the work does not affect the bytes.
       (name) => seededPersonKeys(seededBackend(nobleBackend, `${seed}/${name}`), seed, name).publicKeys,
     ),
   };
 }
 
 /**
- * Writes genesis, configs and keys of a devnet, or finds them as this plan would have written them.
+ * Writes a devnet's genesis, configurations and keys, or checks that existing ones match this plan.
  *
- * @throws DevnetError `already-running` (with pids), `wrong-plan` when the directory holds another devnet
+ * @throws DevnetError `already-running` (with pids), or `wrong-plan` if the directory holds another devnet
  */
 export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<void> {
   requireNotRunning(dataDir);
   if (existsSync(genesisFile(dataDir))) {
-    // An earlier release began with the rules that it knew.
+    // A devnet from an earlier release has the rules version of that release.
     const kept = readFileSync(genesisFile(dataDir));
     if (!kept.equals(await devnetGenesis(plan, decodeGenesis(kept).version))) {
       throw new DevnetError('wrong-plan', [
@@ -79,7 +79,7 @@ export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<
   mkdirSync(dataDir, { recursive: true });
   writeDevnetState(dataDir, { plan, processes: new Map() });
   for (const node of plan.nodes) writeNode(dataDir, plan.seed, node);
-  // Last, since its presence says that the rest is there.
+  // Written last, because its presence marks the directory as complete.
   writeFileSync(genesisFile(dataDir), await devnetGenesis(plan));
 }
 
@@ -120,7 +120,10 @@ export function removeDevnet(dataDir: string): void {
   rmSync(dataDir, { recursive: true, force: true });
 }
 
-/** Draws its "random" bytes from the seed. The proofs in a devnet's genesis need no more: its keys are public anyway. */
+/**
+ * A backend whose "random" bytes are derived from the seed. That is enough for the proofs in a devnet's
+ * genesis, since its keys are public anyway.
+ */
 function seededBackend(backend: Backend, seed: string): Backend {
   let draws = 0;
   const random = (length: number): Uint8Array => {

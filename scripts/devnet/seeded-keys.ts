@@ -16,7 +16,7 @@ export function seededPersonKeys(backend: Backend, seed: string, person: string)
   return derivePersonKeys(backend, seededPersonRoot(seed, person));
 }
 
-/** The passphrase of a seeded person: DEV ONLY, it stands in the terminal. */
+/** The passphrase of a seeded person. DEV ONLY: it is printed in the terminal. */
 export function seededPassphrase(seed: string, person: string): string {
   const text = toHex(hash(DOMAIN.devnet, utf8('passphrase'), utf8(seed), utf8(person)));
   return `${person}-${text.slice(0, 4)}-${text.slice(4, 8)}-${text.slice(8, 12)}`;

@@ -22,7 +22,7 @@ const stateSchema = z.strictObject({
   ),
 });
 
-/** What a data directory remembers of its devnet: enough to start it again, and to end what runs. */
+/** The state that a data directory keeps about its devnet: enough to restart it and to stop its processes. */
 export interface DevnetState {
   plan: DevnetPlan;
   /** The scenario that was played to its end, if one was. */
@@ -51,7 +51,7 @@ export function readDevnetState(dataDir: string): DevnetState | undefined {
   };
 }
 
-/** Replaces the state file in one step, so that no reader ever sees half of it. */
+/** Replaces the state file atomically. */
 export function writeDevnetState(dataDir: string, state: DevnetState): void {
   mkdirSync(dataDir, { recursive: true });
   const { seed, basePort, nodes, founders } = state.plan;
@@ -69,7 +69,7 @@ export function writeDevnetState(dataDir: string, state: DevnetState): void {
   renameSync(draft, join(dataDir, STATE_FILE));
 }
 
-/** Notes the process of one node beside the others, from the newest state on disk. */
+/** Adds one node's process to the newest state on disk. */
 export function recordProcess(dataDir: string, node: string, id: ProcessId): void {
   const state = requireDevnetState(dataDir);
   state.processes.set(node, id);

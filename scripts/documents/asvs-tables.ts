@@ -7,9 +7,9 @@ export interface AsvsRow {
   status: string;
   /** How it is met, or what is missing. */
   note: string;
-  /** Files that hold it up. */
+  /** The files that implement it. */
   code: string[];
-  /** `file > title` of the tests nearest to it. */
+  /** The most relevant tests, as `file > title`. */
   tests: string[];
 }
 
@@ -18,7 +18,7 @@ export function readAsvsRows(): AsvsRow[] {
   return JSON.parse(readFileSync(file, 'utf8')) as AsvsRow[];
 }
 
-/** What is missing first; how the others are met is in the rows themselves. */
+/** Lists the unmet requirements first. How the others are met is described in the rows themselves. */
 export function asvsTables(): string {
   const rows = readAsvsRows();
   const of = (status: string): AsvsRow[] => rows.filter((row) => row.status === status);

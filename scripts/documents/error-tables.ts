@@ -2,7 +2,7 @@ import { ERROR_GROUPS } from '#cli';
 import { API_ERROR_CODES, ERROR_TEXTS } from '#node/services';
 import { markdownCell, markdownTable } from './markdown.ts';
 
-/** Parts inside the program, whose codes people see only beside another one: `phr explain` has them. */
+/** Internal packages, whose codes users see only alongside another code. `phr explain` covers them. */
 const INNER: ReadonlySet<string> = new Set([
   'Proofs',
   'Network',
@@ -12,7 +12,7 @@ const INNER: ReadonlySet<string> = new Set([
   'Cryptography',
 ]);
 
-/** Told to nodes alone, which act by themselves. */
+/** Codes that are sent only between nodes, which handle them automatically. */
 const BETWEEN_NODES = ['reshare-not-due', 'reshare-unknown', 'not-a-holder'];
 
 /** Error codes with their meaning and remedy, each listed once: first the API's, then each package's. */

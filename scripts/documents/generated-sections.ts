@@ -9,7 +9,7 @@ import { routeTable } from './route-table.ts';
 import { sdkReference } from './sdk-reference.ts';
 import { settingTable } from './setting-table.ts';
 
-/** The parts of documents that are made from the code, each between marks with its name. */
+/** The document sections that are generated from the code, each between named markers. */
 const GENERATED_SECTIONS: Readonly<Record<string, Readonly<Record<string, () => string>>>> = {
   'docs/API.md': { routes: routeTable },
   'docs/ASVS.md': { requirements: asvsTables },
@@ -25,9 +25,8 @@ const OPENAPI = 'docs/openapi.json';
 export const GENERATED_DOCUMENTS = [...Object.keys(GENERATED_SECTIONS), OPENAPI];
 
 /**
- * A document with its references made anew; the text around them stays.
- *
- * @throws Error when a mark is missing
+ * Regenerates a document's generated sections, keeping the text around them. @throws Error if a marker is
+ * missing
  */
 export function withGeneratedSections(document: string, markdown: string): string {
   if (document === OPENAPI) return `${JSON.stringify(openApiDocument(manifest.version), null, 2)}\n`;

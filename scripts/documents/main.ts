@@ -1,4 +1,4 @@
-/** `npm run documents`: writes the references of the documents, after a change of what they are made from. */
+/** `npm run documents`: regenerates the reference sections of the documents. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { GENERATED_DOCUMENTS, withGeneratedSections } from './generated-sections.ts';
 

@@ -1,10 +1,10 @@
-/** A table as the formatter leaves it. */
+/** A Markdown table in the formatter's style. */
 export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   return [head, head.map(() => '---'), ...rows].map(line).join('\n');
 }
 
-/** Plain text as a cell: commands that it quotes become code, and nothing in it becomes markup. */
+/** Escapes plain text for a table cell, and formats the commands that it quotes as code. */
 export function markdownCell(text: string): string {
   const parts = text.replaceAll(/"((?:phr|npm) [^"]*)"/g, '`$1`').split(/(`[^`]*`)/);
   return parts

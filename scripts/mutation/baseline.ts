@@ -1,4 +1,7 @@
-/** One run of a test file with no mutant: which mutants each test reaches, and what it takes. Every test must pass. */
+/**
+ * Runs a test file without mutants, recording which mutants each test reaches and its cost. Every test must
+ * pass.
+ */
 import { loadTestFile, NOT_MEASURED, runTest, type TestCost } from './run-test.ts';
 import { state } from './mutant-switch.ts';
 
@@ -16,7 +19,7 @@ export interface FileBaseline {
   readonly tests: readonly TestBaseline[];
 }
 
-/** Asks what `action` reaches and how long it takes. */
+/** Measures which mutants `action` reaches and how long it takes. */
 async function measure(
   what: string,
   action: () => Promise<unknown>,

@@ -1,4 +1,7 @@
-/** Mutants that no test can tell from the code as written: listed with a reason, and checked to be there still. */
+/**
+ * Equivalent mutants, which no test can distinguish from the original. Each is listed with a reason, and
+ * checked to still exist.
+ */
 import { z } from 'zod';
 import type { Mutant } from './instrument.ts';
 import { readSource } from './sources.ts';
@@ -10,7 +13,10 @@ const ENTRIES = z.array(
     file: z.string(),
     /** The trimmed line. */
     line: z.string(),
-    /** `original => replacement`, one or more; an operator alone (`statement`) means all of it in the line. */
+    /**
+     * One or more entries of the form `original => replacement`. An operator name (`statement`) means all its
+     * mutants in the line.
+     */
     mutants: z.array(z.string()).min(1),
     reason: z.string().min(20),
   }),
@@ -20,7 +26,7 @@ function matches(mutant: Mutant, written: string): boolean {
   return written === mutant.operator || written === `${mutant.original} => ${mutant.replacement}`;
 }
 
-/** The ids of all listed mutants, and what of the list matches no mutant any more. */
+/** The ids of all listed mutants, and the list entries that no longer match any mutant. */
 export function classifyEquivalents(mutants: readonly Mutant[]): {
   readonly equivalents: ReadonlyMap<number, string>;
   readonly problems: readonly string[];

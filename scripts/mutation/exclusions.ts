@@ -1,7 +1,7 @@
 /**
- * What is not mutated, by rules that do not look at the tests: names, places of assignment, texts of errors (STYLE:
- * they carry no claim, codes do), what a `catch` without a binding swallows, and defaults that only the type checker
- * asks for. Every other mutant that no test can tell apart is listed with a reason in `equivalents.json`.
+ * Rules for what is not mutated, independent of the tests: names, assignment targets, error messages (only
+ * codes are part of the contract), errors that a `catch` without a binding swallows, and defaults that exist
+ * only for the type checker. Every other undetectable mutant is listed with a reason in `equivalents.json`.
  */
 import type { MutationSite } from './operators.ts';
 import { childField, listField, textField, type SyntaxNode } from './syntax-tree.ts';
@@ -34,7 +34,7 @@ function isInChain(ancestors: readonly MutationSite[]): boolean {
   return false;
 }
 
-/** The left of an assignment or a pattern is a place, not a value; an index in it is a value again. */
+/** An assignment target or a pattern is not a value, but an index within it is. */
 export function isInAssignmentTarget({ node, field, ancestors }: MutationSite): boolean {
   const parent = ancestors[0]?.node;
   if (parent === undefined) return false;
@@ -61,7 +61,7 @@ export function isErrorText({ node, ancestors }: MutationSite, source: string): 
     : at === listField(parent, 'arguments').length - 1 && grandparent !== undefined;
 }
 
-/** Inside a `throw` whose error a `catch` without a binding swallows: what it says is seen by nobody. */
+/** Whether a node is inside a `throw` whose error is swallowed by a `catch` without a binding. */
 export function isUnobservable({ node, ancestors }: MutationSite): boolean {
   if (node.type === 'ThrowStatement') return false;
   const at = ancestors.findIndex((site) => site.node.type === 'ThrowStatement');
@@ -76,14 +76,16 @@ export function isUnobservable({ node, ancestors }: MutationSite): boolean {
   return false;
 }
 
-/** An arrow handed to `map`, `some` and the like runs where it stands. */
+/** Whether an arrow function runs immediately, as a callback of `map`, `some` and the like. */
 function isCalledInPlace(ancestors: readonly MutationSite[], fn: SyntaxNode): boolean {
   const call = ancestors.find((site) => site.node === fn)?.ancestors[0]?.node;
   const method = textField(childField(childField(call ?? fn, 'callee') ?? fn, 'property'), 'name');
   return call?.type === 'CallExpression' && ['map', 'flatMap', 'some', 'every', 'find'].includes(method);
 }
 
-/** `list[i] ?? 0` where i is in range: `noUncheckedIndexedAccess` wants the default, nothing reaches it. */
+/**
+ * `list[i] ?? 0` with i in range: `noUncheckedIndexedAccess` requires the default, but it is never reached.
+ */
 export function isUnreachableDefault({ node, field, ancestors }: MutationSite): boolean {
   const inDefault = [{ node, field }, ...ancestors].findIndex(
     (site, i) => site.field === 'right' && isDefaulted(ancestors[i]?.node),

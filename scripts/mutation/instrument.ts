@@ -1,4 +1,4 @@
-/** Puts all mutants of one file behind one number: the text of the file with a switch at every mutated place. */
+/** Instruments a file with a switch at every mutation site, so that one number selects the active mutant. */
 import { alternativesOf, type Alternative, type MutationSite } from './operators.ts';
 import { childNodes, type SyntaxNode } from './syntax-tree.ts';
 
@@ -10,7 +10,9 @@ export interface Mutant {
   readonly operator: string;
   readonly original: string;
   readonly replacement: string;
-  /** The line that it is in, trimmed: equivalents are matched by it, not by a number that moves. */
+  /**
+   * Its trimmed source line. Equivalents are matched by this rather than by a line number, which may change.
+   */
   readonly lineText: string;
   /** Number among the mutants of this line with the same operator and texts, from 0. */
   readonly ordinal: number;
@@ -32,7 +34,7 @@ class Instrumenter {
   readonly #firstId: number;
   readonly #ordinals = new Map<string, number>();
 
-  /** `source` is JavaScript at the places of the TypeScript in `original`. */
+  /** `source` is JavaScript with the same character offsets as the TypeScript in `original`. */
   constructor(file: string, source: string, original: string, firstId: number) {
     this.#file = file;
     this.#source = source;
@@ -86,7 +88,7 @@ class Instrumenter {
 
 /**
  * @param file path inside the repository
- * @param source the file without its types, every other character at its place
+ * @param source the file with its types blanked out, so that offsets are unchanged
  * @param program the syntax tree of `source`
  * @param switchUrl the URL of `mutant-switch.ts`
  */

@@ -1,7 +1,7 @@
 /**
- * One mutant's verdict: the first test that fails under it. Asked are the tests that reach the mutant, and when it sits
- * in fixtures or in a value of a module, those that may notice that. Asking fewer can let a mutant survive that a full
- * run would kill; it can never kill one.
+ * The verdict on one mutant: the first test that fails with it. Only the tests that reach the mutant are run,
+ * plus, for a mutant in a fixture or a module-level value, those that might notice it. Running fewer tests
+ * can let a mutant survive that a full run would kill, but never the reverse.
  */
 import type { FileBaseline, TestBaseline } from './baseline.ts';
 import type { Mutant } from './instrument.ts';
@@ -11,20 +11,20 @@ import { loadTestFile, runTest, type LoadedTestFile } from './run-test.ts';
 export type MutantVerdict =
   | { readonly kind: 'killed' | 'endless'; readonly by: string }
   | { readonly kind: 'survived' }
-  /** No test runs the place at all. */
+  /** No test executes the mutated code. */
   | { readonly kind: 'unreached' };
 
 /** For each file of crypto/, the files that import it. */
 export type Importers = ReadonlyMap<string, readonly string[]>;
 
-/** A test up to this long is asked in the first round. */
+/** Tests up to this duration run in the first round. */
 const QUICK_MS_MAX = 100;
 
 interface Attempt {
   readonly baseline: FileBaseline;
   /** Indices of the tests to run, the ones that reach the mutant first. */
   readonly tests: readonly number[];
-  /** The file runs the mutant while it loads, so it has to load under it. */
+  /** Whether the file reaches the mutant while loading, and so must be loaded with it active. */
   readonly isLoaded: boolean;
 }
 
@@ -36,11 +36,11 @@ interface KillCount {
 export class Judge {
   readonly #baselines: readonly FileBaseline[];
   readonly #reached: ReadonlyMap<FileBaseline | TestBaseline, ReadonlySet<number>>;
-  /** By source file: the ids of its mutants, and with those of the files that import it. */
+  /** By source file: the ids of its own mutants, and those including the files that import it. */
   readonly #neighbours: ReadonlyMap<string, { own: ReadonlySet<number>; importing: ReadonlySet<number> }>;
-  /** Test files as they loaded with no mutant, for mutants that loading does not reach. */
+  /** Test files loaded without a mutant, reused for mutants that loading does not reach. */
   readonly #loaded = new Map<string, LoadedTestFile>();
-  /** How often a test file killed when it was asked, over all and by source file: who kills most is asked first. */
+  /** Each test file's kill rate, overall and by source file. Files with the highest rate run first. */
   readonly #records = new Map<string, KillCount>();
 
   constructor(baselines: readonly FileBaseline[], mutants: readonly Mutant[], importers: Importers) {
@@ -94,7 +94,7 @@ export class Judge {
   }
 
   #attempts(mutant: Mutant, reaching: readonly FileBaseline[], isQuick: boolean): readonly Attempt[] {
-    // A value of the module, which no test runs again: whoever reads it may notice.
+    // A module-level value is computed only at load, so any test that reads it may notice the mutant.
     const isValue = reaching.every(({ tests }) => !tests.some((test) => this.#reaches(test, mutant)));
     const near = this.#neighbours.get(mutant.file)?.[isQuick ? 'importing' : 'own'] ?? new Set();
     const isConcerned = (isLoaded: boolean, test: TestBaseline): boolean =>
@@ -118,7 +118,7 @@ export class Judge {
     return Number(this.#reaches(b, mutant)) - Number(this.#reaches(a, mutant)) || a.ms - b.ms;
   }
 
-  /** Expected kills a millisecond. */
+  /** Expected kills per millisecond. */
   #rank(mutant: Mutant, baseline: FileBaseline, tests: readonly number[], isLoaded: boolean): number {
     const [all, own] = this.#recordsOf(mutant, baseline);
     const chance = (all.killed + 4 * own.killed + 1) / (all.asked + 4 * own.asked + 2);
@@ -146,8 +146,8 @@ export class Judge {
   }
 
   /**
-   * The file was not loaded for this mutant alone, so the test must pass again without it; when it does not, something
-   * was left behind, and the question is put once more to a file that loaded afresh.
+   * The file was loaded earlier for other mutants, so the test must pass again without this one. If it does
+   * not, state has leaked, and the test is repeated on a freshly loaded file.
    */
   async #isCausedByMutant(
     mutant: Mutant,
@@ -165,7 +165,7 @@ export class Judge {
     state.active = mutant.id;
     const again = fresh.tests[index];
     if (again === undefined || (await runTest(file, again, usual)) === undefined) return false;
-    // What it did to the file that loaded afresh is not known.
+    // The mutant may have corrupted the freshly loaded file too.
     this.#loaded.delete(file);
     return true;
   }

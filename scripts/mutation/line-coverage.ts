@@ -21,7 +21,7 @@ interface Block {
   readonly count: number;
 }
 
-/** Offsets that ran at least once: an inner block speaks for itself, whatever the block around it says. */
+/** The offsets that ran at least once. An inner block's count overrides that of the enclosing block. */
 function ranIn(length: number, functions: readonly { readonly ranges: readonly Block[] }[]): Uint8Array {
   const ran = new Uint8Array(length);
   const blocks = functions.flatMap(({ ranges }) => ranges);
@@ -37,13 +37,13 @@ function sizeOf({ startOffset, endOffset }: Block): number {
 
 interface Lines {
   readonly all: number;
-  /** Nothing of them ever ran. */
+  /** Lines that never ran. */
   readonly missed: readonly number[];
-  /** A branch in them never ran. */
+  /** Lines with a branch that never ran. */
   readonly partly: readonly number[];
 }
 
-/** Lines with code; brackets alone are none. */
+/** Classifies the lines with code. A line with only brackets does not count. */
 function classifyLines(source: string, ran: Uint8Array): Lines {
   const [missed, partly]: [number[], number[]] = [[], []];
   let [all, offset] = [0, 0];

@@ -22,10 +22,10 @@ import { instrumentPackage } from './sources.ts';
 import { forgetVerdicts, Verdicts } from './verdicts.ts';
 import { MEMORY_LIMIT_EXIT_CODE, runMutationWorker } from './worker.ts';
 
-/** A mutant that blocks the whole process is stopped from outside after this. */
+/** A mutant that blocks the whole worker is killed after this time. */
 const SILENCE_MS_MAX = 120_000;
 
-/** All in the order of a hash of seed and place. */
+/** Orders the mutants by a hash of the seed and their position. */
 function shuffled(mutants: readonly Mutant[], seed: string): readonly Mutant[] {
   const rank = ({ file, lineText, operator, original, replacement, ordinal }: Mutant): string =>
     createHash('sha256')
@@ -35,7 +35,7 @@ function shuffled(mutants: readonly Mutant[], seed: string): readonly Mutant[] {
   return ranked.toSorted((a, b) => (a.at < b.at ? -1 : 1)).map(({ mutant }) => mutant);
 }
 
-/** Runs one worker; resolves with its exit code, and with the mutant under which it fell silent. */
+/** Runs one worker. Resolves with its exit code and, if it hung, the mutant that was active. */
 function runWorker(ids: readonly number[]): Promise<{ code: number; silentAt: number | undefined }> {
   return new Promise((resolve) => {
     const child = fork(fileURLToPath(import.meta.url), ['--work'], { execArgv: ['--no-warnings'] });
@@ -101,7 +101,7 @@ async function main(): Promise<void> {
     file.includes(values.file) && (values.without === undefined || !file.includes(values.without));
   const inFile = mutants.filter(({ file }) => isAsked(file));
   const chosen = shuffled(inFile, values.seed).slice(Number(values.after), Number(values.first));
-  // What is listed as equivalent has to be asked of every test there is: that comes last.
+  // Mutants listed as equivalent must survive every test, which is slow, so they come last.
   const inOrder = chosen.toSorted((a, b) => Number(equivalents.has(a.id)) - Number(equivalents.has(b.id)));
   if (!values.report) await judgeAll(mutants, inOrder);
   const run = { mutants: chosen, population: inFile.length, equivalents, verdicts: new Verdicts(mutants) };
@@ -111,7 +111,8 @@ async function main(): Promise<void> {
 
 if (process.argv[2] === '--work') {
   process.once('message', ({ ids }: { ids: readonly number[] }) => {
-    // The worker hears no rejection, so that a mutant's is no verdict; its own must end it.
+    // The worker ignores unhandled rejections, which mutants may cause, so its own errors must be caught
+    // here.
     runMutationWorker(ids).catch((error: unknown) => {
       process.stderr.write(`${inspect(error)}\n`);
       process.exit(1);

@@ -20,7 +20,7 @@ function isOurs(url: string): boolean {
   return url.startsWith(ROOT_URL) && !url.includes('/node_modules/') && !url.startsWith(HERE);
 }
 
-/** `sources` stand in for the files that they name. */
+/** `sources` replace the files with the same names. */
 export function installHooks(sources: ReadonlyMap<string, string>): void {
   registerHooks({
     resolve(specifier, context, next) {
@@ -43,12 +43,12 @@ export function installHooks(sources: ReadonlyMap<string, string>): void {
   });
 }
 
-/** From now on every file of ours is loaded once. */
+/** Stops reloading: from now on, each of our files is loaded only once. */
 export function keepGeneration(): void {
   isKept = true;
 }
 
-/** Imports a file and everything of ours behind it anew. */
+/** Reloads a file and all our modules that it imports. */
 export async function importAfresh(file: string): Promise<unknown> {
   if (!isKept) generation++;
   return import(`${pathToFileURL(join(ROOT, file)).href}?generation=${generation}`);

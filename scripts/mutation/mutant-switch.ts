@@ -14,7 +14,7 @@ export const state = {
   hasHungUp: false,
 };
 
-/** Notes the mutants of one place as reached. */
+/** Marks the mutants of one site as reached. */
 export function markReached(first: number, count: number): void {
   for (let id = first; id < first + count; id++) state.reached.add(id);
 }

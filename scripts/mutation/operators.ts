@@ -1,6 +1,6 @@
 /**
- * The mutation operators: for one node of the syntax tree, the texts that may stand in its place. What is left alone,
- * and why, is in `exclusions.ts`.
+ * The mutation operators, which give the replacement texts for a syntax tree node. `exclusions.ts` defines
+ * what is not mutated, and why.
  */
 import {
   isErrorText,
@@ -13,11 +13,11 @@ import { childField, listField, textField, type SyntaxNode } from './syntax-tree
 
 export interface Alternative {
   readonly operator: string;
-  /** What stands in place of the node; empty for a statement that is removed. */
+  /** The replacement text; empty if a statement is removed. */
   readonly text: string;
 }
 
-/** A node and the nodes around it, the nearest first; `field` is where it hangs in the nearest. */
+/** A node and its ancestors, nearest first. `field` is its field in the parent. */
 export interface MutationSite {
   readonly node: SyntaxNode;
   readonly field: string;
@@ -58,7 +58,7 @@ const METHODS = new Map<string, readonly string[]>(
   }),
 );
 
-/** Calls without which the receiver itself is the result. */
+/** Methods whose call is replaced by its receiver. */
 const DROPPED_METHODS = [
   'filter',
   'trim',
@@ -69,7 +69,7 @@ const DROPPED_METHODS = [
   'replace',
 ];
 
-/** Calls whose every argument is hashed or joined: each may be forgotten. */
+/** Calls that hash or join all their arguments, each of which can be dropped. */
 const INPUTS_FROM = new Map<string, number>(
   Object.entries({
     hash: 1,
@@ -80,7 +80,7 @@ const INPUTS_FROM = new Map<string, number>(
   }),
 );
 
-/** Every text that may stand in place of this node. */
+/** All replacement texts for this node. */
 export function alternativesOf(site: MutationSite, source: string): readonly Alternative[] {
   const { node } = site;
   if (isInAssignmentTarget(site) || isName(site) || isErrorText(site, source) || isUnobservable(site)) {
@@ -94,7 +94,7 @@ export function alternativesOf(site: MutationSite, source: string): readonly Alt
   return isUnreachableDefault(site) ? [] : [...unique.values()];
 }
 
-/** A number that is itself a bound of a cut: the cut's own mutants move it. */
+/** Whether a number is a bound of a slice, which the slice's own mutants already shift. */
 function isBound({ node, ancestors }: MutationSite): boolean {
   const callee = childField(ancestors[0]?.node ?? node, 'callee');
   const method = textField(childField(callee ?? node, 'property'), 'name');
@@ -140,7 +140,7 @@ function byType(node: SyntaxNode, text: TextOf): readonly Alternative[] {
     case 'ContinueStatement':
     case 'BreakStatement':
     case 'ReturnStatement': {
-      // A return that only carries a value is the 'return' operator's; leaving early is removed here.
+      // A return with a value is handled by the 'return' operator; only early exits are removed here.
       if (node.type === 'ReturnStatement' && childField(node, 'argument') !== undefined) return [];
       return [{ operator: node.type === 'ThrowStatement' ? 'throw' : 'statement', text: '' }];
     }
@@ -189,7 +189,7 @@ function literal(node: SyntaxNode, text: TextOf): readonly Alternative[] {
   return node['regex'] === undefined ? [] : pattern(text(node));
 }
 
-/** A pattern with one anchor, repetition, negation or flag less. */
+/** Variants of a regular expression with one anchor, repetition, negation or flag removed. */
 function pattern(written: string): readonly Alternative[] {
   const end = written.lastIndexOf('/');
   const [body, flags] = [written.slice(1, end), written.slice(end + 1)];
@@ -234,7 +234,7 @@ function call(node: SyntaxNode, text: TextOf): readonly Alternative[] {
   }));
 }
 
-/** Each bound one more and one less, the end left out, and no cut at all. */
+/** Variants of a slice: each bound plus and minus one, the end omitted, and no slicing at all. */
 function bounds(callee: string, list: readonly string[]): readonly Alternative[] {
   const moved = list.flatMap((bound, i) =>
     [`(${bound}) + 1`, `(${bound}) - 1`].map((other) => list.map((one, k) => (k === i ? other : one))),
@@ -243,14 +243,14 @@ function bounds(callee: string, list: readonly string[]): readonly Alternative[]
   return all.map((one) => ({ operator: 'bounds', text: `${callee}(${one.join(', ')})` }));
 }
 
-/** What depends on where the node stands: tests of branches, and what functions give back. */
+/** Mutations that depend on a node's position: branch conditions and return values. */
 function byPosition({ node, field, ancestors }: MutationSite): readonly Alternative[] {
   const parent = ancestors[0]?.node;
   if (parent === undefined) return [];
   const decides = ['IfStatement', 'ConditionalExpression', 'WhileStatement', 'ForStatement'];
   if (field === 'test' && decides.includes(parent.type)) {
     const isLoop = parent.type === 'WhileStatement' || parent.type === 'ForStatement';
-    // Never going in is what removing the one `throw` inside does.
+    // A condition of `false` would duplicate the mutant that removes the only `throw` inside.
     const values = onlyThrows(parent) ? ['true'] : isLoop ? ['false'] : ['true', 'false'];
     return values.map((text) => ({ operator: 'conditional', text }));
   }

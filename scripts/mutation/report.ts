@@ -4,7 +4,7 @@ import type { Verdicts } from './verdicts.ts';
 
 export interface MutationRun {
   readonly mutants: readonly Mutant[];
-  /** How many mutants the chosen ones were taken from. */
+  /** The number of mutants from which the sample was drawn. */
   readonly population: number;
   readonly equivalents: ReadonlyMap<number, string>;
   readonly verdicts: Verdicts;
@@ -42,7 +42,7 @@ function tallies({ mutants, equivalents, verdicts }: MutationRun): { files: read
   return { files: [...byFile.values()].toSorted((a, b) => (a.file < b.file ? -1 : 1)), total };
 }
 
-/** Dead over judged, without equivalents; undefined when nothing was judged. */
+/** The fraction of judged mutants that were killed, excluding equivalents; undefined if none was judged. */
 function scoreOf({ killed, endless, survived, unreached }: Tally): number | undefined {
   const judged = killed + endless + survived + unreached;
   return judged === 0 ? undefined : (killed + endless) / judged;
@@ -90,7 +90,9 @@ function sentenceOf(run: MutationRun, total: Tally): string {
   );
 }
 
-/** Prints the table; true when nothing waits and no mutant that is listed as equivalent was killed. */
+/**
+ * Prints the table. Returns true if no mutant is pending and none that is listed as equivalent was killed.
+ */
 export function printReport(run: MutationRun, withSurvivors: boolean): boolean {
   const { files, total } = tallies(run);
   const rows = [HEAD, ...[...files, total].map(rowOf)];

@@ -1,13 +1,16 @@
-/** Runs tests in this process under one mutant, each the same way every time: seeded chance, bounded loops and waits. */
+/**
+ * Runs tests in this process with one mutant active. Runs are deterministic, with seeded randomness and
+ * bounded loops and waits.
+ */
 import { importAfresh } from './module-hooks.ts';
 import { state } from './mutant-switch.ts';
 import { collectTests, type CollectedTest } from './test-interface.ts';
 
-/** Waits that end with nothing are given up after this and many times the processor's time of the test as written. */
+/** A hung test is abandoned after this time plus a multiple of its baseline processor time. */
 const WAIT_MS_MIN = 20_000;
 const ITERATIONS_MIN = 200_000;
 
-/** sfc32: chance that starts anew for every test, so that a verdict can be had again. */
+/** sfc32, reseeded for every test so that verdicts are reproducible. */
 function generator(label: string): () => number {
   let [a, b, c, counter] = [0x9e3779b9, 0x243f6a88, 0xb7e15162, 1];
   const next = (): number => {
@@ -28,7 +31,7 @@ function generator(label: string): () => number {
 
 let draw = generator('start');
 
-/** Puts seeded chance under Web Crypto and `Math.random`. */
+/** Replaces Web Crypto's randomness and `Math.random` with the seeded generator. */
 export function seedRandomness(): void {
   const fill = <T extends ArrayBufferView | null>(array: T): T => {
     if (array === null) return array;
@@ -42,13 +45,13 @@ export function seedRandomness(): void {
 
 export interface TestCost {
   readonly iterations: number;
-  /** Of the processor: what else the machine does is no part of it. */
+  /** Processor time, which is independent of other load on the machine. */
   readonly ms: number;
 }
 
 export const NOT_MEASURED: TestCost = { iterations: Number.POSITIVE_INFINITY, ms: 10_000 };
 
-/** Undefined when all went well, else what went wrong. */
+/** Returns the error, or undefined on success. */
 async function attempt(label: string, usual: TestCost, action: () => Promise<void>): Promise<unknown> {
   draw = generator(label);
   state.iterations = 0;
@@ -64,7 +67,7 @@ async function attempt(label: string, usual: TestCost, action: () => Promise<voi
   });
   try {
     await Promise.race([action(), limit]);
-    // A swallowed stop is a stop all the same.
+    // A loop that hit the limit counts even if the test swallowed the error.
     return state.hasHungUp ? new Error('a loop does not end') : undefined;
   } catch (error) {
     return error ?? new Error('nothing');

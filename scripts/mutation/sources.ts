@@ -56,7 +56,7 @@ export function inputsFingerprint(files: readonly string[]): string {
   return hash.digest('hex').slice(0, 16);
 }
 
-/** Files that the tests are made of, helpers and vectors included. */
+/** The tests' input files, including helpers and vectors. */
 export function testInputFiles(): readonly string[] {
   return TEST_FOLDERS.flatMap((folder) => [...filesUnder(folder, '.ts'), ...filesUnder(folder, '.json')]);
 }
@@ -72,7 +72,7 @@ export function importersOf(files: readonly string[]): ReadonlyMap<string, reado
   return new Map(files.map((file) => [file, files.filter((other) => imports.get(other)?.includes(file))]));
 }
 
-/** JavaScript with every character of the TypeScript at its place. */
+/** Blanks out the types, leaving JavaScript with unchanged character offsets. */
 export function stripTypes(source: string): string {
   return stripTypeScriptTypes(source, { mode: 'strip' });
 }

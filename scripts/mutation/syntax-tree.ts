@@ -1,4 +1,4 @@
-/** The little of ESTree that the mutation tool reads: nodes with places, and their children in order. */
+/** The subset of ESTree that the mutation tool reads: nodes with positions, and their children in order. */
 export interface SyntaxNode {
   readonly type: string;
   readonly start: number;

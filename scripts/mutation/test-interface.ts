@@ -1,6 +1,6 @@
 /**
- * What test files import instead of `vitest` while this tool runs them: its own `describe` and `it`, which only note
- * the tests, so that each can be run alone and again; `expect` and `vi` are vitest's.
+ * Replaces `vitest` in test files while this tool runs them. Its `describe` and `it` only register the tests,
+ * so that each can be run alone and repeatedly. `expect` and `vi` are vitest's own.
  */
 import { format } from 'node:util';
 export { expect, vi } from 'vitest';
@@ -33,13 +33,16 @@ let tests: CollectedTest[] = [];
 let group = outermost();
 let waiting: WaitingGroup[] = [];
 
-/** Loads a test file through `load` and gives the tests that it noted: its own, then those of its groups in order. */
+/**
+ * Loads a test file through `load` and returns its tests: the top-level ones, then those of its groups in
+ * order.
+ */
 export async function collectTests(load: () => Promise<unknown>): Promise<readonly CollectedTest[]> {
   tests = [];
   waiting = [];
   group = outermost();
   await load();
-  // One group after the other: a group may be asynchronous, and notes into what is current.
+  // Process groups one at a time, because a group may be asynchronous and registers into the current one.
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
     group = { names: next.names, hooks: next.hooks };
     await next.body(...(next.parameters as never[]));
@@ -72,7 +75,7 @@ function noteGroup(name: string, body: Body, parameters: readonly unknown[]): vo
   waiting.push({ names: [...names, name], hooks: [...hooks, own], body, parameters });
 }
 
-/** `$name` of an object, else the placeholders of printf. */
+/** Fills in `$name` from an object, or else printf placeholders. */
 function nameOf(name: string, row: readonly unknown[]): string {
   const [first] = row;
   const fields = typeof first === 'object' && first !== null ? (first as Record<string, unknown>) : {};
@@ -102,5 +105,5 @@ export const describe = Object.assign(
 export const beforeEach = (body: Body): void => void group.hooks.at(-1)?.before.push(body);
 export const afterEach = (body: Body): void => void group.hooks.at(-1)?.after.push(body);
 export { it as test };
-// Every test is run alone, so what goes before all of them goes before each.
+// Every test runs alone, so `beforeAll` and `afterAll` hooks run for each.
 export { beforeEach as beforeAll, afterEach as afterAll };

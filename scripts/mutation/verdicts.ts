@@ -1,4 +1,7 @@
-/** The verdicts on disk, one JSON line each, so that a run can stop at any time and go on by the same command. */
+/**
+ * Stores verdicts on disk as JSON lines, so that a run can be stopped at any time and resumed with the same
+ * command.
+ */
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -7,14 +10,14 @@ import type { Mutant } from './instrument.ts';
 import type { MutantVerdict } from './judge.ts';
 import { inputsFingerprint, readSource, testInputFiles } from './sources.ts';
 
-/** In the user's cache folder: a verdict holds for the bytes of its file, wherever these lie. */
+/** Stored in the user's cache folder, since a verdict depends only on a file's content, not its location. */
 const CACHE = process.env['XDG_CACHE_HOME'] ?? '';
 export const VERDICTS_FOLDER = join(CACHE === '' ? join(homedir(), '.cache') : CACHE, 'phr-mesh/mutation');
 const PATH = join(VERDICTS_FOLDER, 'verdicts.jsonl');
 
 interface Line {
   readonly key: string;
-  /** Fingerprint of the tests: a mutant that survived is asked again when they change. */
+  /** Fingerprint of the tests. A surviving mutant is judged again when they change. */
   readonly tests: string;
   readonly verdict: MutantVerdict;
 }
@@ -52,7 +55,7 @@ export function forgetVerdicts(): void {
   rmSync(PATH, { force: true });
 }
 
-/** The mutant in this version of its file; comments are no part of it, nor where the line stands. */
+/** Identifies a mutant in this version of its file, ignoring comments and line numbers. */
 function keyOf(mutant: Mutant, sources: Map<string, string>): string {
   const { file, lineText, operator, original, replacement, ordinal } = mutant;
   const version = sources.get(file) ?? createHash('sha256').update(codeOf(file)).digest('hex').slice(0, 12);

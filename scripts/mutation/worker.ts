@@ -1,4 +1,4 @@
-/** The process in which the tests run: judges the mutants that it is told, one after the other. */
+/** The worker process that runs the tests, judging its assigned mutants one at a time. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -16,7 +16,7 @@ import {
 import { seedRandomness } from './run-test.ts';
 import { Verdicts, VERDICTS_FOLDER } from './verdicts.ts';
 
-/** Modules are never given back, so a worker that has grown to this is followed by a fresh one. */
+/** Reloaded modules are never freed, so a worker that reaches this size is replaced. */
 const RESIDENT_BYTES_MAX = 1.5 * 2 ** 30;
 export const MEMORY_LIMIT_EXIT_CODE = 75;
 
@@ -46,9 +46,9 @@ async function loadBaselines(): Promise<readonly FileBaseline[]> {
 
 /** Judges the mutants with these ids that have no verdict yet; ends the process. */
 export async function runMutationWorker(ids: readonly number[]): Promise<void> {
-  // What a mutant breaks in the background is no verdict: only a test's own failure is.
+  // A mutant's background errors do not count; only a test's own failure does.
   process.on('unhandledRejection', () => undefined);
-  // Says that the process is not blocked, however long its tests take.
+  // A heartbeat shows that the process is not blocked, however long its tests take.
   setInterval(() => process.send?.({ kind: 'alive' }), ALIVE_EVERY_MS);
   const { mutants, sources } = instrumentPackage();
   installHooks(sources);

@@ -56,7 +56,7 @@ const sharePdfLibrary = (outputFolder: string) => ({
       ? { id: `./${relative(outputFolder, 'client/pdf-library.js').replaceAll(sep, '/')}`, external: true }
       : null,
 });
-/** The program brings its own Node; the SDK runs on the one of its user. */
+/** The program ships with its own Node, but the SDK runs on the user's version. */
 const POLYFILLS_FILE = fileURLToPath(new URL('polyfills.ts', import.meta.url));
 const POLYFILLS: Record<string, [string, string]> = {
   'Map.groupBy': [POLYFILLS_FILE, 'groupBy'],

@@ -1,4 +1,7 @@
-/** What the sources use and Node 20 does not have: programs of others run the SDK on the Node of their machine. */
+/**
+ * Polyfills for features that the sources use and Node 20 lacks. Other people's programs run the SDK on their
+ * own version of Node.
+ */
 
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T, index: number) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();

@@ -4,7 +4,10 @@ import { encodePng, PNG_SIGNATURE } from '../devnet/png.ts';
 const COLOURS_MAX = 256;
 const [RGB, PALETTE, RGBA] = [2, 3, 6];
 
-/** A browser's screenshot with its 256 commonest colours, a third as large: pages are flat, so that no eye sees it. */
+/**
+ * Reduces a screenshot to its 256 most common colours, and to a third of its size. The pages use flat
+ * colours, so the difference is invisible.
+ */
 export function compressPng(png: Buffer): Buffer {
   const chunks = chunksOf(png);
   const header = Buffer.from(chunks.get('IHDR') ?? []);
@@ -16,7 +19,7 @@ export function compressPng(png: Buffer): Buffer {
   const colours = [...counts].toSorted((a, b) => b[1] - a[1]).map(([colour]) => colour);
   const palette = colours.slice(0, COLOURS_MAX);
   const places = new Map(colours.map((colour) => [colour, nearest(palette, colour)]));
-  // Each row begins with its filter: none.
+  // Each row starts with its filter type, which is none.
   const rows = Buffer.alloc(pixels.length + pixels.length / width);
   for (const [at, colour] of pixels.entries())
     rows[at + Math.floor(at / width) + 1] = places.get(colour) ?? 0;
@@ -36,7 +39,7 @@ function nearest(palette: readonly number[], colour: number): number {
   return distances.indexOf(Math.min(...distances));
 }
 
-/** By type; several of one type are joined. */
+/** The PNG's chunks by type; chunks of the same type are concatenated. */
 function chunksOf(png: Buffer): Map<string, Buffer> {
   const chunks = new Map<string, Buffer>();
   for (let at = PNG_SIGNATURE.length; at < png.length; at += 12 + png.readUInt32BE(at)) {

@@ -131,7 +131,7 @@ async function verifyFiles(args: CommandArgs): Promise<ExitCode> {
   return exit;
 }
 
-/** What a file of any kind proves. @throws ClientError */
+/** Verifies an audit or a proof file. @throws ClientError */
 async function verifyEvidenceFile(given: AuditFile, work: ProgressContext): Promise<VerifiedFile> {
   const { backend, genesis, source } = given;
   // A proof file is JSON and begins with a brace; an audit is a CBOR map and never does.

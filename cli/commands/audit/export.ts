@@ -15,7 +15,7 @@ import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 const HEIGHT_OPTION = { min: 0, max: 999_999_999 };
 const NEWLINE = 0x0a;
 
-/** Writes the lines of an audit, once all of it is verified. */
+/** Verifies a whole audit, then writes its lines. */
 export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   const out = options.path('out');
@@ -23,7 +23,7 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
     throw new Error(`${basename(out)} already exists, and is not overwritten`);
   const { audit, pieces } = await rendering(file, args);
   if (out === undefined) {
-    // No line of progress between those of the table.
+    // Progress is not shown, because it would be interleaved with the table.
     for await (const piece of pieces({ signal: io.signal })) io.out(new TextDecoder().decode(piece));
     return EXIT.ok;
   }
@@ -41,7 +41,7 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
   return EXIT.ok;
 }
 
-/** Whether an exported file is, byte for byte, what the audit proves. */
+/** Checks that an exported file matches the audit byte for byte. */
 export async function compareAudit(file: AuditFile, exported: string, args: CommandArgs): Promise<ExitCode> {
   const { io } = args;
   using given = openFileSource(resolve(io.cwd, exported));

@@ -20,19 +20,19 @@ import { formatProgressLine, type ProgressContext } from '../../terminal/progres
 export const AUDIT_FORMATS = ['ndjson', 'csv', 'fhir'] as const;
 export type AuditFormat = (typeof AUDIT_FORMATS)[number];
 
-/** An audit file, and what it is judged by. */
+/** An audit file, and what is needed to verify it. */
 export interface AuditFile {
   readonly backend: Backend;
   readonly genesis: Uint8Array;
   readonly source: AuditByteSource;
 }
 
-/** What a whole file proves, and how many of its lines are in a range of blocks. */
+/** The summary of a verified file, and the number of its lines in a range of blocks. */
 export interface CountedAudit extends AuditFileSummary, HeightRange {
   readonly count: number;
 }
 
-/** A file that is read where it lies. */
+/** Opens a file for random access, without loading it into memory. */
 export function openFileSource(file: string): AuditByteSource & Disposable {
   const handle = openSync(file, 'r');
   return {
@@ -45,7 +45,7 @@ export function openFileSource(file: string): AuditByteSource & Disposable {
   };
 }
 
-/** Verifies all of the file. @throws ClientError */
+/** Verifies the whole file. @throws ClientError */
 export async function countAudit(
   file: AuditFile,
   range: Partial<HeightRange>,
@@ -61,8 +61,8 @@ export async function countAudit(
 }
 
 /**
- * The lines that were counted, in one of the formats and piece by piece: the same audit and range always give the same bytes.
- * The file is verified once more on the way, since nothing of it was kept.
+ * Streams the counted lines in one of the formats. The same audit and range always give the same bytes. The
+ * file is verified again while it is read, since the first pass kept nothing.
  */
 export async function* renderAudit(
   file: AuditFile,
@@ -106,8 +106,8 @@ async function* verifiedRanges(
 }
 
 /**
- * An AuditEvent (IHE BALP) for every line of the range, and a Consent for every grant that one of them names, as it stood at the
- * end of what the file proves.
+ * An AuditEvent (IHE BALP) for every line in the range, and a Consent for every grant that they name, in its
+ * state at the end of the audit.
  */
 async function* auditBundleEntries(
   stretches: AsyncIterable<AuditFileSegment>,

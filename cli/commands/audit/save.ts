@@ -7,12 +7,15 @@ import { partialFilePath, requireUnusedPath, writeFileAtomically } from '../../f
 import { connectPerson } from '../../connect.ts';
 import { formatProgressLine, withProgress } from '../../terminal/progress.ts';
 
-/** An audit is complete up to the moment at which it was begun: an older one is not what somebody asks for. */
+/**
+ * Maximum age of an interrupted audit that is resumed. An audit is complete only up to its start, so an older
+ * one would be stale.
+ */
 const RESUME_AGE_MS_MAX = 24 * 3_600_000;
 
 type InterruptedAudit = ReturnType<typeof verifyPartialAudit>;
 
-/** Writes the audit of a patient as a file that proves itself. */
+/** Writes a patient's audit as a self-verifying file. */
 export async function saveAudit(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   const out = options.requiredPath('out');
@@ -24,7 +27,7 @@ export async function saveAudit(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-/** Goes on with what an earlier run left, as far as that proves itself. Gives the number of lines. */
+/** Resumes from the verifiable part of an earlier run. Returns the number of lines. */
 async function writeAudit(client: PhrClient, patient: Uint8Array, out: string, io: CliIo): Promise<number> {
   const begun = readInterruptedAudit(partialFilePath(out), client, patient);
   if (begun !== undefined) io.err(`Resuming after line ${begun.lines} of ${begun.total}.\n`);
@@ -49,7 +52,7 @@ async function writeAudit(client: PhrClient, patient: Uint8Array, out: string, i
     return lines;
   } catch (error) {
     if (error instanceof ClientError && error.code === 'contended') {
-      // The members changed, and the file names them first.
+      // The members have changed and the file lists them at its start, so start again.
       rmSync(partialFilePath(out), { force: true });
       return await writeAudit(client, patient, out, io);
     }

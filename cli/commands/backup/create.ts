@@ -27,9 +27,9 @@ import { manifestHead, writeBackupManifest, type Missing, type SnapshotManifest 
 import { collectAllRecords, dropErased, localFirst, type BlockSupplier } from './records.ts';
 import { findAccountsDamage } from './reread.ts';
 
-/** In a backup that is not whole yet: of which ledger, and since when. */
+/** The file in an unfinished backup that records its source ledger and start time. */
 const RESUME_FILE = 'begun.json';
-/** Who comes back later than this expects a backup of today. */
+/** Maximum age of an interrupted backup that is resumed; after that, the operator expects a fresh one. */
 const RESUME_AGE_MS_MAX = 24 * 3_600_000;
 export const BACKUP_DATABASES = {
   ledger: 'ledger/ledger.sqlite',
@@ -39,7 +39,7 @@ export const BACKUP_BLOCKS_DIRECTORY = 'blocks';
 
 const resumeSchema = z.object({ ledger: z.string(), atMs: z.int() });
 
-/** For who goes through encrypted blocks, of so many bytes if that is known. */
+/** Options that show progress while encrypted blocks are copied. `total` is their size, if known. */
 export const blockCopyOptions = ({ signal, show }: ProgressContext, total?: number): CopyOptions => ({
   signal,
   onBlock: ({ count, bytes }) => show?.(() => formatProgressLine(bytes, total, `${count} encrypted blocks`)),
@@ -51,7 +51,7 @@ export const damagedSourceError = ({ part, place }: Damage): Error =>
     `the copy of the node's ${part === 'accounts' ? 'accounts' : 'ledger'} is damaged (${place}). Stop the node, run "phr check --repair" and start it again`,
   );
 
-/** Where a backup lies until it is whole. */
+/** The directory in which a backup is built until it is complete. */
 export const partialBackupPath = (directory: string): string => `${directory}.part`;
 
 interface SnapshotInit {
@@ -63,7 +63,7 @@ interface SnapshotInit {
   /** For blocks that the node does not hold. */
   readonly supply?: BlockSupplier;
   readonly remote?: PackBucket | undefined;
-  /** A backup on the same disk, whose blocks take no room again. */
+  /** An earlier backup on the same disk, whose blocks are shared rather than copied. */
   readonly earlier?: string | undefined;
   /** Bytes of the ledger that are made durable in one step. */
   readonly stepBytes?: number;
@@ -75,10 +75,10 @@ interface Collected {
 }
 
 /**
- * Writes a backup of a node that runs or is stopped into a directory that is not there yet: ledger, accounts, blocks. Not
- * the journal, which must never be put back: a node that lost it keeps silent until the network is past what it may have
- * signed. Not the node's key either. One that was broken off goes on with what it has, and is of the moment at which its
- * ledger was read.
+ * Backs up the ledger, accounts and blocks of a running or stopped node into a new directory. The node's key
+ * is not included. Neither is the journal, which must never be restored: a node without it stays silent until
+ * the network has moved past anything that it may have signed. An interrupted backup resumes, and reflects
+ * the moment at which its ledger was read.
  */
 export async function createBackup(
   init: SnapshotInit,
@@ -114,7 +114,7 @@ export async function createBackup(
     rmSync(dirname(ledger), { recursive: true });
     throw damagedSourceError(damage);
   }
-  // After the ledger, so that what it names is among the blocks.
+  // Collect blocks after copying the ledger, so that every block that it refers to is included.
   const list: SnapshotManifest & Collected = {
     ...manifest,
     version: 1,
@@ -126,7 +126,7 @@ export async function createBackup(
     }),
     accounts: hasAccounts ? await hashFile(join(part, BACKUP_DATABASES.accounts)) : null,
   };
-  // Last, and on the disk: what has its name is whole.
+  // Write and sync the manifest last, so that a backup under its final name is always complete.
   writeBackupManifest(part, list);
   rmSync(join(part, RESUME_FILE));
   syncDirectoryNow(part);
@@ -135,17 +135,20 @@ export async function createBackup(
   return list;
 }
 
-/** When the ledger in `part` was read, or will be. What a run left of another ledger, or long ago, is dropped. */
+/**
+ * The time at which the ledger in `part` was or will be read. Leftovers that are too old or from another
+ * ledger are discarded.
+ */
 function snapshotTime(part: string, source: string, nowMs: number): number {
   const [note, copy] = [join(part, RESUME_FILE), join(part, BACKUP_DATABASES.ledger)];
-  // A restore puts another directory there, with another file of blocks.
+  // A restore replaces the directory and its block file, so the ledger is identified by its inode too.
   const { ino, birthtimeMs } = statSync(source);
   const ledger = `${source} ${ino} ${birthtimeMs}`;
   try {
     const begun = resumeSchema.parse(JSON.parse(readFileSync(note, 'utf8')));
     if (begun.ledger !== ledger) throw new Error('of another ledger');
     if (isCopyComplete(copy) && Math.abs(nowMs - begun.atMs) <= RESUME_AGE_MS_MAX) return begun.atMs;
-    // Among its rows, a copy goes on only if they are those of now.
+    // An unfinished copy can be resumed, because it continues only if its rows are still current.
     if (isCopyComplete(copy)) throw new Error('too old');
   } catch {
     rmSync(dirname(copy), { recursive: true, force: true });
@@ -169,7 +172,8 @@ async function collectBlocks(init: SnapshotInit, part: string, work: ProgressCon
   }
   await copyBlocks(local, store, blockCopyOptions(work));
   using needed = earlier && new BlockSet();
-  // The bucket is asked only for what the earlier backup lacks, and other members stand in if it is away.
+  // The bucket is asked only for what the earlier backup lacks. If it is unavailable, other members supply
+  // the blocks.
   await using offloaded =
     init.remote && (await openBlockstore(from.blocks, { mode: 'read', remote: init.remote }));
   const download = offloaded ? localFirst(offloaded, init.supply) : init.supply;

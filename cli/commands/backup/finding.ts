@@ -2,7 +2,7 @@ import type { Backend } from '#crypto';
 import type { Genesis } from '#consensus/ledger';
 import type { BackupManifest, Missing } from './manifest.ts';
 
-/** A backup, and what it is judged by. */
+/** A backup, and what is needed to verify it. */
 export interface BackupVerification {
   readonly directory: string;
   /** Undefined if the manifest is lost or damaged. */
@@ -15,7 +15,9 @@ export interface BackupFinding {
   part: 'files' | 'chain' | 'ledger' | 'blocks' | 'state' | 'records' | 'accounts';
   state: 'ok' | 'warning' | 'failed';
   text: string;
-  /** What a restore does about a failure: it makes up for it, or it goes on without something. Otherwise it refuses. */
+  /**
+   * Whether a restore repairs this failure or continues without the data. If unset, the restore is refused.
+   */
   restore?: 'repairs' | 'omits';
   missing?: Missing;
   /** The ids of the first missing records, and the CIDs of missing keyrings and key shares. */

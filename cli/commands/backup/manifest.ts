@@ -27,7 +27,7 @@ const snapshotSchema = z.strictObject({
   ...common,
   version: z.literal(1),
   ledger: fileSchema,
-  /** Null for a node at which nobody has an account. */
+  /** Null for a node that has no accounts. */
   accounts: z.nullable(fileSchema),
   blocks: z.strictObject({ count: z.int(), bytes: z.int() }),
   /** Earlier releases did not count. */
@@ -100,7 +100,7 @@ export function findBackupManifest(directory: string): BackupManifest | undefine
   return data;
 }
 
-/** @throws UsageError for what is no backup */
+/** @throws UsageError if the directory is not a backup */
 export function readBackupManifest(directory: string): BackupManifest {
   if (!hasManifest(directory)) throw new UsageError(`${directory} is not a backup`);
   const manifest = findBackupManifest(directory);

@@ -26,12 +26,14 @@ import { verifyRecords } from './verify-records.ts';
 /** A node's bookkeeping of its stored blocks. A backup holds different blocks, so a restored node must rebuild it. */
 const INVENTORY_NAMESPACES = ['copies-seen-through', 'bodies-read'];
 const ACCOUNTS = dirname(BACKUP_DATABASES.accounts);
-/** As in a data directory. The ledger moves last: a node that has it has the rest. */
+/** The same layout as a data directory. The ledger is moved last, so a node that has it also has the rest. */
 const PARTS = [BACKUP_BLOCKS_DIRECTORY, ACCOUNTS, dirname(BACKUP_DATABASES.ledger)];
 
 /**
- * Verifies a backup as a restore would, on a copy of its databases. Nothing of the backup itself is changed.
- * @param scratch where that copy is made; by default beside the backup, since temporary files often lie in memory
+ * Verifies a backup as a restore would, on a copy of its databases. The backup itself is not changed.
+ *
+ * @param scratch where the copy is made; by default beside the backup, since temporary directories are often
+ * in memory
  */
 export async function verifyBackup(
   verification: BackupVerification,
@@ -171,7 +173,7 @@ function createWorkDirectory(directory: string, name: string): string {
     mkdirSync(place, { recursive: true, mode: 0o700 });
     return place;
   } catch {
-    // Backups are often kept where nobody writes.
+    // Backups are often on read-only storage.
     return mkdtempSync(join(tmpdir(), 'phr-backup-'));
   }
 }

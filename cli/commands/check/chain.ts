@@ -9,7 +9,7 @@ import type { LedgerReader, StatePages, StoredBlock } from '#storage';
 import type { CheckFinding } from './command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
 
-/** How many blocks are checked: the first, the last and others evenly between. */
+/** The number of blocks checked: the first, the last, and evenly spaced ones in between. */
 export const BLOCKS_SAMPLED_MAX = 64;
 
 type ChainSource = Pick<LedgerReader, 'blockAt' | 'get' | 'stateRows'>;
@@ -19,14 +19,14 @@ interface ChainCheck {
   readonly genesis: Genesis;
   readonly store: ChainSource;
   readonly head: StoredBlock;
-  /** Empty, or as a check of the same ledger left them that was broken off. */
+  /** Empty, or as left by an interrupted check of the same ledger. */
   readonly pages: StatePages;
 }
 
 /**
- * Two findings: every sampled block is whole, belongs to this chain, follows its parent, and has a certificate of a quorum; and
- * the stored rows of the state have the root that the head's header names. For that the state is made from them once more, in
- * pages: memory does not grow with it.
+ * Makes two checks. Every sampled block must be intact, belong to this chain, follow its parent and have a
+ * quorum certificate. The stored state rows must have the root in the head's header; for this the state is
+ * rebuilt in pages on disk, so memory use does not grow with it.
  */
 export async function checkChain(
   { backend, genesis, store, head, pages }: ChainCheck,

@@ -40,7 +40,10 @@ import { readNodeStartInputs } from '../start.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 
-/** Of the sealed blocks: fewer can have been on their way when the node stopped. */
+/**
+ * The fraction of encrypted blocks that may be missing, because they may have been in transit when the node
+ * stopped.
+ */
 const MISSING_FRACTION_MAX = 0.05;
 const DAMAGE_SHOWN_MAX = 20;
 const CHECK_PAGES = /^check-\d+\.pages$/;
@@ -112,7 +115,8 @@ certificate needs attention.`,
 };
 
 export function exitCodeForFindings(findings: readonly CheckFinding[]): ExitCode {
-  // A node runs without browsers too, and it takes a renewed certificate while it runs.
+  // A TLS failure is not fatal: a node works without browsers, and picks up a renewed certificate while it
+  // runs.
   if (findings.some(({ part, state }) => state === 'failed' && part !== 'tls')) return EXIT.error;
   return findings.some(({ state }) => state === 'failed' || state === 'skipped') ? EXIT.degraded : EXIT.ok;
 }
@@ -160,7 +164,7 @@ export async function checkNode(
   return findings;
 }
 
-/** Where a part is gone, its own check would find nothing wrong with nothing. */
+/** Reports missing parts, whose own checks would find nothing wrong with an empty store. */
 async function checkFiles(
   backend: Backend,
   dataDir: string,
@@ -225,7 +229,7 @@ function diskFindings(dataDir: string, damage: readonly Damage[]): CheckFinding[
   ];
 }
 
-/** Whether the key is that of an institution of the genesis, under the configured name. */
+/** Checks that the key belongs to an institution in the genesis, under the configured name. */
 export async function checkNodeKey(
   backend: Backend,
   config: Config,
@@ -235,7 +239,7 @@ export async function checkNodeKey(
   const keys = nodeKeysOf(backend, root, lineage);
   const self = genesis.institutions.find((institution) => equalBytes(institution.id, keys.id));
   if (self === undefined) {
-    // One that joined later is on the ledger, not in the genesis.
+    // An institution that joined later is on the ledger, not in the genesis.
     return config.peers.length > 0
       ? { part: 'key', state: 'ok', text: `node ${toHex(keys.id)}, which joins a running network` }
       : {
@@ -302,14 +306,17 @@ async function checkLedger(
   }
 }
 
-/** Not among the temporary files: these are often in memory, and a state may have many gigabytes. */
+/**
+ * Works beside the ledger, because temporary directories are often in memory and a state may have many
+ * gigabytes.
+ */
 async function checkBeside(
   directory: string,
   init: { backend: Backend; genesis: Genesis; store: LedgerReader; head: StoredBlock },
   work: ProgressContext,
 ): Promise<CheckFinding[]> {
   const name = `check-${init.head.height}.pages`;
-  // A node that has run since is checked from its beginning.
+  // If the node has run since an interrupted check, start again from the beginning.
   for (const other of readdirSync(directory))
     if (CHECK_PAGES.test(other) && other !== name) rmSync(join(directory, other));
   const pages = openStatePages(directory, name);

@@ -1,6 +1,9 @@
 import type { LostPart } from '#client/sdk';
 
-/** What is gone, what is safe, and what to do: for who checks a node that stands, or asks one that runs. */
+/**
+ * What is lost, what is safe and what to do. Used both to check a stopped node and to report on a running
+ * one.
+ */
 export const DATA_LOSS_MESSAGES: Readonly<Record<LostPart, string>> = {
   ledger:
     'the ledger is gone: the journal shows that there was one. The others have it, and the node fetches it when it runs. ' +

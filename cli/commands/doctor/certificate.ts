@@ -4,7 +4,7 @@ import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic
 
 const DAY_MS = 86_400_000;
 
-/** How long a certificate is still good, and what to do when that is not long enough. */
+/** Describes how long a certificate remains valid, and what to do if it expires soon. */
 export function describeCertificateExpiry(expiresAtMs: number): {
   isGood: boolean;
   text: string;

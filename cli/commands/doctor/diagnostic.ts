@@ -1,6 +1,6 @@
 import { explainErrorCode } from '../../errors/guide.ts';
 
-/** One point of `phr doctor`. Where something is wrong, `safe` says what it does not touch, `mend` what to do. */
+/** One finding of `phr doctor`. For a problem, `safe` says what is unaffected and `mend` says what to do. */
 export interface Diagnostic {
   part:
     | 'config'
@@ -42,7 +42,7 @@ export const okDiagnostic = (part: Diagnostic['part'], text: string): Diagnostic
   text,
 });
 
-/** What was thrown, in the words of the error guide. */
+/** Describes a thrown error with the text from the error guide. */
 export function diagnosticFromError(part: Diagnostic['part'], error: unknown): Diagnostic {
   if (!(error instanceof Error)) return { part, state: 'failed', text: 'an unknown failure' };
   const known = 'code' in error && typeof error.code === 'string' ? explainErrorCode(error.code) : undefined;

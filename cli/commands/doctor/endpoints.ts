@@ -14,7 +14,7 @@ function failed(part: Diagnostic['part'], text: string, mend: string): Diagnosti
   return { part, state: 'failed', text, safe: 'Nothing is lost.', mend };
 }
 
-/** The status of the node, if what answers on the API's port is the one of this key. */
+/** Gets the node's status, if the server on the API port is the node with this key. */
 export async function diagnoseApi(
   config: Config,
   self: string | undefined,
@@ -42,7 +42,7 @@ export async function diagnoseApi(
   );
 }
 
-/** Each port that the node needs: its own already, or free. */
+/** Checks that each port the node needs is free or already in use by it. */
 export async function diagnosePorts(config: Config, isRunning: boolean): Promise<Diagnostic[]> {
   const wanted = [
     ...config.listen.map(parseListenAddress).filter((address) => address !== undefined),
@@ -87,7 +87,7 @@ function bindFault(host: string, port: number): Promise<string | undefined> {
   });
 }
 
-/** Whether people reach this very node under the names that they type. */
+/** Checks that the names that users type lead to this node. */
 export async function diagnoseDashboard(config: Config, self: string): Promise<Diagnostic[]> {
   const { port, publicOrigin, behindProxy } = config.api;
   const own = `${config.name}.localhost:${port}`;
@@ -136,7 +136,7 @@ const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: CERTIFICATE,
 };
 
-/** Id of the node that answers for a name, else the status or the code of what went wrong. */
+/** The id of the node that answers for a name, or else the HTTP status or error code. */
 function fetchNodeId(origin: URL, host: string): Promise<string> {
   const request = origin.protocol === 'https:' ? httpsRequest : httpRequest;
   return new Promise((done) => {

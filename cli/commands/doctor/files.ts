@@ -9,7 +9,7 @@ import { isDevnetGenesis, readGenesisFile } from '../../membership/genesis-file.
 import { nodeKeysOf, readNodeKeyFile, type NodeKey } from '#node/node-key.ts';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
-/** What the files of a node say; a part that cannot be read is left out. */
+/** The findings from a node's files; parts that cannot be read are omitted. */
 interface FileDiagnostics {
   diagnostics: Diagnostic[];
   config?: Config;
@@ -76,8 +76,8 @@ async function keyDiagnostic(
 }
 
 /**
- * A node that was once started as root leaves files that its own user cannot write, and whoever can write the
- * configuration decides where the node looks for its key.
+ * Checks ownership and permissions. A node that was once started as root leaves files that its own user
+ * cannot write, and anybody who can write the configuration controls which key the node uses.
  */
 function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
   if (process.platform === 'win32')
@@ -106,7 +106,7 @@ function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
   return okDiagnostic('rights', 'the files belong to one user, and nobody else can change them');
 }
 
-/** A node that runs takes files away while they are looked at. */
+/** A running node may delete files while they are being inspected. */
 const statOf = (file: string): Stats | undefined => statSync(file, { throwIfNoEntry: false });
 
 /** The data directory, its parts, and the files in them. */
@@ -120,7 +120,7 @@ function filesBelow(directory: string, depth = 2): string[] {
       ...readdirSync(directory).flatMap((name) => filesBelow(join(directory, name), depth - 1)),
     ];
   } catch {
-    // Closed to whoever asks: its owner says enough.
+    // The directory cannot be listed, but its owner is enough for the check.
     return [directory];
   }
 }

@@ -8,7 +8,7 @@ import { describeRefusal } from '#node/monitoring/problems.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 import { withTimeout } from '../../wait.ts';
 
-/** For the name and the connection of one address, each. */
+/** Timeout for resolving an address, and again for connecting to it. */
 const ADDRESS_TIMEOUT_MS = 3_000;
 const ADDRESS = /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/([0-9]{1,5})$/;
 
@@ -34,7 +34,10 @@ interface PeerTarget {
   addresses: readonly string[];
 }
 
-/** The others of genesis and configuration, side by side; a running node knows who is connected and who has left. */
+/**
+ * Checks the peers from the genesis and the configuration concurrently. A running node also knows who is
+ * connected and who has left.
+ */
 export function diagnosePeers(
   config: Config,
   genesis: Genesis | undefined,
@@ -46,7 +49,7 @@ export function diagnosePeers(
     .filter(({ id }) => !listed.some((one) => one.id === id))
     .map(({ id, name }): PeerTarget => ({ id, name, addresses: [] }));
   const others = [...listed, ...joined].filter(({ id }) => id !== self);
-  // While it catches up, its list of members is an old one.
+  // A node that is catching up has an outdated list of members.
   const known = status?.condition === 'syncing' ? undefined : status?.validators;
   const present = others.filter(({ id }) => known?.some((one) => one.id === id) ?? true);
   return Promise.all(
@@ -84,7 +87,7 @@ function failed(text: string, mend: string): Diagnostic {
   return { part: 'member', state: 'failed', text, safe, mend };
 }
 
-/** Addresses of the configuration are newer than those of the genesis. */
+/** Addresses in the configuration override those in the genesis. */
 function listPeers(config: Config, genesis: Genesis | undefined): PeerTarget[] {
   const founders = (genesis?.institutions ?? []).map(({ id, name, addresses }) => ({
     id: toHex(id),

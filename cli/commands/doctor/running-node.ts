@@ -11,7 +11,7 @@ import { diagnoseNetworkKey } from './network-key.ts';
 /** The problems that no other check of `phr doctor` finds. */
 const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set(['storage', 'holders', 'requests', 'mail']);
 
-/** What only a running node knows: the network, the clocks of the others, releases and rules. */
+/** Findings that need a running node: the network, the other members' clocks, releases and rules. */
 export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
   return [
     networkDiagnostic(status),

@@ -18,7 +18,7 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
 export interface AttachmentCounts {
   readonly files: number;
   readonly fileBytes: number;
-  /** Files that a record names and that are not there any more: erased, or never finished. */
+  /** The number of files that a record refers to but that were erased or never finished. */
   readonly filesMissing: number;
 }
 
@@ -29,8 +29,9 @@ const countsOf = ({ found, bytes, missing }: AttachedFiles): AttachmentCounts =>
 });
 
 /**
- * One FHIR bundle with the contents of files as Binary, whose full URL is the URL by which a record names its file.
- * @throws UsageError when the files are too large for one JSON text
+ * Writes one FHIR bundle with each file as a Binary, whose full URL is the URL that the record uses for it.
+ *
+ * @throws UsageError if the files are too large for one JSON text
  */
 export async function writeBundleWithAttachments(
   run: ExportRun,
@@ -52,7 +53,9 @@ export async function writeBundleWithAttachments(
   return countsOf(attached);
 }
 
-/** A tar archive with the bundle, and each file as it is; a few parts of a file in memory at most. */
+/**
+ * Writes a tar archive with the bundle and the original files, holding only a few parts of a file in memory.
+ */
 export async function writeTarArchive(
   run: ExportRun,
   exported: ChartExport,
@@ -80,7 +83,7 @@ export async function writeTarArchive(
   return countsOf(attached);
 }
 
-/** The bytes of an attached file: those that an earlier run has, then the rest. */
+/** Streams an attached file: first the bytes that an earlier run saved, then the rest. */
 async function* attachmentChunks(
   { spool, options }: ExportRun,
   { file, stored }: { readonly file: string; readonly stored: StoredFile },

@@ -7,7 +7,7 @@ interface OpenFile {
   count: number;
 }
 
-/** A type as the name of a file, whatever stood there. */
+/** Turns an untrusted type name into a safe file name. */
 const ndjsonFileName = (type: string): string => type.replaceAll(/[^A-Za-z]/g, '').slice(0, 64) || 'Other';
 
 async function writeTypes(
@@ -32,8 +32,8 @@ async function writeTypes(
 }
 
 /**
- * A folder as FHIR Bulk Data has it: a file for each type with a resource a line, and the manifest that lists them with
- * their counts (https://hl7.org/fhir/uv/bulkdata/export.html). It is there whole or not at all, for its owner alone.
+ * Writes a FHIR Bulk Data folder (https://hl7.org/fhir/uv/bulkdata/export.html): one NDJSON file per type,
+ * and a manifest with their counts. The folder is created atomically and is readable only by its owner.
  */
 export async function writeBulkFolder(
   folder: string,

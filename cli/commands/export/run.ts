@@ -30,18 +30,18 @@ export interface ExportRun {
   readonly client: PhrClient;
   readonly format: ExportFormat;
   readonly patient: Uint8Array;
-  /** What somebody shared with this person; absent: her own records, or those of her patient. */
+  /** The grant to export under. Without it, the user's own records or her patient's are exported. */
   readonly grant?: Uint8Array | undefined;
-  /** `YYYY-MM` and `all`; absent: a whole life. */
+  /** `YYYY-MM` values and `all`; every month if omitted. */
   readonly months?: readonly string[];
   /** For the research format; years by default. */
   readonly dates?: ResearchDates | undefined;
   readonly timeMs: number;
   readonly options: CallOptions;
   readonly spool: FileSpool;
-  /** At the end, or over what was written at a position. */
+  /** Appends, or overwrites at the given position. */
   readonly write: (bytes: Uint8Array, position?: number) => void;
-  /** Of bulk data, which has a file for each type. */
+  /** The output folder for bulk data, which has a file for each type. */
   readonly folder?: string;
 }
 
@@ -49,10 +49,10 @@ export interface ExportReport {
   readonly records: number;
   readonly consents: number;
   readonly auditEvents: number;
-  /** Of what the records name: in the formats that hold contents. */
+  /** Counts of the attached files, in formats that include their contents. */
   readonly attached?: AttachmentCounts;
   readonly research?: ResearchReport;
-  /** Files that the records name, in a format that holds no contents. */
+  /** The number of attached files omitted because the format does not include contents. */
   readonly filesLeftOut?: number;
   /** Resources that the records refer to and that were never in the record. */
   readonly unresolved?: number;

@@ -23,12 +23,12 @@ const SQLITE_BUSY = 5;
 /** Each box begins with a byte that says whether another follows. */
 const PIECE_BYTES = DRAFT_BYTES_MAX - 1;
 
-/** Where an export to this file keeps what it has opened. */
+/** The spool file in which an export to this file keeps its opened records. */
 export const exportSpoolPath = (file: string): string => `${file}.phr-export`;
 
 /**
- * What an export has opened so far, by name, until it is whole: a run after a break asks the network only for the rest. Sealed as
- * the person's drafts are, so that nothing stays behind in the clear, and nobody else's run finds anything in it.
+ * Stores what an export has opened so far, by name, so that an interrupted export fetches only the rest. It
+ * is encrypted like the user's drafts, so no plaintext is left behind and no other user's run can read it.
  */
 export class FileSpool implements ExportSpool {
   readonly batchSize = REPORT_RECORDS_MAX;
@@ -40,8 +40,9 @@ export class FileSpool implements ExportSpool {
   readonly #put: StatementSync;
 
   /**
-   * @param grant under which it is opened: what was opened on another ground is opened again, with its own lines in the audit
-   * @throws UsageError while another export has it, and for a file that is none
+   * @param grant the grant used for the export. Records opened under another authority are opened again, with
+   * their own audit lines.
+   * @throws UsageError if another export is using the file, or it is not a spool file
    */
   constructor(file: string, { root, id }: Pick<PersonKeys, 'root' | 'id'>, grant?: Uint8Array) {
     this.#file = file;
@@ -93,7 +94,7 @@ export class FileSpool implements ExportSpool {
     return concatBytes(...pieces);
   }
 
-  /** All or nothing after any crash. */
+  /** Stores all entries atomically, even across a crash. */
   put(all: Iterable<readonly [name: string, bytes: Uint8Array]>): void {
     this.#database.exec('BEGIN');
     for (const [name, bytes] of all) {

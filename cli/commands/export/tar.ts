@@ -6,7 +6,9 @@ const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const octal = (value: number, digits: number): string => `${value.toString(8).padStart(digits, '0')}\0`;
 
 /**
- * The header of a file in a tar archive (POSIX ustar): 512 bytes. The file's bytes follow, and `tarPadding` of them.
+ * The 512-byte header of a file in a tar archive (POSIX ustar). It is followed by the file's bytes and their
+ * `tarPadding`.
+ *
  * @param path ASCII, at most 100 characters
  */
 export function tarHeader({

@@ -184,7 +184,7 @@ async function openSharedStore(
   }
 }
 
-/** Where notifications may go, and the file in which subscriptions outlive this process. */
+/** The allowed notification origins, and the file in which subscriptions are stored. */
 function subscriptionOptions({ options, io }: CommandArgs) {
   const origins = (options.text('notify') ?? '').split(',').filter((one) => one !== '');
   for (const origin of origins)
@@ -204,7 +204,7 @@ function subscriptionOptions({ options, io }: CommandArgs) {
   return { origins, store, onOff };
 }
 
-/** The patients who have enrolled this hospital's system, as a gateway: it writes for them and reads nothing. */
+/** The write-only account for the patients who have enrolled this hospital's system as a gateway. */
 async function enrolledAccount({ options, io }: CommandArgs, numberSystems: readonly string[]) {
   if (options.text('shared') !== undefined)
     throw new UsageError('--shared needs an account, so it cannot be used with --data');
@@ -237,7 +237,7 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
   };
 }
 
-/** A failure by its code alone: a message could hold a part of a request. */
+/** Only an error's code is logged, because its message could contain part of a request. */
 const loggableErrorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'internal';
 

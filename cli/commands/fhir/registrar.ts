@@ -17,7 +17,9 @@ export const REGISTRAR_OPTIONS = {
   '--codes <directory>': "where to write the new patients' recovery codes",
 };
 
-/** Registers the patients whom programs create, where an administrator lends her account for it. */
+/**
+ * Sets up the registration of patients that clients create, if an administrator's account is given for it.
+ */
 export async function openRegistrar(
   doctor: PhrClient,
   { options, io }: CommandArgs,

@@ -13,7 +13,7 @@ import { UsageError } from '../../command.ts';
 
 const CHECKPOINT_BYTES_MAX = 1024 * 1024;
 
-/** Files are read otherwise than under version 1: an import of then begins anew, and finds what it stored. */
+/** Version 1 parsed files differently, so such an import starts again and skips what it already stored. */
 const checkpointSchema = z.strictObject({
   version: z.literal(2),
   patient: z.string().regex(/^[0-9a-f]{64}$/),

@@ -107,7 +107,7 @@ async function importFiles(args: CommandArgs): Promise<ExitCode> {
   return await importFilesAs(args, await connectPerson(args), files, answers);
 }
 
-/** Into the record that the options name, in the name of this person. */
+/** Imports files as this user into the record that the options name. */
 export async function importFilesAs(
   args: CommandArgs,
   client: PhrClient,
@@ -134,7 +134,7 @@ export async function importFilesAs(
     try {
       await importOne(args, chart, { patientId, file, people: people.get(file) ?? [] }, init);
     } catch (error) {
-      // One file that is wrong does not keep the others out.
+      // One bad file does not stop the others.
       if (files.length === 1 || !(error instanceof RecordsError)) throw error;
       failed += 1;
       const message = `${file.name}: ${fileErrorAsSkipped(error).text}`;
@@ -201,7 +201,7 @@ async function dryRun(
 ): Promise<ExitCode> {
   let isRight = true;
   const isJson = options.flag('json');
-  // Of several files one may name the people of the others.
+  // One file may contain the Patients that the others refer to.
   const named =
     isJson || files.length === 1 ? undefined : await matchPeopleInFiles(files, init, async () => []);
   for (const file of files) {
@@ -232,13 +232,15 @@ async function dryRun(
 interface FileImport {
   readonly patientId: string;
   readonly file: ImportInputFile;
-  /** Whom it names. */
+  /** The people that the file names. */
   readonly people: readonly FilePerson[];
 }
 
 /**
- * How a file is read: by what the command says, what the person answers, or what she answered before the last run stopped.
- * @returns undefined when she wants none of it
+ * Determines how to read a file, from the options, the user's answers, or the answers saved by an interrupted
+ * run.
+ *
+ * @returns undefined if the user declines the import
  */
 async function resolveFileOptions(
   { options, io }: CommandArgs,
@@ -248,7 +250,8 @@ async function resolveFileOptions(
   const checkpointFile = checkpointPath(options, file);
   const place = readImportCheckpoint(checkpointFile, patientId);
   const before = place && { ...place.answers, ...pickImportOptions(said) };
-  // Read otherwise than before, the file is another one: it begins anew, and what is stored is found.
+  // With different options the checkpoint does not apply. The import starts again and skips what is already
+  // stored.
   const checkpoint = isDeepStrictEqual(before, place?.answers ?? {}) ? place : undefined;
   const isAsked =
     io.ask !== undefined && ['json', 'yes'].every((name) => !options.flag(name)) && checkpoint === undefined;

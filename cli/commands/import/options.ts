@@ -12,7 +12,7 @@ import {
 import { UsageError } from '../../command.ts';
 import type { Options } from '../../options.ts';
 
-/** Options by which a person says once what a file leaves open. */
+/** Options that resolve the ambiguities of a file. */
 export const IMPORT_OPTIONS = {
   '--format <format>': {
     description: 'file format; detected from the content by default',
@@ -39,7 +39,7 @@ export const IMPORT_OPTIONS = {
   },
 } as const;
 
-/** @throws UsageError that shows the form */
+/** @throws UsageError that shows the expected format */
 export function parseImportOptions(
   options: Options,
 ): ImportAnswers & { readonly format?: Exclude<ImportFormat, 'folder'> } {
@@ -70,7 +70,7 @@ export function parseImportOptions(
   };
 }
 
-/** What was said of a file, without what the command knows by itself. */
+/** Picks the user's answers about a file, without the settings that the command supplies itself. */
 export function pickImportOptions(init: ImportAnswers): ImportAnswers {
   const { zone, units, dateOrder, daysSince, columns, people } = init;
   return JSON.parse(JSON.stringify({ zone, units, dateOrder, daysSince, columns, people })) as ImportAnswers;

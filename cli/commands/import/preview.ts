@@ -29,14 +29,14 @@ const LISTED_MAX = 20;
 export interface ImportFileOptions
   extends ImportAnswers, Pick<OpenRecordsOptions, 'loadLocalCodes' | 'earlier'> {
   readonly format?: Exclude<ImportFormat, 'folder'>;
-  /** FHIR reference of whose records the import writes itself. */
+  /** FHIR reference of the subject of the records that the import generates. */
   readonly subject: string;
   readonly signal: AbortSignal;
-  /** Of all files that one command names. */
+  /** Shared by all files of one command. */
   readonly stepDays?: StepSourceByDay;
 }
 
-/** Opens a file for one reading; the stream ends with the items. */
+/** Opens a file for one pass. The stream is closed when the items end. */
 export async function openImportFile(
   { path, name, size, rest }: ImportInputFile,
   init: ImportFileOptions & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
@@ -56,7 +56,7 @@ export const surveySteps = (
     async (file) => (await openImportFile(file, { ...answers, subject: 'Patient/you', signal })).items,
   );
 
-/** What an option mends, for those reasons that one mends. */
+/** Suggests the option that fixes a rejection, if there is one. */
 export function suggestedFix({ code, about = {} }: SkippedImportItem): string | undefined {
   const { column = '', choices = [] } = about;
   const units = choices.map((unit) => `--unit "${column}=${unitName(unit)}"`).join(' or ');
@@ -84,14 +84,14 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
 const isAboutFiles = ({ code, about }: SkippedImportItem): boolean =>
   about?.column !== undefined && (/^file-|-file$/.test(code) || about.limit !== undefined);
 
-/** Where, what and why, and what mends it. */
+/** Formats a skipped item: its position, the reason and the suggested fix. */
 export function formatSkippedItem(left: SkippedImportItem): string {
   const count = left.about?.count ?? 1;
   const mend = suggestedFix(left);
   return `${rejectText(left.code, left.about)}${count > 1 ? ` (${count} ${isAboutFiles(left) ? 'files' : 'values'})` : ''}${mend === undefined ? '' : `; say ${mend}`}`;
 }
 
-/** An error of the whole file as a line of the same form. */
+/** Formats an error that affects the whole file like a skipped item. */
 export function fileErrorAsSkipped(error: RecordsError) {
   const text = explainRecordsError(error);
   const { line = 1, is } = error.facts;
@@ -100,8 +100,9 @@ export function fileErrorAsSkipped(error: RecordsError) {
 }
 
 /**
- * Says what an import would store and what it would leave out, and stores nothing: one JSON object a file, written as
- * the file is read, so that its size does not matter.
+ * Prints what an import would store and skip, without storing anything. It writes one JSON object per file as
+ * the file is read, so any size works.
+ *
  * @returns whether anything would be stored and the file was read to its end
  */
 export async function printPreviewJson(
@@ -169,7 +170,7 @@ const FORMAT_NAMES: Readonly<Record<ImportFormat, string>> = {
 
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
 
-/** Columns that are not read are one line, behind what the person can mend and what else is left out. */
+/** Lists fixable problems first, then other skipped items, then all unread columns on one line. */
 function skippedLines(leftOut: readonly SkippedImportItem[]): string[] {
   const isUnread = ({ code, about }: SkippedImportItem): boolean =>
     code === 'column-unknown' && about?.column !== undefined;
@@ -198,7 +199,7 @@ export function readabilityLines(
   ];
 }
 
-/** What was understood, for a person at a terminal that is so wide. */
+/** Formats an import preview for a terminal of the given width. */
 export function formatImportPreview(
   name: string,
   overview: ImportOverview,
@@ -238,7 +239,7 @@ function failureText({ code, line, limit }: NonNullable<ImportOverview['failure'
 export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
   `about ${name ?? `Patient/${id}`}${born === undefined ? '' : `, born ${born}`}`;
 
-/** Whom records were about, and what became of them. */
+/** Says whom records were about, and whether they were imported. */
 export function formatPersonOutcome(person: FilePerson): string {
   const { id, records, isOther, isTaken } = person;
   const why = isOther === true ? 'is not the patient of this record' : 'may not be the patient';
@@ -253,7 +254,7 @@ export function placeOf(left: SkippedImportItem): string {
   const { line, about: { column } = {}, part } = left;
   const place =
     column === undefined ? `line ${line}` : isAboutFiles(left) ? `"${column}"` : `"${column}" (line ${line})`;
-  // Names come from the file, and control characters could speak to the terminal.
+  // Names come from the file, so control characters could manipulate the terminal.
   return [part, place]
     .filter(Boolean)
     .join(', ')

@@ -18,8 +18,9 @@ import { formatFilePerson, formatImportPreview, openImportFile, type ImportFileO
 import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts';
 
 /**
- * Says what was understood of a file, asks what it leaves open, and whether it is to be stored.
- * @returns what to import it with; undefined when the person wants none of it
+ * Shows a preview of a file, asks about any ambiguities, and asks whether to store it.
+ *
+ * @returns the import options; undefined if the user declines
  */
 export async function promptForImport(
   io: CliIo,
@@ -52,7 +53,9 @@ export async function promptForImport(
   }
 }
 
-/** Whose records belong here, where that is not plain: only the patient's own are taken without a word. */
+/**
+ * Asks whose records to import if that is unclear. Only the patient's own are imported without confirmation.
+ */
 async function promptForPatient(
   ask: (question: string) => Promise<string>,
   file: ImportInputFile,
@@ -78,7 +81,10 @@ async function promptForPatient(
   return reply.trim() === '' ? taken : chosen;
 }
 
-/** The settings with one answer more; undefined when nothing is open, or the person has no answer. */
+/**
+ * Asks one question and returns the updated settings; undefined if nothing is ambiguous or the user gives no
+ * answer.
+ */
 async function applyAnswer(
   ask: (question: string) => Promise<string>,
   { leftOut, failure }: ImportOverview,

@@ -49,10 +49,10 @@ import {
 import { finish, object, proposeAddresses, proposeAdministrators, proposeKey } from './update.ts';
 import { rulesRows } from '../status.ts';
 
-/** A change is stated for so many blocks ahead unless the proposer says otherwise. */
+/** The default number of blocks after which a change takes effect. */
 const ACTIVATION_DELAY_BLOCKS = 16;
 
-/** At the applicant: signs its entry for the network. No node is asked. */
+/** Run by the applicant to sign its entry for the network. No node is contacted. */
 function apply({ options, io }: CommandArgs): ExitCode {
   const directory = options.requiredPath('dir');
   const genesis = decodeGenesis(readGenesisFile(options.requiredPath('genesis')));
@@ -131,8 +131,8 @@ async function remove(client: PhrClient, { options, io }: CommandArgs): Promise<
 }
 
 /**
- * Counts what a departure would cost people, and says it. The ledger itself refuses the deciding vote only once rules of
- * version 2 are in force.
+ * Reports how a member's removal would affect its people. The ledger itself refuses the deciding vote only
+ * from rules version 2.
  */
 async function checkRemovalImpact(
   client: PhrClient,
@@ -190,7 +190,7 @@ async function showOlderClients(
   );
 }
 
-/** Proposes that the ledger goes on by newer rules, once every node that has to has said that it knows them. */
+/** Proposes an upgrade of the ledger's rules, once every required node has announced support for them. */
 async function proposeRulesUpgrade(client: PhrClient, { options, io }: CommandArgs): Promise<ExitCode> {
   const version = options.integer('rules', { min: 2, max: 65_535 }) ?? RULES_KNOWN;
   await showOlderClients(client, version, { options, io });

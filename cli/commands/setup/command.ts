@@ -95,12 +95,12 @@ interface Plan {
   apiPort: number;
   certificate: string;
   certificateKey: string;
-  /** The node speaks TLS itself. */
+  /** Whether the node serves TLS itself. */
   isTls: boolean;
   user: string;
 }
 
-/** What has a default that fits most machines, and is not asked for. */
+/** The settings whose defaults suit most machines, and that are not prompted for. */
 function setupPlan(options: Options): Plan {
   const self = userInfo().username;
   const plan = {

@@ -8,8 +8,8 @@ interface NginxSiteOptions {
 }
 
 /**
- * A site for nginx. Only the start page redirects to HTTPS: a program that sends its token in the clear has to fail, so
- * that somebody notices.
+ * An nginx site configuration. Only the start page redirects to HTTPS: a client that sends its token
+ * unencrypted must fail, so that somebody notices.
  */
 export function nginxSite({ publicOrigin, apiPort, certificate, certificateKey }: NginxSiteOptions): string {
   const { hostname, port } = new URL(publicOrigin);

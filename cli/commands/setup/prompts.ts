@@ -8,13 +8,13 @@ import { obtainPassphrase, readPassphraseFile } from '../../passphrase.ts';
 import { Options } from '../../options.ts';
 import { PEER_PORT_DEFAULT } from '../init.ts';
 
-/** What `phr setup` has to know of a new node. */
+/** The answers that `phr setup` needs for a new node. */
 export interface SetupAnswers {
   name: string;
   directory: string;
-  /** Where the other institutions reach the node: a name, an IP address, or a whole address. */
+  /** Where the other institutions reach the node: a host name, an IP address or a full address. */
   announce: string;
-  /** What people type to reach the pages; undefined: from this machine only. */
+  /** The URL at which users open the pages; undefined for local access only. */
   publicOrigin: string | undefined;
   /** Where the backup disk is mounted. */
   backupDirectory: string;
@@ -28,16 +28,16 @@ interface Question {
   option: string;
   /** One line: what it is for, and what to know before answering. */
   text: string;
-  /** The answer of an empty line; without it there must be one. */
+  /** The default for an empty answer. Without it, an answer is required. */
   otherwise?: string;
-  /** What is wrong with an answer. */
+  /** Returns the problem with an answer, if any. */
   faultOf(answer: string): string | undefined;
 }
 
 export const BACKUP_DIRECTORY_DEFAULT = '/backup';
 const ADMINISTRATORS_MIN = 2;
 
-/** Takes what the flags say and asks for the rest; where nobody can be asked, a missing flag is an error. */
+/** Uses the flags and prompts for the rest. Without a terminal, a missing flag is an error. */
 export async function promptForSetup(io: CliIo, options: Options): Promise<SetupAnswers> {
   const answer = (question: Question): Promise<string> =>
     answerTo(io, question, options.text(question.option));

@@ -37,14 +37,14 @@ interface Waiting {
   onProgress: OnProgress | undefined;
 }
 
-/** The other end of a person's process. */
+/** The parent's handle on a person's process. */
 export class ActorProcess {
   readonly name: string;
   readonly #child: ChildProcess;
   readonly #waiting = new Map<number, Waiting>();
   readonly #exited: Promise<void>;
   #next = 1;
-  /** Person id as hex, once begun. */
+  /** The person's id in hex, set by `begin`. */
   person = '';
 
   private constructor(name: string, child: ChildProcess) {
@@ -112,14 +112,14 @@ export class ActorProcess {
     }
   }
 
-  /** The person leaves: the vault is saved, the process ends, its keys are in no memory any more. */
+  /** Saves the vault and ends the process, so that the person's keys are no longer in any memory. */
   async leave(): Promise<{ vaultBytes: number }> {
     const vaultBytes = await this.call('end', undefined, { timeoutMs: END_TIMEOUT_MS });
     await this.#exited;
     return { vaultBytes };
   }
 
-  /** Ends the process without further ado. */
+  /** Kills the process. */
   async kill(): Promise<void> {
     if (this.running) this.#child.kill('SIGKILL');
     await this.#exited;

@@ -1,6 +1,6 @@
 /**
- * What can be asked of a person's process. Ids are hex. Secret keys, passphrases and plaintexts never travel back: of
- * what was opened, the caller gets hashes.
+ * The commands of a person's process. Ids are hex. Secret keys, passphrases and plaintext are never returned;
+ * for opened records the caller gets hashes.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fromHex, sha256, toHex, utf8 } from '#crypto';
@@ -132,7 +132,7 @@ const records = {
     return upload(session, chart, [{ resource, category, month, keywords }], onProgress);
   },
   search: (session, query: Query) => search(session, session.client(query.via), query),
-  /** Searches while one bit of every proven answer is flipped on its way: must be refused. */
+  /** Searches with one bit of every proven response flipped in transit. The search must be rejected. */
   searchTampered: (session, query: Query) => search(session, session.tamperedClient(query.via), query),
   /** Opens hits of this process's earlier searches. */
   async open(session, { records: ids, via }: { records: string[]; via?: string }, onProgress) {
@@ -258,7 +258,7 @@ async function upload(
       return { record: toHex(recordId), digest: toHex(sha256(resource)), category, month };
     }),
     heights: [...new Set(uploaded.map(({ height }) => height))],
-    /** Fewest institutions that signed for a record of this upload. */
+    /** The smallest number of institutions that signed for any record of this upload. */
     holdersMin: Math.min(...uploaded.map(({ holders }) => holders)),
     ms: performance.now() - begun,
   };

@@ -1,4 +1,4 @@
-/** A fetch that tells the session token of every request it sends. */
+/** A `fetch` that reports the session token of every request. */
 export function recordingFetch(onToken: (token: string) => void): typeof fetch {
   return (input, init) => {
     const authorization = new Headers(init?.headers).get('authorization');
@@ -7,11 +7,14 @@ export function recordingFetch(onToken: (token: string) => void): typeof fetch {
   };
 }
 
-/** A node closes idle connections; a busy process may not have noticed, and sends into a closed one. */
+/**
+ * Errors from sending on an idle connection that the node has closed, which a busy process may not have
+ * noticed.
+ */
 const CLOSED = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 const RETRIES_MAX = 3;
 
-/** `fetch` that takes a new connection when a kept one turned out to be closed. */
+/** A `fetch` that retries on a new connection if a kept-alive one was closed. */
 export async function retryingFetch(...args: Parameters<typeof fetch>): Promise<Response> {
   for (let retry = 0; ; retry += 1) {
     try {

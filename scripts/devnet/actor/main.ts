@@ -5,8 +5,8 @@ import type { ActorFailure, ActorRequest, ActorResponse } from './protocol.ts';
 import { PersonSession, type SessionInit } from './session.ts';
 
 /**
- * The process of one person (or device). It alone holds her keys. It takes commands from the process that started it
- * and speaks HTTP to nodes; nothing listens here.
+ * The process of one person or device, and the only holder of its keys. It takes commands from its parent and
+ * talks to nodes over HTTP. It listens on no port.
  */
 let session: PersonSession | undefined;
 
@@ -45,7 +45,7 @@ process.on('message', (request: ActorRequest) => {
         () => request.command === 'end' && process.disconnect(),
       ),
     (error: unknown) => {
-      // The stack goes to this person's own log; the asker gets codes.
+      // The stack trace goes to this person's own log; the parent gets only codes.
       const facts =
         error instanceof ClientError ? JSON.stringify({ ...error.facts, ...error.api?.facts }) : '';
       process.stderr.write(
@@ -55,5 +55,5 @@ process.on('message', (request: ActorRequest) => {
     },
   );
 });
-// When the one who asks is gone, nobody needs this process.
+// Exit when the parent is gone.
 process.on('disconnect', () => process.exit(0));

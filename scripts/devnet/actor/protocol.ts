@@ -27,7 +27,7 @@ export type ActorResponse =
 
 /** Why a command was refused or failed. */
 export interface ActorFailure {
-  /** The most telling code: the ledger's, else the node's, else the client's. */
+  /** The most specific code: the ledger's, else the node's, else the client's. */
   code: string;
   message: string;
 }

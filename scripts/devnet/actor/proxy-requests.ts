@@ -1,4 +1,7 @@
-/** Access requests and conversions made by hand, as a delegate would who tries for more than the SDK asks. */
+/**
+ * Hand-built access requests and conversions, as a delegate would send them to get more than the SDK asks
+ * for.
+ */
 import {
   canOpen,
   combine,
@@ -63,7 +66,7 @@ export async function convert(
   };
 }
 
-/** Converts a record that the grant is not for and tries to open it with every key that the grant gave. */
+/** Converts a record outside the grant, and tries to open it with every key from the grant. */
 export async function forceOpen(
   session: PersonSession,
   { grant: grantText, record }: { grant: string; record: string },
@@ -106,8 +109,8 @@ async function submitAccess(
 }
 
 /**
- * A copy of a header whose slots claim to be of this compartment: an attacker does not stop at a hint that says the
- * slot is not for him, and a try that did would show nothing.
+ * Copies a header with slot hints that claim this compartment. An attacker would not stop at a mismatched
+ * hint, so an attempt that did would prove nothing.
  */
 function withHintsOf(header: RecordHeader, compartment: DelegateCompartment): RecordHeader {
   const lane = laneIndexKey(compartment.ix, header.writer);
@@ -118,7 +121,10 @@ function withHintsOf(header: RecordHeader, compartment: DelegateCompartment): Re
   return { ...header, slots };
 }
 
-/** The node's route itself, so that refusals of single proxies are seen as well. @throws ClientError `refused` */
+/**
+ * Calls the node's route directly, so that the refusals of individual proxies are visible. @throws
+ * ClientError `refused`
+ */
 async function askProxies(session: PersonSession, access: string) {
   const { url, token } = await session.raw();
   const response = await fetch(`${url}${API_PREFIX}/conversions`, {

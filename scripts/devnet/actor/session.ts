@@ -8,7 +8,7 @@ import { recordingFetch, tamperingFetch } from './instrumented-fetch.ts';
 const ROOT_BYTES = 32;
 
 export interface SessionInit {
-  /** The root key of a seeded person; others draw their own. */
+  /** The root key of a seeded person; others generate their own. */
   root: Uint8Array | undefined;
   genesisFile: string;
   /** Where `save` writes the vault. A scenario's people need none: the seed gives their keys. */
@@ -26,7 +26,7 @@ export class PersonSession {
   readonly #vault = emptyVault();
   readonly #clients = new Map<string, PhrClient>();
   readonly #tokens = new Map<string, string>();
-  /** Hits of earlier searches by record id, so that only ids travel between the processes. */
+  /** Hits of earlier searches by record id, so that only ids are sent between the processes. */
   readonly hits = new Map<string, Hit>();
   readonly keys: PersonKeys;
 
@@ -39,7 +39,8 @@ export class PersonSession {
 
   static async begin(args: SessionInit): Promise<PersonSession> {
     const session = new PersonSession(await createNativeBackend(), args);
-    // A drawn key is kept before it is used: what is registered can be opened again with the passphrase alone.
+    // Save a generated key before using it, so that the registered account can be reopened with the
+    // passphrase alone.
     if (args.root === undefined) await session.save();
     return session;
   }
@@ -56,7 +57,7 @@ export class PersonSession {
     return client;
   }
 
-  /** A client whose node's proven answers are changed by one bit on their way. */
+  /** A client whose proven responses have one bit flipped in transit. */
   tamperedClient(name: string = this.#args.home): PhrClient {
     return this.#connect(name, tamperingFetch());
   }
@@ -75,7 +76,7 @@ export class PersonSession {
     });
   }
 
-  /** URL and session token for a request that the client has no verb for. */
+  /** The URL and session token, for a request that the client has no method for. */
   async raw(): Promise<{ url: string; token: string }> {
     const name = this.#args.home;
     await this.client().signIn();

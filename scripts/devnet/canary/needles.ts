@@ -1,17 +1,17 @@
 import { randomBytes } from 'node:crypto';
 
 /**
- * Canaries: words that occur in a person's data, keywords and passphrase and must never be seen by a node. All words
- * of one run begin with the same random stem, so that one search for the stem finds every one of them, cut off or not.
+ * Words planted in a person's data, keywords and passphrase, which a node must never see. All words of one
+ * run start with the same random stem, so one search for the stem finds any of them, even if truncated.
  */
 export interface Canaries {
-  /** Random lowercase letters and digits: normalising a keyword leaves it as it is. */
+  /** Random lowercase letters and digits, which keyword normalisation leaves unchanged. */
   stem: string;
   /** The word planted at a place, e.g. `record`. */
   word(place: string): string;
 }
 
-/** Long, because a search skips ahead by the length of what it looks for. */
+/** A long stem is faster to find, because the search skips ahead by its length. */
 const STEM_BYTES = 16;
 
 export function generateCanaries(label: string): Canaries {
@@ -19,16 +19,15 @@ export function generateCanaries(label: string): Canaries {
   return { stem, word: (place) => `${stem}${place}` };
 }
 
-/** One byte sequence to look for, and the encoding it is of. */
+/** A byte sequence to search for, and its encoding. */
 export interface Needle {
   encoding: string;
   bytes: Buffer;
 }
 
 /**
- * The stem in every encoding that software writes without being asked: UTF-8 (and Latin-1), UTF-16 (little-endian as
- * in memory, big-endian), hex of both cases, base64 and base64url at the three alignments that a word can have in
- * a longer text.
+ * The stem in every encoding that software commonly writes: UTF-8 (and Latin-1), UTF-16 in both byte orders,
+ * hex in both cases, and base64 and base64url at all three alignments.
  */
 export function encodedNeedles(stem: string): Needle[] {
   const utf8 = Buffer.from(stem, 'utf8');
@@ -53,7 +52,7 @@ export function encodedNeedles(stem: string): Needle[] {
   return found;
 }
 
-/** A word as it stands in text and in the strings of a running program, without the encodings of a transport. */
+/** A word as it appears in text and in a running program's strings, without transport encodings. */
 export function plainNeedles(word: string): Needle[] {
   return [
     { encoding: 'utf-8', bytes: Buffer.from(word, 'utf8') },
@@ -61,7 +60,10 @@ export function plainNeedles(word: string): Needle[] {
   ];
 }
 
-/** The characters that depend on the word alone when `alignment` bytes stand before it and anything after it. */
+/**
+ * The base64 characters that depend only on the word, when it is preceded by `alignment` bytes and followed
+ * by anything.
+ */
 function alignedBase64(word: Buffer, alignment: number, alphabet: 'base64' | 'base64url'): string {
   const text = Buffer.concat([Buffer.alloc(alignment), word])
     .toString(alphabet)
@@ -72,18 +74,18 @@ function alignedBase64(word: Buffer, alignment: number, alphabet: 'base64' | 'ba
 }
 
 export interface NeedleMatch {
-  /** Where: a file, or a process and address. */
+  /** A file, or a process and an address. */
   place: string;
   encoding: string;
   offset: number;
-  /** What stands there, made printable. */
+  /** The bytes around the match, made printable. */
   excerpt: string;
 }
 
 export const HITS_PER_PLACE_MAX = 16;
 const EXCERPT_BYTES = 48;
 
-/** Every needle in one stretch of bytes. */
+/** Finds every needle in a buffer. */
 export function findNeedles(
   bytes: Buffer,
   needles: readonly Needle[],
@@ -105,7 +107,7 @@ export function findNeedles(
   return hits;
 }
 
-/** How many bytes two neighbouring windows must share, so that no needle is lost between them. */
+/** The overlap between adjacent windows that ensures that no needle is missed at the boundary. */
 export function windowOverlap(needles: readonly Needle[]): number {
   return Math.max(...needles.map((needle) => needle.bytes.length)) - 1;
 }

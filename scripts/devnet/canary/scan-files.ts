@@ -49,7 +49,7 @@ export function scanFile(file: string, needles: readonly Needle[], from = 0): Sc
   try {
     descriptor = openSync(file, 'r');
   } catch {
-    // Nodes at work rename and delete their temporary files.
+    // Running nodes rename and delete their temporary files.
     return { hits: [], bytes: 0, parts: 0, skipped: [`${file}: gone or not readable`] };
   }
   try {
@@ -59,7 +59,10 @@ export function scanFile(file: string, needles: readonly Needle[], from = 0): Sc
   }
 }
 
-/** Searches a range of an open file in overlapping windows of bounded size; ends where reading ends. */
+/**
+ * Searches a range of an open file in overlapping windows of bounded size, stopping where the file cannot be
+ * read further.
+ */
 export function scanRange(
   descriptor: number,
   range: { from: number; to: number },
@@ -83,7 +86,7 @@ export function scanRange(
     }
     if (read === 0) break;
     const filled = kept + read;
-    // Much of a process's memory was never written: one comparison instead of many searches.
+    // Much of a process's memory is zero, and one comparison is cheaper than many searches.
     if (!isZero(window.subarray(0, filled))) {
       result.hits.push(...findNeedles(window.subarray(0, filled), needles, place, at - kept));
     }

@@ -17,10 +17,10 @@ interface Region {
 }
 
 /**
- * Searches the memory of a running process: everything readable that is present or swapped out, but for files
- * mapped read-only (program text, which the process cannot have written).
+ * Searches all readable memory of a running process that is resident or swapped out, except read-only file
+ * mappings such as program text, which the process cannot have written.
  *
- * @returns `skipped` names the process when the system does not let it be read (ptrace_scope, another user, no /proc)
+ * @returns `skipped` names the process if its memory cannot be read (ptrace_scope, another user, no /proc)
  */
 export function scanMemory(pid: number, needles: readonly Needle[]): ScanResult {
   const result: ScanResult = { hits: [], bytes: 0, parts: 0, skipped: [] };
@@ -44,7 +44,7 @@ export function scanMemory(pid: number, needles: readonly Needle[]): ScanResult 
         const scan = scanRange(memory, stretch, needles, place);
         result.hits.push(...scan.hits);
         result.bytes += scan.bytes;
-        // A stretch that the process gave back since it was listed is not a gap.
+        // Memory that the process has released since it was listed does not count as skipped.
         if (scan.bytes > 0) result.skipped.push(...scan.skipped);
       }
       result.parts += 1;
@@ -65,8 +65,8 @@ function openPages(pid: number): number | undefined {
 }
 
 /**
- * The parts of a region that hold anything: reading a page that was never touched gives zeros and costs time. Where
- * the page table cannot be read, the whole region.
+ * The parts of a region that hold data, since reading untouched pages only wastes time. Returns the whole
+ * region if the page table cannot be read.
  */
 function presentStretches(pages: number | undefined, region: Region): { from: number; to: number }[] {
   if (pages === undefined) return [region];

@@ -15,7 +15,7 @@ import { seededNodeRoot, seededPersonKeys } from '../seeded-keys.ts';
 import { requireDevnetState, writeDevnetState } from '../state-file.ts';
 import { DATA_OPTION, dataDirOption } from './up.ts';
 
-/** Votes take a block each; the change is stated for a height after them. */
+/** Each vote takes a block, so the change is scheduled for a height after them. */
 const ACTIVATION_DELAY_BLOCKS = 10;
 const JOIN_TIMEOUT_MS = 180_000;
 
@@ -43,7 +43,10 @@ export interface AddedNode {
   readonly fromHeight: number;
 }
 
-/** Steps of `devnet add-node`, for tests as well. @throws DevnetError `not-ready` when it does not come in in time */
+/**
+ * The steps of `devnet add-node`, which tests also use. @throws DevnetError `not-ready` if the node does not
+ * join in time
+ */
 export async function addNode(
   dataDir: string,
   init: { io: Pick<CliIo, 'out' | 'signal'>; fromHeight?: number | undefined },
@@ -84,7 +87,7 @@ export async function addNode(
   return { node, fromHeight: effective };
 }
 
-/** Clients of every administrator whose node answers, those of one institution one after the other. */
+/** Clients for every administrator whose node responds, grouped by institution. */
 async function administratorClients(
   dataDir: string,
   plan: DevnetPlan,
@@ -106,7 +109,10 @@ async function administratorClients(
   );
 }
 
-/** Votes until the proposal is decided. Gives the first height of the change. @throws DevnetError `not-ready` */
+/**
+ * Votes until the proposal is decided, and returns the height at which the change starts. @throws DevnetError
+ * `not-ready`
+ */
 export async function voteUntilDecided(
   voters: readonly PhrClient[],
   proposal: Uint8Array,

@@ -88,7 +88,9 @@ export function dataDirOption(options: Options, io: CliIo): string {
   return resolve(io.cwd, options.text('data') ?? DATA_DEFAULT);
 }
 
-/** The plan that the options name; what they leave open is as in the existing devnet, or the default. */
+/**
+ * Builds the plan from the options. Missing values come from the existing devnet, or else from the defaults.
+ */
 export function planFromOptions(options: Options, existing: DevnetPlan | undefined): DevnetPlan {
   const seed = options.text('seed') ?? existing?.seed ?? SEED_DEFAULT;
   if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(seed))
@@ -143,7 +145,7 @@ export async function startDevnet(
   io.out(`ready in ${((performance.now() - begun) / 1000).toFixed(1)} s\n`);
 }
 
-/** A network without pages is of use too: its API and the command line work. */
+/** A failed build is not fatal, since the API and the command line work without the pages. */
 async function buildPages(io: Pick<CliIo, 'out'>): Promise<void> {
   try {
     await ensureBuilt(() => io.out('building the pages of the dashboard\n'));
@@ -153,7 +155,7 @@ async function buildPages(io: Pick<CliIo, 'out'>): Promise<void> {
   }
 }
 
-/** Tells about nodes that come and go until the operator ends the devnet. */
+/** Reports nodes that start and stop, until the operator ends the devnet. */
 async function watch(dataDir: string, io: CliIo): Promise<ExitCode> {
   const seen = new Map<string, string>();
   while (!io.signal.aborted) {

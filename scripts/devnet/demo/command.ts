@@ -10,7 +10,7 @@ import { DATA_DEFAULT, startDevnet } from '../commands/up.ts';
 import { DEMO_STEPS, outcomeText, playSteps } from './run.ts';
 import { DemoContext } from './context.ts';
 
-/** The mission is written for these four. */
+/** The demo is written for four nodes. */
 const NODES = 4;
 
 const INTRODUCTION = `Four hospitals each run a node on this machine. These people use them:

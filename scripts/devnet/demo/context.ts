@@ -23,27 +23,27 @@ export const TOM_BUNDLE = join(
   'Johnnie679_Hermiston71_2cd30bd6-3a87-4191-af90-6daa70f58f55.json',
 );
 
-/** What earlier steps found out and later ones use. */
+/** Results of earlier steps that later ones use. */
 export interface DemoResults {
-  /** Everything of Maria's that is anchored, as her side and the gateway put it in. */
+  /** All of Maria's anchored records, as uploaded by her and by the gateway. */
   marias: UploadedDigest[];
   toms: UploadedDigest[];
   grant?: string;
   /** Maria's records that the grant covers. */
   granted: UploadedDigest[];
-  /** Access requests of Bob that were committed, by transaction. */
+  /** Bob's committed access requests, by transaction. */
   accesses: string[];
   /** Records that Bob opened. */
   opened: string[];
   /** The reading of next month, which only an extension of the grant opens. */
   newReading?: string;
-  /** Word that stands in a note on one of the granted records. */
+  /** The granted record whose note contains a canary word. */
   noteRecord?: string;
 }
 
 const startOfNextMonth = (now: Date): number => Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + 1);
 
-/** Everything that the steps share: a running network, people in processes of their own, and what came out so far. */
+/** The state that the steps share: a running network, a process for each person, and the results so far. */
 export class DemoContext {
   readonly dataDir: string;
   readonly plan: DevnetPlan;
@@ -91,7 +91,7 @@ export class DemoContext {
   /** Starts a person's process. */
   async begin(name: string, home: string): Promise<void> {
     const isAdministrator = this.plan.nodes.some((node) => node.administrators.includes(name));
-    // The canary stands in every passphrase: none may ever leave its person's process.
+    // Every passphrase contains the canary, because none may ever leave its owner's process.
     const passphrase = isAdministrator
       ? seededPassphrase(this.plan.seed, name)
       : `${this.canaries.word('passphrase')} of ${name}`;
@@ -131,9 +131,9 @@ export function requireResult<T>(value: T | undefined, what: string): T {
 }
 
 /**
- * A try that must be refused, with one of these codes: a refusal for another reason proves nothing.
+ * Asserts that a call is refused with one of these codes; a refusal for another reason would prove nothing.
  *
- * @throws DemoAssertionError when it was allowed, or refused for another reason
+ * @throws DemoAssertionError if it was allowed, or refused for another reason
  */
 export async function assertRefused(
   call: Promise<unknown>,

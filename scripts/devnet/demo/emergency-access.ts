@@ -5,10 +5,10 @@ import { genesisFile } from '../prepare.ts';
 import { assertEqual, assertSameItems, assertThat, digestsOf } from './step.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
-/** What Maria's emergency card says; the words are her own and go through no node in the clear. */
+/** The text of Maria's emergency card, which no node may see unencrypted. */
 const CARD = ['allergic to penicillin: anaphylaxis', 'blood group 0 negative', 'has a pacemaker'];
 
-/** Maria has a card for emergencies and lets institutions, three of them together, open it. */
+/** Maria stores an emergency card that any three institutions can open together. */
 export async function prepareEmergencyCard(demo: DemoContext): Promise<void> {
   const maria = demo.actor('maria');
   const patient = maria.person;
@@ -21,8 +21,9 @@ export async function prepareEmergencyCard(demo: DemoContext): Promise<void> {
 }
 
 /**
- * At night, with one institution away: Bob, who has no grant for it, needs Maria's card. Nothing opens on his word alone;
- * it does when somebody of his institution vouches; Maria sees it, and when it is over Bob opens nothing any more.
+ * With one institution down, Bob needs Maria's card but has no grant for it. His request alone opens nothing;
+ * the card opens once his institution countersigns. Maria sees the access, and after it ends Bob can open
+ * nothing.
  */
 export async function playEmergencyAccess(demo: DemoContext, awake: readonly string[]): Promise<string[]> {
   const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];

@@ -2,14 +2,14 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
 /**
- * What should come out, found without any code of ours: plain JSON.parse and plain conditions, and hashes of the
- * stretches of the file itself.
+ * Computes the expected results without any of our code, using only JSON.parse, simple conditions and hashes
+ * of byte ranges of the file.
  */
 interface BundleEntry {
   resource: Record<string, unknown> & { resourceType: string };
 }
 
-/** SHA-256 of every entry's resource as it stands in the file. */
+/** The SHA-256 of each entry's resource, exactly as written in the file. */
 export function digestsOfBundle(file: string): string[] {
   return entriesWithBytes(file).map(({ digest }) => digest);
 }

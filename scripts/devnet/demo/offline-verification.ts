@@ -9,19 +9,19 @@ export type OfflineVerdict =
   | { ok: false; reason: string };
 
 export interface OfflineResult {
-  /** How the process was kept from the network. */
+  /** How the process was isolated from the network. */
   isolation: string;
-  /** Whether it reached the probe in spite of that. */
+  /** Whether it reached the probe URL anyway. */
   reachedNetwork: boolean;
   /** One for each file, in order. */
   verdicts: OfflineVerdict[];
 }
 
 /**
- * Verifies exported audits in a process of its own that has no network: in a network namespace without interfaces
- * where the system allows one, and in any case with every way to a socket taken away before anything else is loaded.
+ * Verifies exported audits in a separate process without network access. It runs in an empty network
+ * namespace if the system allows one, and all socket APIs are disabled before anything else is loaded.
  *
- * @param init.probeUrl a running node that the process tries to reach and must not; empty for no try
+ * @param init.probeUrl a running node that the process tries to reach and must not; empty to skip the probe
  */
 export async function verifyOffline(init: {
   genesis: string;

@@ -22,7 +22,7 @@ const OTHERS = [
 ] as const;
 const NOT_ACTIVE = ['sender-not-active', 'forbidden'];
 
-/** Genesis, registration, approval; and that nobody can do anything before it, or after a refusal. */
+/** Checks genesis, registration and approval, and that nobody can act before approval or after a refusal. */
 export const peopleStep: DemoStep = {
   number: 1,
   title: 'The hospitals approve their patients and doctors, and turn Mallory away.',

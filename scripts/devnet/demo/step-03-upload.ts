@@ -4,13 +4,16 @@ import { waitForAgreement } from './network-state.ts';
 import { digestsOfBundle } from './expected-digests.ts';
 import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from './context.ts';
 
-/** A day and a bit over the turn of a month: half the readings are in October, half in November. */
+/** One day across the end of a month: half the readings are in October and half in November. */
 export const WEARABLE_START_MS = Date.UTC(2026, 9, 31, 12);
 export const WEARABLE_END_MS = Date.UTC(2026, 10, 1, 12);
 const WEARABLE_INTERVAL_MS = 20 * 60_000;
 export const WEARABLE_MONTHS = ['2026-10', '2026-11'];
 
-/** Sealed by gateway and client, stored through different nodes, acknowledged by holders, anchored. */
+/**
+ * Records are encrypted by the gateway and the clients, stored through different nodes, acknowledged by
+ * holders and anchored.
+ */
 export const uploadStep: DemoStep = {
   number: 3,
   title: 'Maria, her heart monitor and Tom encrypt their records and upload them.',

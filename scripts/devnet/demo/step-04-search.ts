@@ -12,13 +12,16 @@ import {
 import { digestsOfLoinc } from './expected-digests.ts';
 import { assertRefused, MARIA_BUNDLE, requireResult, type DemoContext } from './context.ts';
 
-/** Body weight (LOINC), of which Maria's bundle has one a visit. */
+/** The LOINC code of body weight, which Maria's bundle has once per visit. */
 const BODY_WEIGHT = '29463-7';
 const ALL_MONTHS = monthsBetween('2009-01', '2018-12');
-/** Not the node of Alice's institution. */
+/** A node of another institution than Alice's. */
 const FOREIGN_NODE = 'west';
 
-/** Keyword search over ciphertext through a foreign node; the answer is proven, and the hits are what was put in. */
+/**
+ * Searches ciphertext by keyword through another institution's node. The result is proven, and matches what
+ * was uploaded.
+ */
 export const searchStep: DemoStep = {
   number: 4,
   title: "Alice searches the encrypted records and finds Maria's weight history.",
@@ -73,7 +76,7 @@ export const searchStep: DemoStep = {
   },
 };
 
-/** Everything of November is found and nothing else. */
+/** Checks that the search finds exactly the November readings. */
 async function assertWearableSearch(demo: DemoContext): Promise<void> {
   const alice = demo.actor('alice');
   const patient = demo.actor('maria').person;

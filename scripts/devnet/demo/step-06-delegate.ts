@@ -9,7 +9,7 @@ import {
 import { GRANT_THRESHOLD, GRANTED_CATEGORY } from './step-05-grant.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
-/** Bob reads what was granted through proxies elsewhere, and tries what was not. */
+/** Bob reads the granted records through other institutions' proxies, and tries to read others. */
 export const delegateStep: DemoStep = {
   number: 6,
   title: 'Bob reads what Alice shared, but cannot open the other records.',
@@ -48,7 +48,10 @@ export const delegateStep: DemoStep = {
   },
 };
 
-/** Other category, other month, other patient: tried with everything that Bob has, with ids that he could not even know. */
+/**
+ * Bob tries another category, month and patient with every key that he has, even using ids that he could not
+ * know.
+ */
 async function assertOutOfScopeRefused(demo: DemoContext): Promise<string[]> {
   const bob = demo.actor('bob');
   const grant = requireResult(demo.results.grant, 'the grant');
@@ -67,7 +70,7 @@ async function assertOutOfScopeRefused(demo: DemoContext): Promise<string[]> {
     "a reading of Tom's",
   );
 
-  // The same tools do open what is granted: a try that could never succeed would show nothing.
+  // Positive control: the same tools must open a granted record, or their failure would prove nothing.
   const inside = await bob.call('forceOpen', {
     grant,
     record: requireResult(demo.results.opened[0], 'an opened record'),

@@ -17,7 +17,7 @@ const BURST_START_MS = Date.UTC(2026, 11, 1);
 const BURST_RECORDS = 160;
 const CATCH_UP_TIMEOUT_MS = 45_000;
 
-/** One node dies and all goes on; two, and nothing commits and nothing is lost. */
+/** With one node down, work continues. With two down, nothing commits and nothing is lost. */
 export const faultsStep: DemoStep = {
   number: 8,
   title: 'One node crashes and work goes on. With two down, writes stop but nothing is lost.',
@@ -49,7 +49,7 @@ async function oneDown(demo: DemoContext): Promise<string[]> {
       ...progress,
       onProgress({ what, done, total }) {
         progress.onProgress({ what, done, total });
-        // In the middle: something of it is agreed, and something is not.
+        // Kill the node midway, when only some of the records are anchored.
         if (what === 'anchored' && done < total) killed ??= signalNode(demo.dataDir, 'south', 'SIGKILL');
       },
     },
@@ -106,7 +106,7 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
   const still = await fetchStatuses(demo, ['north', 'east']);
   for (const { name, height } of still)
     assertEqual(height, stopped.height, `height of ${name} while two are dead`);
-  // Reading one's own goes on: every record has a holder among the living.
+  // Maria can still read her own records, because each has a holder among the running nodes.
   const select = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
   const found = await maria.call('search', select);
   const opened = await maria.call('open', { records: idsOf(found.hits) }, { timeoutMs: 90_000 });

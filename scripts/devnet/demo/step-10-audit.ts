@@ -8,7 +8,7 @@ import { requireResult } from './context.ts';
 /** How many single-bit forgeries of the export are tried. */
 const FORGERIES = 6;
 
-/** Who saw what, when, under which grant; and the proof of it without any node. */
+/** Checks who saw what, when and under which grant, and verifies the audit without any node. */
 export const auditStep: DemoStep = {
   number: 10,
   title: 'Maria sees who opened her records, and verifies that list offline.',

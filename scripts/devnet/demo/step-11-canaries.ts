@@ -11,12 +11,18 @@ import { aliveProcesses, requireDevnetState } from '../state-file.ts';
 import { assertEqual, assertThat, DemoAssertionError, type DemoStep } from './step.ts';
 import type { DemoContext } from './context.ts';
 
-/** Family names of the two patients' real records: no canaries of ours, and no business of a node's either. */
+/**
+ * The family names in the two patients' records. They are not planted canaries, but no node may see them
+ * either.
+ */
 const FAMILY_NAMES = ['McCullough561', 'Hermiston71'];
 const MEGABYTE = 1024 * 1024;
 const SCAN_ATTEMPTS_MAX = 5;
 
-/** What stood in records, keywords and passphrases is nowhere on or in any node; and the search for it is not blind. */
+/**
+ * Checks that no node holds anything from records, keywords or passphrases, and that the search would find it
+ * if one did.
+ */
 export const canariesStep: DemoStep = {
   number: 11,
   title: "A search of the nodes' disks, memory and traffic finds no patient's secrets.",
@@ -68,7 +74,7 @@ async function scanNodeFiles(
   return mergeScans(await Promise.all(directories.map((directory) => scanDirectory(directory, needles))));
 }
 
-/** The very same words are in the memory of the person who has them; where that can be read, they must be found. */
+/** Positive control: the same words must be found in their owner's memory, if it can be read. */
 function assertOwnersHoldCanaries(demo: DemoContext, needles: readonly Needle[]): void {
   const own = scanMemory(demo.actor('gateway').pid ?? 0, needles);
   if (own.bytes > 0) assertThat(own.hits.length > 0, "the canary in its own person's process", 'not found');
@@ -87,7 +93,7 @@ function scanNodes(demo: DemoContext, needles: readonly Needle[]): ScanResult {
   const alive = aliveProcesses(requireDevnetState(demo.dataDir));
   assertEqual(alive.length, demo.nodeNames.length, 'node processes to search');
   for (const { name, id } of alive) {
-    // Every process has its own command line on its stack: a search that does not find it there proves nothing.
+    // Every process has its command line on its stack, so a search that misses it proves nothing.
     const known = scanMemory(id.pid, [
       { encoding: 'utf-8', bytes: Buffer.from(nodeFiles(demo.dataDir, name).config) },
     ]);

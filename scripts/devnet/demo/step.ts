@@ -1,9 +1,9 @@
 import type { RecordDigest } from '../actor/handlers.ts';
 import type { DemoContext } from './context.ts';
 
-/** One claim of the mission, played and asserted. */
+/** One claim about the system, demonstrated and asserted. */
 export interface DemoStep {
-  /** Its place in the mission, counted from 1. */
+  /** Its position in the demo, counted from 1. */
   number: number;
   /** One short sentence of the story. */
   title: string;

@@ -4,7 +4,10 @@ import net from 'node:net';
 import { nobleBackend, toHex } from '#crypto';
 import { verifyAudit } from '#client/sdk';
 
-/** Verifies an exported audit from two files alone. Arguments: genesis, URL that must not be reachable, exports. */
+/**
+ * Verifies exported audits from files alone. The arguments are the genesis, a URL that must be unreachable,
+ * and the exports.
+ */
 const refuse = (): never => {
   throw new Error('no network here');
 };

@@ -11,7 +11,9 @@ import {
 } from './process-table.ts';
 import { aliveProcesses, recordProcess, requireDevnetState } from '../state-file.ts';
 
-/** How long nodes may take to end by themselves. Each gives up waiting after half of it, if the machine lets it run. */
+/**
+ * How long nodes get to exit by themselves. A node that gets processor time stops waiting after half of this.
+ */
 export const STOP_GRACE_MS = 5_000;
 const SIGNAL_TIMEOUT_MS = 5_000;
 
@@ -27,7 +29,7 @@ export function requireNode(dataDir: string, name: string): NodePlan {
   return node;
 }
 
-/** Starts one node that does not run. @throws DevnetError `already-running` */
+/** Starts a node that is not running. @throws DevnetError `already-running` */
 export function startDevnetNode(
   dataDir: string,
   name: string,
@@ -60,7 +62,10 @@ export async function signalNode(
   return id;
 }
 
-/** Ends every node of the devnet, by asking and then by force. @returns names of those that had to be forced */
+/**
+ * Stops every node of the devnet, gracefully and then by force. @returns the names of those that had to be
+ * killed
+ */
 export async function stopNodes(dataDir: string): Promise<{ ended: string[]; forced: string[] }> {
   const alive = aliveProcesses(requireDevnetState(dataDir));
   const stubborn = await terminateProcesses(

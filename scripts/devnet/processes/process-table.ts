@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /**
- * A process of this machine. Pids are used again, so the kernel's start time is kept beside the pid and checked before
- * any signal is sent: a stranger that got the number of a dead node is never touched.
+ * Identifies a local process. Pids are reused, so the kernel's start time is stored with the pid and checked
+ * before any signal is sent. An unrelated process that inherits a dead node's pid is never signalled.
  */
 export interface ProcessId {
   pid: number;
@@ -19,7 +19,9 @@ export function identifyProcess(pid: number): ProcessId {
   return { pid, startTicks: readStat(pid)?.startTicks ?? null };
 }
 
-/** `stopped` is a process under SIGSTOP. A zombie counts as gone once no thread of it holds files any more. */
+/**
+ * `stopped` is a process under SIGSTOP. A zombie counts as gone once none of its threads holds open files.
+ */
 export function processState(id: ProcessId): ProcessState {
   if (!existsSync('/proc/self/stat')) return answersSignals(id.pid) ? 'running' : 'gone';
   const stat = readStat(id.pid);
@@ -50,11 +52,13 @@ export async function waitForExit(id: ProcessId, timeoutMs: number): Promise<boo
   return true;
 }
 
-/** Asks processes to end and, after `graceMs`, makes them. @returns those that had to be made to */
+/**
+ * Sends SIGTERM, and kills the processes that remain after `graceMs`. @returns those that had to be killed
+ */
 export async function terminateProcesses(ids: readonly ProcessId[], graceMs: number): Promise<ProcessId[]> {
   for (const id of ids) {
     signalProcess(id, 'SIGTERM');
-    // A paused process takes the signal only when it goes on.
+    // A paused process handles the signal only after it resumes.
     if (processState(id) === 'stopped') signalProcess(id, 'SIGCONT');
   }
   const ended = await Promise.all(ids.map((id) => waitForExit(id, graceMs)));

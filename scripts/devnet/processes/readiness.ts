@@ -7,7 +7,7 @@ import { poll } from '../poll.ts';
 import { processState } from './process-table.ts';
 import { requireDevnetState } from '../state-file.ts';
 
-/** On a busy machine a start takes a minute and more; a node that ends is told at once. */
+/** Start-up can take over a minute on a busy machine. A node that exits is reported immediately. */
 export const READY_TIMEOUT_MS = 180_000;
 const STATUS_TIMEOUT_MS = 2_000;
 
@@ -17,7 +17,7 @@ export type DevnetNodeState = {
   process: 'running' | 'stopped' | 'gone';
 } & ({ answers: true; status: NodeStatus } | { answers: false; reason: string });
 
-/** Every node's process and status, asked at once. */
+/** Queries every node's process state and status concurrently. */
 export async function inspectNodes(
   dataDir: string,
   timeoutMs: number = STATUS_TIMEOUT_MS,
@@ -37,7 +37,7 @@ export async function inspectNodes(
   );
 }
 
-/** For a node that is waited for. @throws DevnetError `node-ended` with its last words */
+/** Checks that an awaited node is still running. @throws DevnetError `node-ended` with its last log lines */
 export function requireAlive(dataDir: string, { node, process }: DevnetNodeState): void {
   if (process !== 'gone') return;
   throw new DevnetError('node-ended', [

@@ -34,8 +34,8 @@ export function nodeFiles(dataDir: string, name: string): NodeFiles {
 }
 
 /**
- * Starts one node as a process of its own group, so that Ctrl-C at the terminal reaches the devnet first, which then
- * ends its nodes in order. The process goes on when the devnet's own process ends (`--detach`).
+ * Starts a node in its own process group, so that Ctrl-C reaches only the devnet, which then stops its nodes
+ * cleanly. The node keeps running if the devnet's process exits (`--detach`).
  */
 export function spawnNode(
   dataDir: string,
@@ -47,7 +47,7 @@ export function spawnNode(
   return spawnPhr(dataDir, node.name, ['start', '--config', config], entry, clockAheadMs);
 }
 
-/** Starts `phr` as one of the devnet's processes, with a folder for what it says. */
+/** Starts `phr` as one of the devnet's processes, with a folder for its output. */
 export function spawnPhr(
   dataDir: string,
   name: string,
@@ -101,7 +101,7 @@ export function childEnvironment(dataDir: string): NodeJS.ProcessEnv {
   return { PATH, NODE_COMPILE_CACHE };
 }
 
-/** The last lines a node wrote, for the person who asks why it ended. */
+/** The last lines that a node logged, to explain why it exited. */
 export function lastLogLines(dataDir: string, name: string): string[] {
   const files = nodeFiles(dataDir, name);
   return [files.stderr, files.log].flatMap((file) => {

@@ -4,22 +4,22 @@ import { seededPassphrase, seededPersonKeys } from '../seeded-keys.ts';
 import { CLINIC_PEOPLE, clinicAdministrators, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioCast } from './cast.ts';
 
-/** Somebody who can sign in: DEV ONLY. */
+/** An account that can sign in. DEV ONLY. */
 export interface SeededAccount {
   /** Account name. */
   name: string;
-  /** What people call her. */
+  /** The display name. */
   person: string;
   role: string;
   institution: string;
-  /** What became of the application. */
+  /** The outcome of the application. */
   state: string;
   id: string;
   passphrase: string;
   url: string;
 }
 
-/** Everybody of a devnet, administrators last. */
+/** All accounts of a devnet, administrators last. */
 export function seededAccounts(plan: DevnetPlan, scenario: Scenario): SeededAccount[] {
   const people = scenario === 'clinic' ? CLINIC_PEOPLE : [];
   return [...people, ...clinicAdministrators(plan.nodes)].map((one) => ({
@@ -46,7 +46,7 @@ export function clinicInvitation(plan: DevnetPlan): string {
   return `The sample clinic is ready. Open ${accounts[0]?.url ?? ''} and sign in:\n\n${rows.join('')}`;
 }
 
-/** Columns for a terminal. */
+/** Formats the accounts as a table for the terminal. */
 export function accountTable(accounts: readonly SeededAccount[]): string {
   const row = (cells: readonly [string, string, string, string, string, string, string]): string =>
     [20, 20, 14, 7, 10, 38, 0]
@@ -59,7 +59,7 @@ export function accountTable(accounts: readonly SeededAccount[]): string {
   return `${[row(['account', 'name', 'role', 'home', 'state', 'passphrase', 'dashboard']), ...rows].join('\n')}\n`;
 }
 
-/** Lets people sign in at their own node with account name and passphrase; they must have begun and registered. */
+/** Adds a passphrase to each person's account at her own node. The people must already be registered. */
 export async function openAccounts(
   cast: ScenarioCast,
   people: readonly { account: string }[],

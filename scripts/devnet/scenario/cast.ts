@@ -9,10 +9,13 @@ import { poll } from '../poll.ts';
 import { genesisFile } from '../prepare.ts';
 import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
 
-/** A node on a machine that is busy with other things. */
+/** Allows for a node on a busy machine. */
 const CATCH_UP_TIMEOUT_MS = 30_000;
 
-/** The people of a scenario with their keys, in this process: a scenario is no proof, so none needs one of her own. */
+/**
+ * The people of a scenario with their keys, all in this process. Unlike the demo, a scenario proves nothing,
+ * so they need no separate processes.
+ */
 export class ScenarioCast {
   readonly #dataDir: string;
   readonly #plan: DevnetPlan;
@@ -29,7 +32,7 @@ export class ScenarioCast {
     });
   }
 
-  /** Opens the keys of a person or device, which the seed gives. */
+  /** Derives the keys of a person or device from the seed. */
   async begin(account: string, home: string): Promise<PersonSession> {
     const session = await PersonSession.begin({
       root: seededPersonRoot(this.#plan.seed, account),
@@ -60,9 +63,10 @@ export class ScenarioCast {
   }
 
   /**
-   * Waits until the node of this person has a block: what was agreed at one node is news at another a moment later.
+   * Waits until this person's node has a block, since a block committed at one node reaches the others a
+   * moment later.
    *
-   * @throws DevnetError `scenario-failed` when it does not come
+   * @throws DevnetError `scenario-failed` on timeout
    */
   async waitForHeight(account: string, height: number, signal: AbortSignal): Promise<void> {
     const client = this.client(account);
@@ -74,7 +78,7 @@ export class ScenarioCast {
       throw new DevnetError('scenario-failed', [`the node of ${account} did not reach block ${height}`]);
   }
 
-  /** The session itself, for what hangs on the keys and the vault. @throws DevnetError `scenario-failed` */
+  /** The session itself, for access to the keys and the vault. @throws DevnetError `scenario-failed` */
   session(account: string): PersonSession {
     const session = this.#sessions.get(account);
     if (session === undefined) throw new DevnetError('scenario-failed', [`${account} has not begun`]);

@@ -32,12 +32,12 @@ const SYNTHEA: Readonly<Record<string, string>> = {
   'luna-mccullough': 'Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json',
   'johnnie-hermiston': 'Johnnie679_Hermiston71_2cd30bd6-3a87-4191-af90-6daa70f58f55.json',
 };
-/** Billing says nothing that a page shows, and is a fifth of a Synthea bundle. */
+/** Billing resources are shown on no page, and make up a fifth of a Synthea bundle. */
 const LEFT_OUT = new Set(['Claim', 'ExplanationOfBenefit']);
-/** Visits of this year, in days before its last reading. */
+/** This year's visits, in days before the last reading. */
 const VISITS = [301, 214, 122, 48, 6];
 
-/** A patient's chart up to today: of Synthea where there is one, else drawn around the person's profile. */
+/** A patient's chart up to today: from Synthea if there is one, and otherwise generated from her profile. */
 export function generateChart(person: ClinicPerson, init: { seed: string; endMs: number }): UploadRecord[] {
   const file = SYNTHEA[person.account];
   if (file !== undefined) return syntheaChart(file);
@@ -47,7 +47,7 @@ export function generateChart(person: ClinicPerson, init: { seed: string; endMs:
   );
 }
 
-/** Bytes as they are, but for the name: Synthea marks the names of people who do not exist with digits. */
+/** Keeps the bytes unchanged except for the name, from which Synthea's digits are removed. */
 function syntheaChart(file: string): UploadRecord[] {
   const { entries } = parseBundle(new Uint8Array(readFileSync(join(FHIR_FIXTURES, file))));
   return entries

@@ -7,7 +7,7 @@ import { seededDraws } from './seeded-random.ts';
 import { CHART_PROFILES } from './clinic-profiles.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
 
-/** A doctor's letter (PDF) or an ECG strip (PNG): DocumentReference and Binary, as FHIR wants them. */
+/** Generates a doctor's letter (PDF) or an ECG strip (PNG), as a DocumentReference and a Binary. */
 export function generateDocuments(init: {
   patient: string;
   doctor: string;
@@ -31,7 +31,7 @@ export function generateDocuments(init: {
     date,
     ...file,
   });
-  // The file keeps to the month of its reference, so that a grant of documents gives both.
+  // The Binary is filed under its reference's month, so that a grant for documents covers both.
   const month = date.slice(0, 7);
   return [reference, binary].map((resource) => ({
     ...resourceRecord(resource, { bytes: encodeResource(resource) }),
@@ -63,7 +63,10 @@ function letterOf({ doctor, person }: { doctor: string; person: ClinicPerson }, 
 const PDF_WIDTH_PT = 595;
 const PDF_HEIGHT_PT = 842;
 
-/** A PDF of one page: a heading and lines of text in Helvetica (ISO 32000-1, 7.5). Latin letters alone. */
+/**
+ * A one-page PDF with a heading and lines of text in Helvetica (ISO 32000-1, 7.5). It supports only Latin
+ * letters.
+ */
 export function letterPdf(heading: string, lines: readonly string[]): Uint8Array {
   const text = (size: number, y: number, line: string): string =>
     `BT /F1 ${size} Tf 72 ${y} Td (${line.replaceAll(/[\\()]/g, String.raw`\$&`)}) Tj ET`;
@@ -114,7 +117,7 @@ function ecgPng(seed: string): Uint8Array {
   return png(STRIP_WIDTH, STRIP_HEIGHT, Buffer.concat(rows));
 }
 
-/** Height of the trace for every column, in pixels from above. */
+/** The height of the trace in each column, in pixels from the top. */
 function rhythm(seed: string): number[] {
   const draw = seededDraws(`${seed}/ecg`);
   const trace: number[] = [];

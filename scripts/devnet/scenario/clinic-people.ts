@@ -1,13 +1,13 @@
 import { emptyProfile, type Profile } from '#client/sdk';
 import { seededDraws } from './seeded-random.ts';
 
-/** Who lives in the scenario `clinic`. Invented people; two of the charts are of Synthea. */
+/** The people in the `clinic` scenario. All are fictional; two of the charts come from Synthea. */
 export type ClinicRole = 'patient' | 'doctor' | 'staff' | 'researcher' | 'auditor' | 'administrator';
-/** What becomes of the application: `half` is approved by the first of two administrators. */
+/** The outcome of an application; `half` means approved by the first of two administrators. */
 export type ApplicationOutcome = 'active' | 'pending' | 'half' | 'refused' | 'suspended';
 
 export interface ClinicPerson {
-  /** Account name; with the seed it names the keys. */
+  /** The account name, from which the keys are derived together with the seed. */
   account: string;
   given: string;
   family: string;
@@ -15,9 +15,9 @@ export interface ClinicPerson {
   /** Name of the institution. */
   home: string;
   outcome: ApplicationOutcome;
-  /** What a doctor or researcher does. */
+  /** The speciality of a doctor or researcher. */
   field?: string;
-  /** Of patients. */
+  /** Only for patients. */
   birthDate?: string;
   gender?: 'female' | 'male';
 }
@@ -100,7 +100,7 @@ const ADMINISTRATOR_NAMES: Readonly<Record<string, readonly [string, string][]>>
   ],
 };
 
-/** Administrators stand in the genesis; here they get names. */
+/** Gives names to the administrators, who are already in the genesis. */
 export function clinicAdministrators(nodes: readonly { name: string; administrators: readonly string[] }[]) {
   return nodes.flatMap(({ name: home, administrators }) =>
     administrators.map((account, i): ClinicPerson => {
@@ -116,13 +116,16 @@ export const CLINIC_PEOPLE: readonly ClinicPerson[] = [...PATIENTS, ...DOCTORS, 
 export const clinicDisplayName = ({ given, family, role }: ClinicPerson): string =>
   `${role === 'doctor' ? 'Dr ' : ''}${given} ${family}`;
 
-/** A patient as the pages name her to a doctor. */
+/** A patient's name and birth date as the pages show them to a doctor. */
 export function listedPatient(account: string): { name: string; born: string } {
   const one = CLINIC_PEOPLE.find((each) => each.account === account);
   return { name: `${one?.family.toUpperCase()}, ${one?.given}`, born: one?.birthDate ?? '' };
 }
 
-/** What she says of herself when she applies: sealed to the administrators, but for professionals' names. */
+/**
+ * The profile in a person's application. It is encrypted to the administrators, except for professionals'
+ * names.
+ */
 export function clinicProfile(one: ClinicPerson): Profile {
   const { given, family, field, birthDate, gender, account, role, outcome } = one;
   return {
@@ -138,6 +141,6 @@ export function clinicProfile(one: ClinicPerson): Profile {
   };
 }
 
-/** A record number for patients, a licence for those who practise; the same whenever it is computed. */
+/** A deterministic record number for a patient, or licence number for a professional. */
 export const clinicIdentifier = ({ account, role }: ClinicPerson): string =>
   `${role === 'patient' ? 'MRN' : 'LIC'}-${seededDraws(account).between(100_000, 999_999)}`;

@@ -4,9 +4,9 @@ import { studyPurpose, type Study } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';
 import { CLINIC_PEOPLE, clinicAdministrators, type ClinicPerson } from './clinic-people.ts';
 
-/** A month of wearables, up to yesterday. */
+/** A month of wearable readings, ending yesterday. */
 export const WEARABLE_DAYS = 30;
-/** Institutions that the scenario speaks of. */
+/** The institutions that the scenario uses. */
 const HOMES = ['north', 'east', 'south', 'west'] as const;
 
 export interface PlannedAssignment {
@@ -27,7 +27,7 @@ export interface PlannedGrant {
   include?: { includeEarlier?: boolean; includeCurrent?: boolean; includeNew?: boolean };
   purpose: string;
   days: number;
-  /** What the delegate asked before; null when it was given unasked. */
+  /** The delegate's request message; null if the grant was not requested. */
   message: string | null;
   /** How many records the delegate opens. */
   opens: number;
@@ -39,7 +39,7 @@ export interface PlannedRequest {
   from: string;
   to: string;
   message: string;
-  /** The reason of a refusal; null while it waits. */
+  /** The reason for a refusal; null while the request is pending. */
   refusal: string | null;
 }
 
@@ -48,12 +48,15 @@ export interface PlannedEmergency {
   doctor: string;
   reason: 'ETREAT' | 'BTG' | 'DISASTER';
   text: string;
-  /** How far it went. */
+  /** The stage that the emergency has reached. */
   state: 'requested' | 'ended' | 'reviewed';
   countersignedBy: string;
 }
 
-/** A patient asks another institution to be her home; the three days do not pass in the scenario. */
+/**
+ * A patient's request to move to another institution. Its three-day waiting period does not elapse in the
+ * scenario.
+ */
 export interface PlannedMove {
   patient: string;
   to: string;
@@ -66,14 +69,14 @@ export interface PlannedGuardianship {
   isConfirmed: boolean;
 }
 
-/** What a patient and her doctor write to each other in turn, the patient first. */
+/** Alternating messages between a patient and her doctor, starting with the patient. */
 export interface PlannedMessages {
   patient: string;
   doctor: string;
   texts: string[];
 }
 
-/** What the scenario does, without a key or a random number: the same seed and day give the same plan. */
+/** The plan of the scenario, without keys or random values. The same seed and day give the same plan. */
 export interface ClinicPlan {
   seed: string;
   /** Midnight (UTC) after the last day of readings. */
@@ -109,7 +112,7 @@ export function requireClinicHomes(plan: DevnetPlan): void {
 }
 
 export function planClinic(plan: DevnetPlan, nowMs: number): ClinicPlan {
-  // Whole days alone: a day that is not over would end in readings of the future, or differ by the hour.
+  // Use only complete days: today would either include future readings or vary with the hour.
   const endMs = Math.floor(nowMs / DAY_MS) * DAY_MS;
   const startMs = endMs - WEARABLE_DAYS * DAY_MS;
   const months = [...new Set([startMs, endMs - 1].map((ms) => new Date(ms).toISOString().slice(0, 7)))];

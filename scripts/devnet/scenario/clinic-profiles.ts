@@ -1,4 +1,6 @@
-/** What ails the invented patients: SNOMED CT, RxNorm and LOINC codes with the usual displays. */
+/**
+ * The conditions of the fictional patients, as SNOMED CT, RxNorm and LOINC codes with their usual displays.
+ */
 export interface ChartProfile {
   heightCm: number;
   weightKg: number;
@@ -10,7 +12,7 @@ export interface ChartProfile {
   medications: readonly (readonly [string, string, string, number])[];
   /** SNOMED CT code, display, criticality, manifestation; none known when empty. */
   allergies: readonly (readonly [string, string, 'low' | 'high', string])[];
-  /** Laboratory values by name, around which the results of this year lie. */
+  /** The typical laboratory values by name, around which this year's results vary. */
   laboratory: Partial<Record<LaboratoryTest, number>>;
 }
 

@@ -5,9 +5,9 @@ import { simulateWearable } from '#client/clinical';
 import { DAY_MS, HOUR_MS } from '../durations.ts';
 import { seedNumber } from './seeded-random.ts';
 
-/** One reading in this time, of four signs in turn: each sign every five minutes. */
+/** The interval between readings. Four vital signs take turns, so each is measured every five minutes. */
 const INTERVAL_MS = 75_000;
-/** The watch lies on its charger for this long every day, a gap that plots must show as one. */
+/** The watch charges for this long every day, which leaves a gap that plots must show. */
 const CHARGING_MS = 45 * 60_000;
 
 interface DayOfSign {
@@ -16,7 +16,8 @@ interface DayOfSign {
 }
 
 /**
- * A month of a wearable as the gateway stores it: one object a day and sign (SampledData). Same seed, same bytes.
+ * A month of wearable readings as the gateway stores them: one SampledData resource per day and vital sign.
+ * The same seed gives the same bytes.
  *
  * @param patient id, 32 bytes
  * @param writer id of the device, 32 bytes

@@ -26,11 +26,11 @@ export interface ScenarioContext {
   report(sentence: string): void;
 }
 
-/** What costs most, for who needs less of it. */
+/** Options that reduce the most expensive parts of the scenario. */
 export interface ClinicSizeOptions {
-  /** Accounts that get a passphrase; all unless said. */
+  /** The accounts that get a passphrase; all by default. */
   signingIn?: readonly string[];
-  /** The last days alone of the month of the wearables. */
+  /** Limits the wearable readings to this many of the last days. */
   wearableDays?: number;
 }
 
@@ -51,7 +51,7 @@ export async function playClinic(
       io.out(`  ${((performance.now() - begun) / 1000).toFixed(0).padStart(3)} s  ${sentence}\n`),
   };
   await playPeople(context);
-  // Passphrases take a core some seconds; the network is busy with other things meanwhile.
+  // Deriving passphrase keys takes a few seconds of one core, so other steps run meanwhile.
   const people = [...plan.people, ...plan.administrators].filter(
     ({ account }) => signingIn?.includes(account) ?? true,
   );
@@ -99,7 +99,7 @@ async function playPeople({ cast, plan, report, signal }: ScenarioContext): Prom
       cast.client(account).people.correct(cast.id(account), { given, family }, { signal }),
     ),
   );
-  // The keys by which institutions tell people apart, before one is asked.
+  // Create the keys with which institutions detect duplicate patients, before any check needs them.
   const firsts = new Map(plan.administrators.toReversed().map(({ home, account }) => [home, account]));
   await Promise.all(
     [...firsts.values()].map((account) => cast.client(account).identities.publishKey({ signal })),
@@ -123,7 +123,7 @@ async function playPeople({ cast, plan, report, signal }: ScenarioContext): Prom
   report(`administrators have decided; ${waiting.join(', ')} wait for approval`);
 }
 
-/** By which doctors find a patient by name. */
+/** The identifiers that let doctors find a patient by name. */
 async function identifiersOf(
   cast: ScenarioCast,
   administrator: string,
@@ -136,7 +136,9 @@ async function identifiersOf(
   return (await identities.check(cast.id(person.account), identity, { signal })).identifiers;
 }
 
-/** Refusals and suspensions come last: until then the person could open a session and keep her passphrase. */
+/**
+ * Refusals and suspensions come last, so that these people can first open a session and store a passphrase.
+ */
 async function playLastDecisions({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   await Promise.all(
     plan.people.filter(hasOutcome('refused')).map(async ({ account, home }) => {
@@ -156,7 +158,7 @@ async function playLastDecisions({ cast, plan, report, signal }: ScenarioContext
   report(`${refused} is refused, ${suspended} is suspended`);
 }
 
-/** Those of one patient one after the other, patients side by side. */
+/** Each patient's assignments run in sequence, and different patients run concurrently. */
 async function playAssignments({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   const byPatient = Map.groupBy(plan.assignments, ({ patient }) => patient);
   await Promise.all(

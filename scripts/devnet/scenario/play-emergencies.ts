@@ -8,7 +8,7 @@ import type { ClinicPlan, PlannedEmergency } from './clinic-plan.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 import { listedPatient } from './clinic-people.ts';
 
-/** The auditor, who vouched for nobody. */
+/** The auditor, who has countersigned no emergency. */
 const REVIEWER = 'ada-nilsen';
 const LIFETIME_MS = 4 * HOUR_MS;
 
@@ -32,14 +32,15 @@ async function optIn({ cast, plan, signal }: ScenarioContext, account: string): 
   return (await client.emergencies.optIn({ patient }, { signal })).height;
 }
 
-/** What an emergency opens, where the pages put it and keep it up to date. */
+/** The emergency summary, filed where the pages store and update it. */
 function summaryOf(account: string, plan: ClinicPlan): UploadRecord {
   const urn = (): string => `urn:uuid:${randomUUID()}`;
   const [patient, ...entries] = plan.people
     .filter((person) => person.account === account)
     .flatMap((person) => generateChart(person, plan))
     .map(({ resource }) => ({ fullUrl: urn(), resource: parseResource(resource) }))
-    // The key information alone: a doctor's page does not renew a summary that has more than it would write.
+    // Only the key information, because a doctor's page does not renew a summary that has more than it would
+    // write.
     .filter(
       ({ resource }) => resource.resourceType !== 'Observation' || resource['id'] === 'visit-0-blood-group',
     );
@@ -51,7 +52,7 @@ function summaryOf(account: string, plan: ClinicPlan): UploadRecord {
 
 async function playEmergency({ cast, signal }: ScenarioContext, planned: PlannedEmergency): Promise<void> {
   const { reason, state } = planned;
-  // As the page does: with whom it is about in front, and for the auditor to read too.
+  // As on the page, the reason starts with the patient's name, and the auditor can read it too.
   const { name, born } = listedPatient(planned.patient);
   const text = `${name} (${born}): ${planned.text}`;
   const readers = [cast.id(REVIEWER)];

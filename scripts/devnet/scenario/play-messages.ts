@@ -11,7 +11,10 @@ import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
 
-/** Appointments of her doctor's practice, then what the two write to each other: the last word waits to be read. */
+/**
+ * Adds appointments at the doctor's practice, then messages between patient and doctor. The last message
+ * stays unread.
+ */
 export async function playMessages({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   for (const { patient, doctor, texts } of plan.messages) {
     const [patientId, doctorId] = [cast.id(patient), cast.id(doctor)];
@@ -52,7 +55,7 @@ const displayOf = (account: string): string => {
   return person === undefined ? '' : clinicDisplayName(person);
 };
 
-/** As the system of a practice exports them. */
+/** Appointments as a practice management system exports them. */
 function appointmentsOf(init: { patient: string; doctor: string; endMs: number }): UploadRecord[] {
   const { patient, doctor, endMs } = init;
   const at = (days: number, minutes: number): string =>

@@ -6,7 +6,9 @@ import type { ScenarioContext } from './play-clinic.ts';
 import { listedPatient } from './clinic-people.ts';
 import type { PlannedGrant } from './clinic-plan.ts';
 
-/** Grants under conditions, answers to requests among them; delegates open some of it, and one grant is taken back. */
+/**
+ * Creates grants, some of them in answer to requests. Delegates open some records, and one grant is revoked.
+ */
 export async function playGrants(context: ScenarioContext): Promise<void> {
   const { plan, report } = context;
   const opened = await Promise.all(plan.grants.map((grant) => playGrant(context, grant)));
@@ -29,7 +31,7 @@ async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promi
     answering = { request };
   }
   const { categories, months, include, purpose, days, opens } = planned;
-  // Counted from the day of the plan, so that two people who look see the same date.
+  // Counted from the plan's day, so that the date is the same for everybody.
   const expiresAtMs = plan.endMs + days * DAY_MS;
   const terms = { delegate, categories, months, ...include, purpose, expiresAtMs, ...answering };
   const { grant, height } = await issuer.chart({ patient }).share(terms, { signal });
@@ -44,8 +46,8 @@ async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promi
 }
 
 /**
- * Takes a grant back while the delegate has asked and not yet been answered: from that block on every proxy refuses, and
- * tells the auditor so.
+ * Revokes a grant while the delegate's access request is unanswered. From that block on, every proxy refuses
+ * and reports the refusal to the auditor.
  */
 async function tryTooLate(
   { cast, signal }: ScenarioContext,
@@ -59,15 +61,15 @@ async function tryTooLate(
   const { height } = await cast.client(planned.issuer).sharing.revoke(grant, { signal });
   await cast.waitForHeight(planned.delegate, height, signal);
   await convert(delegate, asked.access).catch((error: unknown) => {
-    // That too few proxies answered is what is to be seen.
+    // The expected outcome is that too few proxies answer.
     if (!(error instanceof ClientError)) throw error;
   });
 }
 
-/** Requests that wait, and one that was refused. */
+/** Creates pending requests and one refused request. */
 export async function playRequests(context: ScenarioContext): Promise<void> {
   const { cast, plan, report, signal } = context;
-  // One after the other for each asker: she has one open request a patient.
+  // Each requester's requests run in sequence, since she can have only one open request per patient.
   const byAsker = Map.groupBy(plan.requests, ({ from }) => from);
   await Promise.all(
     [...byAsker].map(async ([from, requests]) => {
@@ -89,7 +91,10 @@ export async function playRequests(context: ScenarioContext): Promise<void> {
   report(`${waiting} access requests wait, ${plan.requests.length - waiting} refused`);
 }
 
-/** A request does not say whom it is about: as the page does, a doctor keeps the names, sealed to herself. */
+/**
+ * A request does not contain the patient's name, so, as on the page, each doctor stores the names encrypted
+ * to herself.
+ */
 async function noteNames({ cast, plan, signal }: ScenarioContext): Promise<void> {
   const doctors = plan.people.filter(({ role }) => role === 'doctor');
   await Promise.all(

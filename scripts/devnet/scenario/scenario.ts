@@ -17,7 +17,7 @@ export function scenarioNamed(name: string | undefined): Scenario {
   return found;
 }
 
-/** Nobody but the administrators of the genesis, who can sign in. */
+/** The empty scenario, in which only the genesis administrators can sign in. */
 async function playEmpty(
   dataDir: string,
   plan: DevnetPlan,
@@ -30,15 +30,18 @@ async function playEmpty(
   io.out(`  ${administrators.length} administrators can sign in with name and passphrase\n`);
 }
 
-/** Before anything starts. @throws DevnetError `wrong-plan` for a network too small for the scenario */
+/**
+ * Call before starting anything. @throws DevnetError `wrong-plan` if the network is too small for the
+ * scenario
+ */
 export function requireHomes(scenario: Scenario, plan: DevnetPlan): void {
   if (scenario === 'clinic') requireClinicHomes(plan);
 }
 
 /**
- * Plays a scenario on a network that is ready, once: a devnet that has it already is left as it is.
+ * Plays a scenario on a network that is ready. A devnet that already has it is left unchanged.
  *
- * @throws DevnetError `scenario-failed` when the network refuses; what was played until then stays
+ * @throws DevnetError `scenario-failed` if the network refuses a step; earlier steps are not undone
  */
 export async function playScenario(
   scenario: Scenario,

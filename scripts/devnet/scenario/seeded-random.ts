@@ -1,10 +1,10 @@
 import { DOMAIN, hash, utf8 } from '#crypto';
 
-/** Plausible chance from a text: the same text, the same draws. For what people are shown; never for keys. */
+/** Pseudo-random numbers seeded by a text. They are for sample data, and must never be used for keys. */
 export interface SeededDraws {
   /** 0 <= x < 1 */
   next(): number;
-  /** A value between both, with so many decimals. */
+  /** A value between the bounds, with the given number of decimals. */
   between(low: number, high: number, digits?: number): number;
 }
 
@@ -24,5 +24,5 @@ export function seededDraws(text: string): SeededDraws {
   };
 }
 
-/** A whole number of 31 bits from a text, for generators that want a seed of their own. */
+/** Derives a 31-bit integer from a text, for generators that need their own seed. */
 export const seedNumber = (text: string): number => Math.floor(seededDraws(text).next() * 0x7fff_ffff);
