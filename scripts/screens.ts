@@ -1,8 +1,10 @@
-/** Takes the screenshots in docs/screens/: `npm run screens -- [--only REGEX] [--data DEVNET] [--out FOLDER]`. */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+/**
+ * Retakes the screenshots that the manual shows: `npm run screens -- [--only REGEX] [--data DEVNET] [--out FOLDER]`.
+ * With `--out`, it saves every page at both widths to that folder instead, for review.
+ */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, normalize, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { ensureBuilt } from '#dashboard/build';
@@ -16,6 +18,7 @@ import { requireDevnetState } from './devnet/state-file.ts';
 import { startDevnet } from './devnet/commands/up.ts';
 import { SCREENSHOTS, type Screenshot } from './screens/shots.ts';
 import { compressPng } from './screens/compress-png.ts';
+import { SCREENS_FOLDER, shownPictures, unusedPictures } from './screens/shown-pictures.ts';
 import { followTutorial, TUTORIAL_ACCOUNTS } from './screens/tutorial.ts';
 
 const PICTURE_BYTES_MAX = 160 * 1024;
@@ -29,7 +32,13 @@ const TUTORIAL_HEIGHT_MAX = 1100;
 const { values } = parseArgs({
   options: { data: { type: 'string' }, only: { type: 'string' }, out: { type: 'string' } },
 });
-const OUT = values.out ?? fileURLToPath(new URL('../docs/screens/', import.meta.url));
+const OUT = values.out ?? SCREENS_FOLDER;
+const SHOWN = shownPictures();
+
+const fileOf = (shot: Screenshot, size: typeof DESK): string => `${shot.name}-${size.width}.png`;
+const isWanted = (file: string): boolean => values.out !== undefined || SHOWN.has(normalize(file));
+const sizesOf = (shot: Screenshot): (typeof DESK)[] =>
+  [DESK, PHONE].filter((size) => isWanted(fileOf(shot, size)));
 
 async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: boolean): Promise<Page> {
   const context = await browser.newContext({
@@ -100,8 +109,7 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
     throw new Error(`${shot.name}: ${await page.locator('.failure').first().innerText()}`);
   if (shot.isArabic === true) await chooseLanguage(page, 'ar');
   const names: string[] = [];
-  for (const size of [DESK, PHONE])
-    names.push(await savePicture(page, `${shot.name}-${size.width}.png`, size, HEIGHT_MAX));
+  for (const size of sizesOf(shot)) names.push(await savePicture(page, fileOf(shot, size), size, HEIGHT_MAX));
   await page.setViewportSize(DESK);
   if (shot.isArabic === true) await chooseLanguage(page, 'en');
   return names;
@@ -129,7 +137,7 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
     if (found === undefined) throw new Error(`${name} is nobody of the scenario`);
     return found;
   };
-  const shots = SCREENSHOTS.filter(({ name }) => wanted.test(name));
+  const shots = SCREENSHOTS.filter((shot) => wanted.test(shot.name) && sizesOf(shot).length > 0);
   for (const [who, own] of Map.groupBy(shots, (shot) => shot.who)) {
     const page = await openWindow(browser, accountOf(who ?? 'ada-nilsen'), who !== undefined);
     for (const shot of own) {
@@ -143,6 +151,7 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
   await followTutorial({
     signIn: (name) => openWindow(browser, accountOf(name), true),
     async capture(page, name) {
+      if (!isWanted(`tutorial/${name}.png`)) return;
       await waitUntilLoaded(page);
       await page.mouse.move(0, 0);
       process.stdout.write(`${await savePicture(page, `tutorial/${name}.png`, DESK, TUTORIAL_HEIGHT_MAX)}\n`);
@@ -172,14 +181,7 @@ try {
   }
   const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');
   await takeAll(browser, accounts, new RegExp(values.only ?? '.'));
-  const wanted = new Set(
-    SCREENSHOTS.flatMap(({ name }) => [DESK, PHONE].map(({ width }) => normalize(`${name}-${width}.png`))),
-  );
-  // Remove the screenshots of pages and widths that are no longer listed.
-  const stale = readdirSync(OUT, { recursive: true, encoding: 'utf8' }).filter(
-    (file) => /-\d+\.png$/.test(file) && !wanted.has(file),
-  );
-  if (values.out === undefined) for (const file of stale) rmSync(join(OUT, file));
+  if (values.out === undefined) for (const file of unusedPictures()) rmSync(join(OUT, file));
 } finally {
   await browser.close();
   if (scratch !== undefined) {

@@ -3,6 +3,8 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { englishCatalogue } from '../../dashboard/app/i18n/catalogue-en.ts';
 import { GENERATED_DOCUMENTS, withGeneratedSections } from '../../scripts/documents/generated-sections.ts';
+import { SCREENSHOTS } from '../../scripts/screens/shots.ts';
+import { shownPictures, unusedPictures } from '../../scripts/screens/shown-pictures.ts';
 import {
   CHECKOUT_FILES,
   claimProblems,
@@ -66,6 +68,17 @@ it.each(['TUTORIAL', 'ACCOUNT', 'PATIENTS', 'CLINICIANS', 'ADMINISTRATORS', 'RES
     expect(named.filter((label) => !labels.has(label))).toEqual([]);
   },
 );
+
+it('docs/screens/ has only pictures that the manual shows', () => {
+  expect(shownPictures().size).toBeGreaterThan(0);
+  expect(unusedPictures()).toEqual([]);
+});
+
+it('"npm run screens" can retake every picture of a page that the manual shows', () => {
+  const pages = [...shownPictures()].filter((path) => !path.startsWith('tutorial/'));
+  const names = new Set(SCREENSHOTS.map(({ name }) => name));
+  expect(pages.filter((path) => !names.has(path.replace(/-\d+\.png$/, '')))).toEqual([]);
+});
 
 describe('generated references', () => {
   it.each(GENERATED_DOCUMENTS)('%s says what the code says: else run "npm run documents"', (document) => {
