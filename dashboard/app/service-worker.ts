@@ -1,6 +1,9 @@
 import { respondToFetch, type ShellCache } from './offline/cache-strategy.ts';
 
-/** Put in by the build: what the page needs to stand, and the name of the cache, which changes with any of it. */
+/**
+ * Injected by the build: the files that the page needs offline, and the cache name, which changes with any of
+ * them.
+ */
 declare const SHELL: readonly string[];
 declare const SHELL_NAME: string;
 
@@ -13,9 +16,8 @@ interface FetchEvent extends Event {
 }
 
 /**
- * Keeps the app itself, so that it opens where the node is out of reach and says so. Only what the build made, by names
- * that are the hash of their content, and the one page, which is the same for everybody: no answer of the API is ever
- * looked at, let alone kept.
+ * Caches the app, so that it opens when the node is unreachable and can say so. It caches only the build's
+ * hashed files and the one page that is the same for everybody. API responses are never inspected or cached.
  */
 const scope = globalThis as unknown as {
   readonly location: Location;
@@ -24,7 +26,7 @@ const scope = globalThis as unknown as {
   addEventListener(type: 'fetch', listener: (event: FetchEvent) => void): void;
 };
 
-/** Caches of earlier builds go when no window uses them any more: the browser waits with this event until then. */
+/** Deletes the caches of earlier builds. The browser delays activation until no window uses them. */
 async function deleteOldCaches(): Promise<void> {
   for (const name of await caches.keys()) if (name !== SHELL_NAME) await caches.delete(name);
 }
@@ -32,7 +34,7 @@ async function deleteOldCaches(): Promise<void> {
 scope.addEventListener('install', (event) => {
   event.waitUntil(caches.open(SHELL_NAME).then((cache) => cache.addAll(SHELL)));
 });
-// The window that installed it is served by it at once.
+// Take control of the installing window immediately.
 scope.addEventListener('activate', (event) =>
   event.waitUntil(deleteOldCaches().then(() => scope.clients.claim())),
 );

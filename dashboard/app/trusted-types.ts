@@ -9,7 +9,7 @@ interface PolicyFactory {
 const OWN_SCRIPT = /^\/(assets\/[\w.-]+|service-worker)\.js$/;
 const factory = (globalThis as { trustedTypes?: PolicyFactory }).trustedTypes;
 
-/** The one policy of the page (Trusted Types): it lets our own hashed scripts through and nothing else. */
+/** The page's only Trusted Types policy, which allows only our own hashed scripts. */
 const policy = factory?.createPolicy('phr', { createScriptURL: ownScript });
 
 function ownScript(url: string): string {

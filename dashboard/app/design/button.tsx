@@ -8,11 +8,11 @@ interface ButtonProps {
   kind?: ButtonKind;
   icon?: IconName;
   type?: 'button' | 'submit';
-  /** Does nothing while busy, and says so to a screen reader. */
+  /** A busy button ignores clicks, and tells screen readers that it is busy. */
   isBusy?: boolean;
   disabled?: boolean;
   onClick?: () => void;
-  /** When the words alone do not say which of several it is. */
+  /** An accessible name, for when the visible text does not distinguish the button from others. */
   label?: string;
 }
 

@@ -3,7 +3,10 @@ import { useState } from 'preact/hooks';
 import { t } from '../i18n/translate.ts';
 import { Button } from './button.tsx';
 
-/** A code in full, with a button that copies it; `isBare`: the button alone, for a code that stands there already. */
+/**
+ * Shows a code with a button that copies it. `isBare` shows only the button, for a code that is already on
+ * the page.
+ */
 export function CopyCode({ code, label, isBare }: { code: string; label: string; isBare?: boolean }) {
   const [outcome, setOutcome] = useState<'copied' | 'failed'>();
   const copy = (): void => {

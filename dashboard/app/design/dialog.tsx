@@ -3,8 +3,8 @@ import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { Button } from './button.tsx';
 
 /**
- * Asks for one decision over the page; Escape and the second button leave everything as it was. The focus begins on the
- * question: the key that opened it, held a moment too long, must not press what can not be undone.
+ * A modal dialog for one decision; Escape and the second button cancel it. Focus starts on the question, so
+ * that holding the key that opened it cannot trigger an irreversible action.
  */
 export function Dialog(props: {
   title: string;
@@ -28,9 +28,9 @@ export function Dialog(props: {
     }
     if (!props.isOpen && dialog.open) dialog.close();
   }, [props.isOpen]);
-  // One that only vanished would leave the focus nowhere: closed, it gives it back.
+  // Close the dialog before it is removed, so that the browser restores the focus.
   useLayoutEffect(() => () => box.current?.close(), []);
-  // The browser tells of a closing a frame later: by then the next question may be open.
+  // The close event arrives a frame later, when the next question may already be open.
   const onClosed = (): void => {
     if (box.current?.open === false) props.onClose();
   };

@@ -2,11 +2,11 @@ import type { ComponentChildren } from 'preact';
 import { Button, type ButtonKind } from './button.tsx';
 import { saveFile } from './save-file.ts';
 
-/** Hands bytes to the person as a file; they are never stored by the page. */
+/** A button that downloads bytes as a file. The page never stores them. */
 export function DownloadButton(props: {
   children: ComponentChildren;
   kind?: ButtonKind;
-  /** Made when asked for. */
+  /** Creates the file on demand. */
   file: () => Promise<{ name: string; mediaType: string; bytes: Uint8Array | Blob } | undefined>;
   isBusy?: boolean;
 }) {

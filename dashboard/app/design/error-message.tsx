@@ -4,7 +4,10 @@ import { Button } from './button.tsx';
 import { Icon } from './icon.tsx';
 import { Literal } from './literal.tsx';
 
-/** What happened, what is safe, what to do, and the code under which it is documented; nothing while nothing failed. */
+/**
+ * Shows what happened, what is safe, what to do, and the error's documented code. Renders nothing without an
+ * error.
+ */
 export function ErrorMessage({ error, onRetry }: { error: CallError | undefined; onRetry?: () => void }) {
   if (error === undefined) return null;
   return (

@@ -2,8 +2,9 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
 /**
- * What takes the place of a form, or of a wait, takes the focus, on its first heading where it is a whole page: the button that had it is
- * gone, and who does not see the page, or has scrolled down to that button, would learn nothing.
+ * Moves the focus to content that replaces a form or a loading state, or to its first heading if it is a
+ * whole page. The focused button is gone, so screen reader users and anybody who scrolled down to it would
+ * otherwise miss the change.
  */
 export function FocusOnMount({ children }: { children: ComponentChildren }) {
   const box = useRef<HTMLDivElement>(null);

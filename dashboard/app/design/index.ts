@@ -1,4 +1,6 @@
-/** The parts that every page is made of. Words come in as text from `t`; nothing here knows a role. */
+/**
+ * The components that every page is built from. They receive translated text, and know nothing about roles.
+ */
 export { Button, Link, type ButtonKind } from './button.tsx';
 export { CopyCode } from './copy-code.tsx';
 export { Dialog } from './dialog.tsx';

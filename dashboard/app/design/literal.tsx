@@ -2,7 +2,10 @@ import type { ComponentChildren } from 'preact';
 import { recentTimeText, timeText } from '../i18n/format.ts';
 import { language } from '../i18n/translate.ts';
 
-/** Something that is no word of ours: a name, a value, a code. It keeps its direction and is never translated. */
+/**
+ * Content that is not interface text, such as a name, a value or a code. It keeps its direction and is never
+ * translated.
+ */
 export function Literal({ children, isCode }: { children: ComponentChildren; isCode?: boolean }) {
   return (
     <bdi
@@ -14,7 +17,7 @@ export function Literal({ children, isCode }: { children: ComponentChildren; isC
   );
 }
 
-/** A moment, as people of the clinic write it: the month has letters, so that it runs in the direction of the page. */
+/** A time in clinical notation. The month is in letters, so the text follows the page's direction. */
 export function Time({ atMs, withSeconds }: { atMs: number; withSeconds?: boolean }) {
   return (
     <time

@@ -2,12 +2,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { t } from '../i18n/translate.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 
-/** Nothing for a moment, then words: nobody looks at a silent spinner for longer than a second. */
+/** The delay before a text is shown, so that nobody watches a bare spinner for more than a second. */
 const WORDS_AFTER_MS = 400;
 
 const STEPS = ['sealed', 'stored', 'anchored', 'searched', 'opened', 'read'] as const;
 
-/** What is being done, with how much of it. */
+/** Describes the current step and its progress. */
 export function progressText({ what, done, total }: ProgressStep): string {
   const known = STEPS.find((each) => each === what);
   return t(`design.step.${known ?? 'other'}`, { done, total });
@@ -27,7 +27,9 @@ export function Loading({ step, what }: { step?: ProgressStep | undefined; what?
   );
 }
 
-/** A bar with its words: those of the step when we have any for it, else the label. No total: nobody knows it yet. */
+/**
+ * A progress bar with the step's text if we have one, or else the label. Without a total it is indeterminate.
+ */
 export function ProgressBar({ step, label }: { step: ProgressStep | undefined; label: string }) {
   const isKnown = STEPS.some((each) => each === step?.what);
   const text = step === undefined || !isKnown ? label : progressText(step);

@@ -3,7 +3,7 @@ import { Icon, type IconName } from './icon.tsx';
 
 export type Tone = 'plain' | 'good' | 'halt' | 'busy' | 'wait';
 
-/** A word or two about a state; the tone only repeats what the word says. */
+/** A short status label. The colour only repeats what the text says. */
 export function Tag({ tone = 'plain', children }: { tone?: Tone; children: ComponentChildren }) {
   return (
     <span class="tag" data-tone={tone}>
@@ -39,7 +39,7 @@ export function Notice({ tone = 'plain', title, text, children }: NoticeProps) {
   );
 }
 
-/** Why there is nothing here, and what would make something appear. */
+/** Explains why a list is empty, and how to add something. */
 export function EmptyState({ title, text, children }: Omit<NoticeProps, 'tone'> & { title: string }) {
   return (
     <div class="empty-state">

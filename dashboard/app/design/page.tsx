@@ -1,14 +1,16 @@
 import type { ComponentChildren } from 'preact';
 import { Icon, type IconName } from './icon.tsx';
 
-/** One page: its name as the only first heading, what it is for in a sentence, what can be done, and the rest. */
+/**
+ * The layout of a page: its title as the only h1, a one-sentence introduction, its actions and its content.
+ */
 export function PageLayout(props: {
   title: string;
   /** A link to the parent page, above the title. */
   back?: { to: string; label: string };
   lead?: ComponentChildren;
   actions?: ComponentChildren;
-  /** Runs over the whole width; one column of text otherwise. */
+  /** Uses the full width instead of one text column. */
   isWide?: boolean;
   children?: ComponentChildren;
 }) {
@@ -33,7 +35,7 @@ export function PageLayout(props: {
   );
 }
 
-/** A card with its own heading. `actions` stand beside the heading and are not printed. */
+/** A card with its own heading. `actions` appear beside the heading and are not printed. */
 export function Panel(props: {
   title?: string;
   icon?: IconName;

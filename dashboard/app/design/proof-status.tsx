@@ -67,7 +67,7 @@ export function CommitStatus({
 }: {
   isSaved?: boolean;
   height?: number | undefined;
-  /** Null: it was there before, and nobody has counted now. */
+  /** Null if the record already existed, so its holders were not counted this time. */
   stored?: number | null | undefined;
   total?: number;
 }) {
@@ -90,7 +90,7 @@ export function CommitStatus({
   );
 }
 
-/** That something was agreed, and `what`; nothing as long as it was not. Said aloud when it comes. */
+/** Confirms that `what` was committed; renders nothing until then. Screen readers announce it. */
 export function CommitNotice({ height, what }: { height: number | undefined; what?: string }) {
   return (
     <div role="status">

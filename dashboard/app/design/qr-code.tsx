@@ -7,7 +7,7 @@ interface Drawn {
   path: string;
 }
 
-/** Modules of light around the code, ISO/IEC 18004 asks for 4. */
+/** The width of the quiet zone around the code, in modules. ISO/IEC 18004 requires 4. */
 const QUIET = 4;
 
 async function draw(text: string): Promise<Drawn> {
@@ -20,7 +20,7 @@ async function draw(text: string): Promise<Drawn> {
   return { size: code.size + 2 * QUIET, path };
 }
 
-/** A text for a camera; the same text must stand beside it for who has none. */
+/** A QR code. The same text must be shown beside it for people without a camera. */
 export function QrCode({ text }: { text: string }) {
   const [drawn, setDrawn] = useState<Drawn>();
   useEffect(() => {

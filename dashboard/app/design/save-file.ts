@@ -1,6 +1,6 @@
 const REVOKED_AFTER_MS = 60_000;
 
-/** Hands bytes to the person as a file; the page itself stores nothing. */
+/** Downloads bytes as a file; the page itself stores nothing. */
 export function saveFile(file: { name: string; mediaType: string; bytes: Uint8Array | Blob }): void {
   const { name, mediaType, bytes } = file;
   const blob = bytes instanceof Blob ? bytes : new Blob([bytes as BlobPart], { type: mediaType });
@@ -9,6 +9,6 @@ export function saveFile(file: { name: string; mediaType: string; bytes: Uint8Ar
   link.href = url;
   link.download = name;
   link.click();
-  // The browser has its own hold on the bytes once the download began.
+  // The browser keeps its own reference to the bytes once the download has started.
   window.setTimeout(() => URL.revokeObjectURL(url), REVOKED_AFTER_MS);
 }

@@ -4,11 +4,11 @@ import type { ComponentChildren } from 'preact';
 export interface SummaryRow {
   label: string;
   value: ComponentChildren;
-  /** A link or button that changes this one. */
+  /** A link or button that changes this value. */
   action?: ComponentChildren;
 }
 
-/** Facts under their names, one below the other. A row that is `false` is left out. */
+/** A vertical list of labelled values. A row that is `false` is left out. */
 export function SummaryList({ rows }: { rows: readonly (SummaryRow | false)[] }) {
   const shown = rows.filter((row) => row !== false);
   return (

@@ -20,15 +20,15 @@ interface Sorting {
   isDown: boolean;
 }
 
-/** A table where there is room; on a phone each row becomes a block with its labels. */
+/** A table on wide screens. On a phone each row becomes a block with labels. */
 export function Table<R>(props: {
   caption: string;
-  /** The caption is read out but not seen when a heading above says the same. */
+  /** Hides the caption visually, but not from screen readers, when a heading above says the same. */
   isCaptionHidden?: boolean;
   columns: readonly DataTableColumn<R>[];
   rows: readonly R[];
   keyOf: (row: R) => string;
-  /** Rows that are shown at first. */
+  /** The number of rows shown initially. */
   pageSize?: number;
 }) {
   const { columns, rows, keyOf, pageSize = 50 } = props;

@@ -9,12 +9,12 @@ interface Tab {
 }
 
 /**
- * One of several views at a time; the arrow keys go from tab to tab (ARIA APG, tabs). One that was looked at stays as it
- * is behind the others: what was typed there, and what is under way.
+ * Shows one view at a time; the arrow keys move between tabs (ARIA APG, tabs). A visited tab stays mounted,
+ * so it keeps its input and running work.
  */
 export function Tabs({ label, tabs }: { label: string; tabs: readonly Tab[] }) {
   const [{ chosen, looked }, setState] = useState(() => {
-    // Whoever comes back to the page finds the view that they left.
+    // Restore the selected tab when the user returns to the page.
     const left: unknown = history.state;
     const { id } = tabs.find((tab) => tab.id === left) ?? tabs[0] ?? {};
     return { chosen: id, looked: new Set(id === undefined ? [] : [id]) };

@@ -6,13 +6,13 @@ type Key = keyof typeof clinical;
 
 const isKey = (key: string): key is Key => Object.hasOwn(clinical, key);
 
-/** Name of a sharing category; what is not in our list is shown as it is called. */
+/** The name of a sharing category. An unknown category is shown by its code. */
 export function categoryName(category: string): string {
   const key = `clinical.category.${category}`;
   return isKey(key) ? t(key) : category;
 }
 
-/** Several of them, with the comma of the language. */
+/** Category names, joined with the language's comma. */
 export const categoryNames = (categories: readonly string[]): string =>
   listText(categories.map(categoryName));
 
@@ -28,5 +28,5 @@ export function purposeName(code: string): string {
   return isKey(key) ? t(key) : code;
 }
 
-/** Of height, weight and steps nothing is usual: a band would say something that nobody means. */
+/** Height, weight and steps have no normal range, so a band would be misleading. */
 export const hasReferenceRange = (code: string): boolean => !['8302-2', '29463-7', '55423-8'].includes(code);

@@ -29,7 +29,7 @@ function formatOf(tag: string, timeZone: string | undefined): Intl.DateTimeForma
     minute: '2-digit',
     second: '2-digit',
     hourCycle: 'h23',
-    // The short names of zones are Latin in Arabic too; the distance from Greenwich is not.
+    // Zone abbreviations are Latin even in Arabic, so use the offset from GMT there.
     timeZoneName: tag === 'en-GB' ? 'short' : 'shortOffset',
     ...(timeZone === undefined ? {} : { timeZone }),
   });
@@ -56,7 +56,7 @@ function partsOf(timeMs: number, timeZone: string | undefined): Parts {
   };
 }
 
-/** `22-Nov-2026`: the month in letters, so that nobody takes it for the day. */
+/** `22-Nov-2026`. The month is in letters, so that it cannot be mistaken for the day. */
 export function dateText(timeMs: number, timeZone?: string): string {
   const { day, month, year } = partsOf(timeMs, timeZone);
   return `${day}-${month}-${year}`;
@@ -64,7 +64,7 @@ export function dateText(timeMs: number, timeZone?: string): string {
 
 const weekdays = new Map<string, Intl.DateTimeFormat>();
 
-/** `Sun 22-Nov-2026`: for the heads of a list of days. */
+/** `Sun 22-Nov-2026`, for the headings in a list of days. */
 export function dayText(timeMs: number, timeZone?: string): string {
   const tag = language.value === 'ar' ? 'ar' : 'en-GB';
   const key = `${tag} ${timeZone ?? ''}`;
@@ -78,7 +78,7 @@ export function dayText(timeMs: number, timeZone?: string): string {
   return `${format.format(timeMs)} ${dateText(timeMs, timeZone)}`;
 }
 
-/** A date of a record, as precise as it was written: `2019`, `Mar-2024`, or a day with the name of the week's day. */
+/** A record's date at its original precision: `2019`, `Mar-2024`, or a day with its weekday. */
 export function partialDateText(written: string): string {
   const timeMs = Date.parse(written);
   if (Number.isNaN(timeMs)) return written;
@@ -132,7 +132,7 @@ export function clockText(timeMs: number, timeZone?: string): string {
 
 const numbers = new Map<string, Intl.NumberFormat>();
 
-/** A number as it is read: grouped, with at most `digits` after the point. */
+/** Formats a number with grouping and at most `digits` decimals. */
 export function numberText(value: number, digits = 2): string {
   const tag = language.value === 'ar' ? 'ar-u-nu-latn' : 'en-GB';
   const key = `${tag} ${digits}`;
@@ -141,7 +141,7 @@ export function numberText(value: number, digits = 2): string {
   return format.format(value);
 }
 
-/** How long ago, coarse: nobody reads seconds of an hour. On paper, the time itself. */
+/** An approximate elapsed time. In print, the absolute time is shown instead. */
 export function relativeTimeText(elapsedMs: number): string {
   if (isPrinting.value) return minuteText(Date.now() - elapsedMs);
   const seconds = Math.max(0, Math.round(elapsedMs / 1000));
@@ -152,7 +152,7 @@ export function relativeTimeText(elapsedMs: number): string {
   return t('design.ago.days', { count: Math.floor(seconds / 86_400) });
 }
 
-/** Bytes in a unit that people know, such as `12.5 MB`; units of a thousand. */
+/** A size in decimal units, such as `12.5 MB`. */
 export function fileSizeText(bytes: number): string {
   let value = bytes;
   let unit = 0;

@@ -10,8 +10,8 @@ const DEFAULT_LOCALE: Locale = {
   phrase: same,
 };
 
-/** That of the language of the page. */
+/** The locale of the page's language. */
 export const currentLocale = (): Locale => translation()?.arabicLocale ?? DEFAULT_LOCALE;
 
-/** Whatever is joined for a person to read is joined here: else Latin pieces of an Arabic line change places. */
+/** Use this to join any displayed text; otherwise the Latin pieces of an Arabic line are reordered. */
 export const listText: Locale['list'] = (pieces, between) => currentLocale().list(pieces, between);

@@ -4,10 +4,10 @@ const plain = (text: string): string =>
     .replaceAll(/[\p{M}\p{P}]/gu, '')
     .toLowerCase();
 
-/** No name is kept with its title. */
+/** Stored names have no titles, so these are ignored in a search. */
 const TITLE = /^(dr|prof|د)\s+/u;
 
-/** Whether a name has all that was typed, in any order, whatever the case, the accents and the apostrophes. */
+/** Whether a name contains every typed word, in any order, ignoring case, accents and apostrophes. */
 export const matchesName = (name: string, typed: string): boolean =>
   plain(typed)
     .replace(TITLE, '')

@@ -24,8 +24,8 @@ const ACCENTED: Readonly<Record<string, string>> = {
 };
 
 /**
- * A language that nobody speaks: accents, a third longer, in brackets. A text on the page without brackets was
- * never given to the translators. Facts in braces stay as they are.
+ * Pseudo-localises a text: accented, a third longer, and in brackets. Text on a page without brackets has
+ * bypassed translation. Placeholders in braces are unchanged.
  */
 export function pseudo(text: string): string {
   const accented = text.replaceAll(/\{[a-zA-Z]+\}|[a-zA-Z]/g, (part) => ACCENTED[part] ?? part);

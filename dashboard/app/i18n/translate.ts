@@ -11,7 +11,7 @@ export const language = signal<Language>('en');
 
 let english: Catalogue = commonTexts;
 const rules = new Map<string, Intl.PluralRules>();
-/** Only tests ask for the pseudo language: it comes when it is chosen. */
+/** Only tests use the pseudo-locale, so it is loaded when it is chosen. */
 let pseudo = (text: string): string => text;
 /** Undefined until Arabic is chosen for the first time. */
 let arabic: typeof Arabic | undefined;
@@ -19,7 +19,7 @@ let arabic: typeof Arabic | undefined;
 /** The Arabic catalogue while the page is in Arabic, otherwise undefined. */
 export const translation = (): typeof Arabic | undefined => (language.value === 'ar' ? arabic : undefined);
 
-/** What a person reads, in the language of the page. English stands in for a word that has no translation yet. */
+/** Translates a key into the page's language, falling back to English. */
 export function t(key: TranslationKey, facts?: TranslationParams): string;
 export function t(key: `error.${string}` | `refusal.${string}`, facts?: TranslationParams): string;
 export function t(key: string, facts: TranslationParams = {}): string {
@@ -36,7 +36,7 @@ export function titleAndText(key: TitleOf<TranslationKey>): { title: string; tex
   return { title: t(key), text: t(`${key}.text`) };
 }
 
-/** Whether there are words of ours for a key that is only known at run time. */
+/** Whether there is a text for a key that is known only at run time. */
 export function hasTranslation(key: string): key is `error.${string}` | `refusal.${string}` {
   return lookUpText(key) !== undefined;
 }
@@ -57,7 +57,7 @@ function interpolate(text: string, facts: TranslationParams): string {
   return text.replaceAll(/\{([a-zA-Z]+)\}/g, (whole, name: string) => {
     const fact = facts[name];
     if (fact === undefined) return whole;
-    // A count is read, so it is grouped; a height or a year is a name.
+    // A count gets digit grouping; a block height or a year does not.
     return bidiIsolate(name === 'count' && typeof fact === 'number' ? grouped(fact) : String(fact));
   });
 }

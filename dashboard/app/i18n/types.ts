@@ -1,16 +1,18 @@
 import type { Phrase } from '#client/clinical';
 
-/** A text with `{facts}` in it, or one text for each plural form of the language; `count` chooses. */
+/** A text with `{placeholders}`, or one text for each plural form of the language, selected by `count`. */
 export type TranslationText = string | ({ other: string } & Partial<Record<Intl.LDMLPluralRule, string>>);
 export type Catalogue = Readonly<Record<string, TranslationText>>;
 
-/** What a language does to texts that are not among its words. What it does not know stays as it was written. */
+/**
+ * How a language formats text that is not in its catalogue. Anything that it does not recognise is unchanged.
+ */
 export interface Locale {
-  /** Pieces in one line; `between` is as English has it, a comma unless told. */
+  /** Joins pieces into one line. `between` is the English separator, a comma by default. */
   list: (pieces: readonly string[], between?: string) => string;
   unit: (written: string) => string;
   speciality: (written: string) => string;
-  /** What a record says: its values, units, zones and names of tests. */
+  /** Localises a record's values, units, time zones and test names. */
   phrase: (phrase: Phrase) => Phrase;
 }
 

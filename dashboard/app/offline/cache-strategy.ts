@@ -20,14 +20,14 @@ const AGAIN_MS = 1_000;
 /** A browser ends a service worker that has not answered after five minutes. */
 const TRIES = 240;
 
-/** Where the app begins, whatever the address. */
+/** The app's page, which serves every address. */
 const PAGE = '/';
-/** A name that changes with its content: what is kept under it is what the build made. */
+/** A file name with a content hash, so a cached copy is always the built file. */
 const HASHED = /^\/assets\/[\w-]+(\.[\w-]+)*\.[\w-]{7}\.(js|css|svg)$/;
 
 /**
- * What the service worker answers: undefined for everything that is none of its business, which then goes to the node as
- * if there were no service worker. A page is always asked of the node first, so that a new build is taken at once.
+ * The service worker's response to a request, or undefined to let it go to the node as usual. Pages are
+ * always requested from the node first, so that a new build takes effect immediately.
  */
 export function respondToFetch<R extends FetchRequest>(
   request: R,
@@ -44,8 +44,8 @@ export function respondToFetch<R extends FetchRequest>(
 }
 
 /**
- * Chromium remembers a script that it could not fetch, and fails at once whenever a page asks for it again. So none fails
- * while the node is away: it comes when the node is back.
+ * Retries while the node is down. Chromium remembers a failed script fetch and fails every later import of
+ * it, so the fetch must wait for the node to return.
  */
 async function fetchWithRetry<R extends FetchRequest>(
   request: R,
@@ -70,7 +70,7 @@ async function serveAsset<R extends FetchRequest>(
   const known = await shellCache.match(path);
   if (known !== undefined) return known;
   const response = await fetchWithRetry(request, network);
-  // A refusal is not kept, nor what somebody answers under a name of ours without being asked for it.
+  // Do not cache errors, or responses that did not come from this origin.
   if (response.status === 200 && response.type === 'basic') {
     await shellCache.put(path, response.clone()).catch(() => undefined);
   }

@@ -1,17 +1,17 @@
 import { trustedScriptUrl } from '../trusted-types.ts';
 
-/** Where the build puts it: at the root, since it answers for every page. */
+/** At the root, so that its scope covers every page. */
 const SERVICE_WORKER = '/service-worker.js';
 
-/** Lets the browser keep the app for when the node is out of reach. A browser that does not is none the worse. */
+/** Registers the service worker that caches the app for offline use. The app also works without it. */
 export function registerServiceWorker(): void {
   if (!('serviceWorker' in navigator)) return;
   const register = (): void => {
     const url = trustedScriptUrl(SERVICE_WORKER) as unknown as URL;
-    // Every start asks the node whether there is a newer one, never a cache on the way.
+    // Always check the node for a newer version, bypassing HTTP caches.
     navigator.serviceWorker.register(url, { updateViaCache: 'none' }).catch(() => undefined);
   };
-  // After the page stands: what is kept for later must not delay what is needed now.
+  // Register after the page has loaded, so that precaching does not delay it.
   if (document.readyState === 'complete') register();
   else window.addEventListener('load', register, { once: true });
 }

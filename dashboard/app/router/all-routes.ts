@@ -8,7 +8,7 @@ import { publicRoutes } from '../pages/public/routes.ts';
 import { researcherRoutes } from '../pages/researcher/routes.ts';
 import type { PageRoute } from './route.ts';
 
-/** Every page of the app. The build writes the paths down, so that the node answers 404 to any other. */
+/** Every page of the app. The build saves their paths, so that the node answers 404 to any other. */
 export const ALL_ROUTES: readonly PageRoute[] = [
   ...publicRoutes,
   ...networkRoutes,

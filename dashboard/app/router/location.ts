@@ -4,14 +4,14 @@ import { REDIRECTS } from './redirects.ts';
 
 followRedirect();
 
-/** Where the person is: path without the query. */
+/** The current path, without the query. */
 export const currentPath = signal(location.pathname);
-/** The part after `?`, as it was when the person came here. */
+/** The query string at the time of the last navigation. */
 export const currentQuery = signal(location.search);
 
 /**
- * Goes to a page of the app; `replace` when the present one is no place to come back to. Once to where one is already:
- * a link that is pressed twice must not make the way back dead.
+ * Navigates within the app. Use `replace` if Back should not return to the current page. Navigating to the
+ * current URL adds no history entry, so a double click does not break Back.
  */
 export function navigate(to: string, how: 'push' | 'replace' = 'push'): void {
   const url = new URL(to, location.href);
@@ -33,7 +33,7 @@ function follow(): void {
 
 window.addEventListener('popstate', follow);
 
-/** Makes every plain link within the app change the page without loading it anew. */
+/** Makes every plain link within the app navigate without a reload. */
 export function interceptLinks(root: HTMLElement): void {
   root.addEventListener('click', (event) => {
     if (event.defaultPrevented || event.button !== 0) return;

@@ -5,7 +5,7 @@ export interface RouteMatch {
   parameters: Record<string, string>;
 }
 
-/** The first route that a path fits; undefined when there is none. */
+/** The first route that matches a path; undefined if there is none. */
 export function matchRoute(path: string, routes: readonly PageRoute[]): RouteMatch | undefined {
   for (const route of routes) {
     const parameters = parametersOf(path, route.path);

@@ -3,12 +3,12 @@ import type { PersonRole } from '#consensus/ledger';
 import type { TranslationKey } from '../i18n/catalogue-en.ts';
 
 export interface PageProps {
-  /** What stands for `:name` in the path, decoded. */
+  /** The decoded values of the path's `:name` parameters. */
   parameters: Record<string, string>;
 }
 
 export interface PageRoute {
-  /** `/patient/records/:id`; a part with a colon takes anything but a slash. */
+  /** A pattern such as `/patient/records/:id`, in which a parameter matches one path segment. */
   path: string;
   /** Who may open it. `signed-in` is any role. */
   role: PersonRole | 'public' | 'signed-in';
@@ -18,7 +18,10 @@ export interface PageRoute {
   page: () => Promise<{ Page: ComponentType<PageProps> }>;
 }
 
-/** Makes the routes of a role. `path` stands under `base`, by default the role's name. The menu is in `menu.ts`. */
+/**
+ * Creates the routes of a role. `path` is relative to `base`, by default the role's name. The menu is in
+ * `menu.ts`.
+ */
 export const routeFactory =
   (role: PageRoute['role'], base = `/${role}`) =>
   (path: string, title: TranslationKey, page: PageRoute['page']): PageRoute => ({

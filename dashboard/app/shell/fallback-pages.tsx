@@ -15,7 +15,7 @@ export function NotFound() {
   );
 }
 
-/** The page is for another role than the one of the person who is signed in. */
+/** Shown if the page is for a different role from the user's. */
 export function WrongRole() {
   const now = session.value;
   const role = now.kind === 'signed-in' ? t(`shell.role.${now.person.role}`) : '';
@@ -29,7 +29,7 @@ export function WrongRole() {
   );
 }
 
-/** The page needs keys: after the sign-in the person comes back here. */
+/** Shown if the page needs keys. The user returns here after signing in. */
 export function SignInRequired() {
   return (
     <PageLayout title={t('shell.sign-in-first.title')}>

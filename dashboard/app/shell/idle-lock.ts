@@ -6,13 +6,14 @@ const CHECK_INTERVAL_MS = 5_000;
 const SIGNS_OF_LIFE = ['pointerdown', 'pointermove', 'keydown', 'wheel', 'touchstart'] as const;
 
 /**
- * Locks when nobody has touched any page of this browser for a while: the worker wipes the keys and the page is blurred
- * at once. Wall time, because a sleeping computer stops timers: it is locked when it wakes.
+ * Locks after a period without activity in any tab: the worker wipes the keys and the page is blurred. It
+ * uses wall-clock time, because timers stop while a computer sleeps, and the page must be locked when it
+ * wakes.
  */
 export function lockWhenIdle(idleMaxMs = IDLE_MAX_MS): () => void {
   let touchedAtMs = Date.now();
   const touch = (): void => {
-    // The first touch of a computer that wakes is no sign that somebody was there.
+    // The first input after waking must not count as recent activity.
     if (Date.now() - touchedAtMs >= idleMaxMs) check();
     touchedAtMs = Date.now();
   };

@@ -1,7 +1,9 @@
 import { chooseLanguage, language, t } from '../i18n/translate.ts';
 import type { Language } from '../i18n/types.ts';
 
-/** The two languages by their own names; the page changes without being loaded anew, what was typed stays. */
+/**
+ * Offers the two languages by their native names. Switching does not reload the page, so typed input is kept.
+ */
 export function LanguageSwitcher() {
   return (
     <label class="language">

@@ -1,7 +1,7 @@
 /** One tab's connection to the node's events: a stream, or polling while the node or a proxy allows none. */
 import type { BlockEvent, NodeStatus } from '#client/sdk';
 
-/** The node says something at least every 5 s; after this much silence the connection counts as lost. */
+/** The node sends an event at least every 5 s. After this much silence, the connection counts as lost. */
 const SILENCE_MAX_MS = 12_000;
 /** A proxy that buffers responses never delivers the first event, so polling begins without waiting for the stream to fail. */
 const FIRST_EVENT_MS = 3_000;
@@ -85,7 +85,7 @@ export function openEventSource(
   open();
   return {
     close,
-    // With the cookie as it is now: the node tells a stream about the session that it was opened with.
+    // Reopen with the current cookie, since a stream reports on the session that it was opened with.
     reopen: () => {
       close();
       open();
@@ -93,12 +93,14 @@ export function openEventSource(
   };
 }
 
-/** Polls until a request fails or the returned function is called, and says what a stream would have said. */
+/**
+ * Polls until a request fails or the returned function is called, and emits the same messages as a stream.
+ */
 function poll(url: string, say: (message: StreamMessage) => void, onFailure: () => void): () => void {
   let isStopped = false;
   let timer = 0;
   let height = 0;
-  /** Answers in a row without the session; undefined while there has been none to lose. */
+  /** Consecutive responses without the session; undefined until there has been a session. */
   let absences: number | undefined;
   const ask = async (): Promise<void> => {
     const latest = await fetchLatest(url, height);

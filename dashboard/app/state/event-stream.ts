@@ -1,15 +1,15 @@
 import type { BlockEvent, NodeStatus } from '#client/sdk';
 import { openEventSource, type StreamMessage } from './event-source.ts';
 
-/** Longer than a tab with the stream needs to say that it is lost: then another takes its place. */
+/** Longer than the leading tab needs to report a lost connection. After it, another tab takes over. */
 const LEADER_SILENCE_MAX_MS = 30_000;
-/** Of the lock and of the channel. */
+/** The name of both the lock and the channel. */
 const NAME = 'phr-live';
 
 export interface NodeEventListener {
   onStatus(status: NodeStatus): void;
   onBlock(block: BlockEvent): void;
-  /** Something has come for the person of which no block tells. */
+  /** Called for a new consult note, which is not announced by any block. */
   onConsult(): void;
   onConnection(state: 'connected' | 'lost'): void;
   /** The session that the stream was opened with is over. */
@@ -17,8 +17,9 @@ export interface NodeEventListener {
 }
 
 /**
- * Follows the events of the node and comes back by itself. Of all tabs of a browser one has the stream and tells the others:
- * over HTTP/1.1 a browser opens six connections to a node, and the seventh tab would wait for ever.
+ * Subscribes to the node's events, and reconnects automatically. One tab holds the stream and relays it to
+ * the others, because over HTTP/1.1 a browser opens only six connections to a node, and a seventh tab would
+ * hang.
  */
 export function subscribeToNodeEvents(url: string, listener: NodeEventListener): { reopen: () => void } {
   const channel = new BroadcastChannel(NAME);
@@ -41,7 +42,7 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
     });
     return new Promise(() => undefined);
   };
-  /** Until the tab that has the stream is closed, or another takes it away because it is silent. */
+  /** Holds the lock until this tab is closed, or another tab steals it because this one is silent. */
   const wait = (steal: boolean): void => {
     const locks = navigator.locks as LockManager | undefined;
     if (locks === undefined) {
@@ -60,7 +61,7 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
   });
   const reopen = (): void => (stream === undefined ? channel.postMessage('reopen') : stream.reopen());
   wait(false);
-  // A new tab learns at once what the others know: the node says it to every new stream.
+  // Reopening gives a new tab the current state, since the node sends it to every new stream.
   reopen();
   return { reopen };
 }

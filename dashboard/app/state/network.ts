@@ -4,24 +4,24 @@ import { subscribeToNodeEvents } from './event-stream.ts';
 
 const BLOCKS_KEPT_MAX = 20;
 
-/** What the node says about itself and the network: its word, not proven. */
+/** The node's unverified report about itself and the network. */
 export const networkStatus = signal<NodeStatus | undefined>(undefined);
 /** Newest first. */
 export const recentBlocks = signal<readonly BlockEvent[]>([]);
 export const connectionState = signal<'waiting' | 'connected' | 'lost'>('waiting');
-/** When the last word came, Unix milliseconds. */
+/** When the last event arrived, in Unix milliseconds. */
 export const lastEventAtMs = signal(0);
-/** Counts up when a note under a share has come. */
+/** Increments when a note under a share arrives. */
 export const consultRevision = signal(0);
 
 let stream: ReturnType<typeof subscribeToNodeEvents> | undefined;
 
-/** Opens the stream anew: after a sign-in it is the one of that session. */
+/** Reopens the stream, so that after a sign-in it belongs to the new session. */
 export function reconnectNetworkEvents(): void {
   stream?.reopen();
 }
 
-/** Starts to follow the node, once for the life of the page. */
+/** Subscribes to the node's events, once for the life of the page. */
 export function watchNetwork(onSessionEnded: (isClosed: boolean) => void): void {
   if (stream !== undefined) return;
   stream = subscribeToNodeEvents('/api/v1/events', {

@@ -1,8 +1,8 @@
 let isAsked = false;
 
 /**
- * Asks the browser once not to clear what lies here when its disk is full. Some ask the person: so only who has something here
- * that is nowhere else, as a form that was not sent, is asked.
+ * Asks the browser, once, not to evict this site's storage. Some browsers prompt the user, so call it only
+ * when there is data that exists nowhere else, such as an unsent form.
  */
 export function requestPersistentStorage(): void {
   const storage = navigator.storage as StorageManager | undefined;

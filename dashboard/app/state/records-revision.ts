@@ -1,7 +1,10 @@
 import { signal } from '@preact/signals';
 import { recentBlocks } from './network.ts';
 
-/** Counts up some moments after a block in which somebody wrote: pages of measured values ask again, so a wearable's are live. */
+/**
+ * Increments shortly after a block with new records. Measurement pages then reload, so a wearable's values
+ * are live.
+ */
 export const recordsRevision = signal(0);
 
 /** Counts the writes from this window. An open chart reads its data again at once. */
@@ -15,7 +18,7 @@ const CALM_MS = 1_500;
 const PAUSE_MS = 10_000;
 let timer = 0;
 let countedMs = 0;
-/** While nobody saw the page. */
+/** Set if a change arrived while the page was hidden. */
 let isMissed = false;
 
 recentBlocks.subscribe(([newest]) => {

@@ -5,9 +5,9 @@ import { endSession, watchSessionEnd, WRAPPED_ACCOUNT } from './end-session.ts';
 import { connectionState } from './network.ts';
 import { session } from './session.ts';
 
-/** When somebody last touched any page of this browser, Unix milliseconds. */
+/** The storage key for the time of the last activity in any tab, in Unix milliseconds. */
 const TOUCHED = 'phr-touched';
-/** Shorter than the session at the node lasts without use (15 minutes). */
+/** Shorter than the node's idle timeout for sessions (15 minutes). */
 export const IDLE_MAX_MS = 10 * 60_000;
 /** A busy computer needs long to start a page and its worker. After this, the person gets the sign-in form. */
 const RETURN_MS_MAX = 60_000;
@@ -15,7 +15,7 @@ const RETRY_MS = 5_000;
 /** Failures that say nothing about the session itself. */
 const TEMPORARY: ReadonlySet<string> = new Set(['unreachable', 'timed-out', 'aborted']);
 
-/** The newest touch of all pages of this browser; never in the future, which a clock that was set back would make it. */
+/** The time of the last activity in any tab. It is never in the future, even if the clock was set back. */
 export function lastActivityAcrossTabs(ownMs: number): number {
   const others = Math.min(Number(localStorage.getItem(TOUCHED)), Date.now());
   if (ownMs > others) localStorage.setItem(TOUCHED, String(ownMs));
@@ -25,7 +25,7 @@ export function lastActivityAcrossTabs(ownMs: number): number {
 async function resumeSession(): Promise<void> {
   const box = localStorage.getItem(WRAPPED_ACCOUNT);
   if (box === null) return;
-  // The lock that was due while no page was running.
+  // Apply a lock that became due while no page was open.
   if (Date.now() - lastActivityAcrossTabs(0) >= IDLE_MAX_MS) return endSession('lock');
   // A locked page stays as it is, behind the lock, until its keys are here.
   if (session.value.kind === 'signed-out') session.value = { kind: 'returning' };
@@ -40,8 +40,8 @@ async function resumeSession(): Promise<void> {
 }
 
 /**
- * Goes on, after a reload or in a new tab, with the session that another page has or had; and keeps this one for the
- * next. A lock and a sign-out end that for all of them.
+ * Resumes another page's session after a reload or in a new tab, and saves this one for the next page.
+ * Locking or signing out ends this for all tabs.
  */
 export function resumeAndPersistSession(): void {
   watchSessionEnd();
@@ -67,12 +67,12 @@ function persistSession(): void {
     const now = session.value;
     const isSignedIn = now.kind === 'signed-in';
     const hasEnded = wasSignedIn && !isSignedIn;
-    // A tab that is opened now shall know that somebody is here; to be connected again is no touch.
+    // Record activity at sign-in, so that a new tab can resume. Reconnecting does not count as activity.
     if (isSignedIn && !wasSignedIn) lastActivityAcrossTabs(Date.now());
     wasSignedIn = isSignedIn;
     if (hasEnded && !(now.kind === 'locked' && now.reason === 'other-person'))
       localStorage.removeItem(WRAPPED_ACCOUNT);
-    // The node forgets the key when it has not seen a page for a while: then there is a new one.
+    // The node discards the key when no page has been open for a while, so save again after reconnecting.
     if (!isSignedIn || connectionState.value !== 'connected') return;
     const tried = attempt.value;
     call('account.keep', undefined).then(

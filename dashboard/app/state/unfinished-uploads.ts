@@ -1,29 +1,29 @@
 import { call } from '../worker/rpc/call.ts';
 import { requestPersistentStorage } from './persist-storage.ts';
 
-/** An upload that was begun, as this browser remembers it, sealed like a draft. The file itself is not kept. */
+/** An unfinished upload as this browser stores it, encrypted like a draft. The file itself is not kept. */
 export interface UnfinishedUpload {
   /** Hex; empty or missing for the person's own record. */
   readonly patient?: string;
   readonly title: string;
   readonly date: string;
-  /** Of the file on the device. */
+  /** The file's name on the device. */
   readonly name: string;
   readonly size: number;
   /** Hex; empty until the file was read. */
   readonly file: string;
-  /** Bytes of it that the node had. */
+  /** The number of bytes that the node has stored. */
   readonly stored: number;
   readonly atMs: number;
 }
 
 const FORM = 'uploads';
-/** More are begun by nobody; the oldest are forgotten first. */
+/** Maximum number of uploads remembered; the oldest are dropped first. */
 const REMEMBERED_MAX = 32;
 const TEXTS = ['title', 'date', 'name', 'file'] as const;
 const NUMBERS = ['size', 'stored', 'atMs'] as const;
 
-/** By the id that the page gave them, oldest first. Empty where this browser keeps nothing. */
+/** The unfinished uploads by id, oldest first. Empty if this browser has no storage. */
 export async function rememberedUploads(): Promise<Map<string, UnfinishedUpload>> {
   const draft = await call('draft.load', { form: FORM });
   const entries = Object.entries(draft?.values ?? {}).flatMap(([id, text]): [string, UnfinishedUpload][] => {
@@ -45,14 +45,14 @@ function parse(text: string): UnfinishedUpload | undefined {
   }
 }
 
-/** What is to be written down next, the newest of each. */
+/** The latest unsaved change to each upload. */
 const pending = new Map<string, UnfinishedUpload | undefined>();
 let writing: Promise<void> | undefined;
 
-/** Writes one down in the place of what was remembered of it, or forgets it. Resolves when that is done, never rejects. */
+/** Saves an upload's state, or deletes it if `one` is undefined. Resolves when done, and never rejects. */
 export async function rememberUpload(id: string, one: UnfinishedUpload | undefined): Promise<void> {
   pending.set(id, one);
-  // One after the other, or two would overwrite each other.
+  // Serialise the writes, or they would overwrite each other.
   writing ??= write().finally(() => {
     writing = undefined;
   });
@@ -63,7 +63,7 @@ async function write(): Promise<void> {
   while (pending.size > 0) {
     const changes = [...pending];
     pending.clear();
-    // Locked meanwhile, or a browser that keeps nothing: the upload itself goes on.
+    // The account may have been locked, or the browser may have no storage. The upload itself continues.
     await apply(changes).catch(() => undefined);
   }
 }

@@ -8,39 +8,42 @@ import { session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 
 /**
- * `stopped`: nothing is under way, because it failed or because the page was locked; it can go on. `left`: begun in an
- * earlier visit; it goes on when the file is chosen again. `discarded`: what was stored of it is erased.
+ * `stopped`: it failed or the page was locked, and it can be resumed. `left`: it was started in an earlier
+ * visit, and resumes when the file is chosen again. `discarded`: its stored parts were erased.
  */
 export type UploadState = 'running' | 'paused' | 'stopped' | 'left' | 'discarding' | 'discarded' | 'done';
 
-/** A document on its way; the file stays where the person chose it, nothing of it is kept here. */
+/** A document upload. The file is read from where the user chose it, and is not copied. */
 export interface DocumentUpload {
   readonly id: string;
   /** Hex; empty for the person's own record. */
   readonly patient: string;
-  /** Undefined for one of an earlier visit. */
+  /** Undefined for an upload from an earlier visit. */
   readonly file?: File | undefined;
   readonly title: string;
   readonly date: string;
-  /** Of the file, on the device. */
+  /** The file's name on the device. */
   readonly name: string;
   readonly size: number;
   readonly state: UploadState;
   readonly step?: ProgressStep | undefined;
   readonly error?: CallError | undefined;
   readonly written?: UploadResult | undefined;
-  /** The block in which it was agreed to erase what was stored. */
+  /** The block in which the erasure of its stored parts was committed. */
   readonly erasedHeight?: number | undefined;
 }
 
-/** Bytes after which what is stored is written down anew. */
+/** Progress is saved after every this many bytes. */
 const REMEMBERED_STEP_BYTES = 4 * 1024 * 1024;
 
-/** All of this sign-in and what earlier ones left, oldest first; they go on while other pages are looked at. */
+/**
+ * The uploads of this sign-in and the unfinished ones of earlier visits, oldest first. They continue while
+ * the user navigates.
+ */
 export const uploads = signal<readonly DocumentUpload[]>([]);
 
 const running = new Map<string, { controller: AbortController; ended: Promise<void> }>();
-/** Bytes of each that were written down last. */
+/** The last saved progress of each upload, in bytes. */
 const noted = new Map<string, number>();
 
 function change(id: string, part: Partial<DocumentUpload>): void {
@@ -56,7 +59,7 @@ export function startUpload(init: { patient: string; file: File; title: string; 
   run(id);
 }
 
-/** Goes on with one of an earlier visit. False when this can not be the file: its size is another one. */
+/** Resumes an upload from an earlier visit. Returns false if the file has a different size. */
 export function resumeUploadWithFile(id: string, file: File): boolean {
   const upload = find(id);
   if (upload === undefined || file.size !== upload.size) return false;
@@ -65,7 +68,7 @@ export function resumeUploadWithFile(id: string, file: File): boolean {
   return true;
 }
 
-/** Takes up what earlier visits began and did not finish. */
+/** Loads the unfinished uploads of earlier visits. */
 export async function restoreUploads(): Promise<void> {
   const left = await rememberedUploads();
   const known = new Set(uploads.peek().map(({ id }) => id));
@@ -107,15 +110,15 @@ async function send(
     change(id, { state: 'done', written });
     refreshChart();
   } catch (error) {
-    // A lock ends it without a fault: it goes on when the person is back.
+    // A lock is not a failure: the upload resumes when the user returns.
     const isFault = error instanceof CallError && error.code !== 'aborted';
     if (find(id)?.state !== 'discarding') change(id, { state: 'stopped', ...(isFault ? { error } : {}) });
   }
 }
 
-/** Written down when it is known what the file is, and then every few megabytes. */
+/** Saves progress once the file is identified, and then every few megabytes. */
 function advance(id: string, step: ProgressStep): void {
-  // What is read on the way counts other things than bytes.
+  // Other steps do not count bytes.
   if (!step.what.startsWith('file-')) return;
   change(id, { step });
   const upload = find(id);
@@ -136,13 +139,13 @@ function advance(id: string, step: ProgressStep): void {
   });
 }
 
-/** What is on its way to the node arrives, and nothing more is sent. */
+/** Parts already in transit still arrive, but no more are sent. */
 export function pauseUpload(id: string): void {
   change(id, { state: 'paused' });
   void call('patient.pause-upload', { upload: id, isPaused: true });
 }
 
-/** Goes on where it was, or behind what the network has when it had stopped. */
+/** Resumes a paused upload, or restarts a stopped one after the parts that the network has. */
 export function resumeUpload(id: string): void {
   if (!running.has(id)) {
     run(id);
@@ -162,7 +165,7 @@ export async function discardUpload(id: string): Promise<void> {
   await running.get(id)?.ended;
   let height: number | null = null;
   try {
-    // One record at most, or nothing yet, when nobody knows what the file is.
+    // If the file has not been identified, the upload is a single record or has not started.
     if (step?.file !== undefined && upload.patient === '')
       ({ height } = await call('patient.discard-upload', { file: step.file, date }));
   } catch (error) {
@@ -171,7 +174,7 @@ export async function discardUpload(id: string): Promise<void> {
   }
   noted.delete(id);
   await rememberUpload(id, undefined);
-  // Where nothing was stored there is nothing to say.
+  // If nothing was stored, just remove it from the list.
   if (height === null) uploads.value = uploads.value.filter((each) => each.id !== id);
   else change(id, { state: 'discarded', erasedHeight: height });
 }
@@ -181,7 +184,7 @@ effect(() => {
   const now = session.value;
   if (now.kind === 'locked') return;
   const next = now.kind === 'signed-in' ? now.person.id : undefined;
-  // Who signed out, or somebody else: the files of the one before are none of theirs.
+  // After a sign-out or a change of user, drop the previous user's uploads.
   if (next !== person) {
     for (const { controller } of running.values()) controller.abort();
     uploads.value = [];
@@ -189,7 +192,7 @@ effect(() => {
   person = next;
 });
 
-/** A page that is closed takes the choice of files with it: it asks first. */
+/** Closing the page loses access to the chosen files, so ask first. */
 globalThis.addEventListener('beforeunload', (event) => {
   const open = ['running', 'paused', 'stopped', 'discarding'];
   if (uploads.peek().some(({ state }) => open.includes(state))) event.preventDefault();

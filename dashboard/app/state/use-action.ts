@@ -15,14 +15,15 @@ export interface ActionState<I, O> {
   error: CallError | undefined;
 }
 
-/** Something that a person sets off: one at a time, with its progress and its failure. */
+/** Runs a user-initiated call, one at a time, and tracks its progress and failure. */
 export function useAction<N extends CallName>(name: N): ActionState<InputOf<N>, OutputOf<N>> {
   const [isRunning, setRunning] = useState(false);
   const [step, setStep] = useState<ProgressStep>();
   const [error, setError] = useState<CallError>();
   const running = useRef<AbortController>(undefined);
   const isSignedIn = session.value.kind === 'signed-in';
-  // Unlocking proves that the keys are back and that the node answers: advice to see to that is out of date.
+  // Unlocking shows that the keys are back and that the node responds, so errors about either are out of
+  // date.
   useEffect(() => {
     if (isSignedIn && error !== undefined && (WITHOUT_KEYS.has(error.code) || error.code === 'unreachable'))
       setError(undefined);

@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 
-/** Hears of a change, with the block in which it was agreed. */
+/** Called after a change, with the height of its block. */
 export type OnCommitted = (done: { height: number }) => void;
 
 export interface ConfirmationState<T> {
-  /** What is asked about now. */
+  /** The item that is awaiting confirmation. */
   asked: T | undefined;
   ask: (about: T) => void;
-  /** Of the last thing that was done. */
+  /** The block height of the last change. */
   height: number | undefined;
-  /** What it was done to: the list may take seconds to say so. */
+  /** The changed items, which the list may take seconds to reflect. */
   changed: readonly T[];
   onClose: () => void;
   onDone: OnCommitted;

@@ -29,7 +29,7 @@ function Group<V extends string>(
       <legend>{label}</legend>
       <HintAndError {...props} />
       {choices.map((choice, i) => {
-        // The first one has the plain id, so that a problem of the field leads to it.
+        // The first option gets the field's plain id, so that a link to the field's error leads to it.
         const id = i === 0 ? name : `${name}-${choice.value}`;
         return (
           <div class="choice" key={choice.value}>

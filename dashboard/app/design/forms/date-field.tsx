@@ -2,7 +2,9 @@ import type { ComponentChildren } from 'preact';
 import { dateText, minuteText } from '../../i18n/format.ts';
 import { useFieldAria, FieldWrapper, type FieldProps } from './field.tsx';
 
-/** A day as it was typed, with its month in letters: a browser shows the field in an order of its own. */
+/**
+ * The typed date with its month spelled out, because browsers order the parts of a date field differently.
+ */
 function longDateText(value: string, withTime: boolean): string {
   const atMs = Date.parse(value);
   if (Number.isNaN(atMs)) return '';

@@ -3,7 +3,7 @@ import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
 import { Notice } from '../notice.tsx';
 
-/** Says that what stands in a form was typed before, and lets it go. */
+/** Tells the user that a form was restored from a draft, and offers to discard it. */
 export function DraftNotice({
   restored,
   onDiscard,

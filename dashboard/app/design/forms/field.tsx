@@ -4,11 +4,11 @@ import { t } from '../../i18n/translate.ts';
 import { useFieldError, type FieldError } from './form.tsx';
 
 export interface FieldProps {
-  /** Also the id: a problem of this name is shown here. */
+  /** Also the element's id. Errors with this name are shown at this field. */
   name: string;
   label: string;
   hint?: string;
-  /** For a field outside a form, or one that is checked apart from it. */
+  /** Errors for a field that is outside a form or is validated separately. */
   problems?: readonly FieldError[];
   isOptional?: boolean;
 }
@@ -32,7 +32,7 @@ export function useFieldAria(props: FieldProps): FieldAriaProps {
   };
 }
 
-/** Hint and problem of a field, in the order in which they are read. */
+/** A field's hint and error, in reading order. */
 export function HintAndError(props: FieldProps) {
   const { name, hint } = props;
   const problem = useFieldError(props);
@@ -73,7 +73,7 @@ interface TextProps extends FieldProps {
   type?: 'text' | 'password' | 'email' | 'search' | 'number';
   autocomplete?: string;
   inputMode?: 'text' | 'decimal' | 'numeric';
-  /** Characters that usually stand in it: makes the box as wide as the answer. */
+  /** Sizes the box to the expected length of the answer. */
   width?: 'short' | 'medium' | 'full';
   suffix?: string;
   lengthMax?: number;
@@ -82,7 +82,7 @@ interface TextProps extends FieldProps {
 export function TextField(props: TextProps) {
   const { type = 'text' } = props;
   const [isShown, setShown] = useState(false);
-  // A form that empties it may stay for the next person.
+  // Hide the text again when the field is emptied, since the form may stay open for the next person.
   useEffect(() => {
     if (props.value === '') setShown(false);
   }, [props.value]);
@@ -90,10 +90,10 @@ export function TextField(props: TextProps) {
     <FieldWrapper {...props}>
       <div class="input-row">
         <input
-          // Not the element of the field that stood here before: a limit of its length stays with it.
+          // Do not reuse the previous field's element, which would keep its length limit.
           key={props.name}
           {...useFieldAria(props)}
-          // The typings know an input by its type; every one of ours takes these attributes.
+          // The typings distinguish inputs by type, but all our types accept these attributes.
           type={(isShown ? 'text' : type) as 'text'}
           class={`input is-${props.width ?? 'full'}`}
           value={props.value}

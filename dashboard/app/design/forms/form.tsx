@@ -3,20 +3,23 @@ import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
 
-/** What is wrong with one field; `field` is its name. */
+/** An error in one field; `field` is the field's name. */
 export interface FieldError {
   field: string;
   text: string;
 }
 
-/** A problem, or none: a check is a list of these. */
+/** Returns a list with one error or none, for spreading into a form's errors. */
 export const fieldErrorIf = (isWrong: boolean, field: string, text: string): FieldError[] =>
   isWrong ? [{ field, text }] : [];
 
 /** The problems of the enclosing form, which its fields show. */
 export const FormProblems = createContext<readonly FieldError[]>([]);
 
-/** A form that checks itself and is sent nowhere by the browser; what is wrong stands at its top, and at each field. */
+/**
+ * A form that validates itself and is never submitted by the browser. Errors appear at the top and at each
+ * field.
+ */
 export function Form(props: {
   onSubmit: () => unknown;
   problems?: readonly FieldError[];
@@ -53,7 +56,7 @@ export function SubmitRow({
   );
 }
 
-/** All problems of a form at its top, each leading to its field. Takes the focus as it appears. */
+/** Lists a form's errors at its top, each linked to its field. Takes the focus when it appears. */
 export function ErrorSummary({ problems }: { problems: readonly FieldError[] }) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -82,7 +85,7 @@ export function ErrorSummary({ problems }: { problems: readonly FieldError[] }) 
   );
 }
 
-/** What is wrong with a field: among its own `problems` where it has them, otherwise among those of its form. */
+/** A field's error, from its own `problems` if it has them, and otherwise from its form's. */
 export function useFieldError(field: { name: string; problems?: readonly FieldError[] }): string | undefined {
   const ofForm = useContext(FormProblems);
   return (field.problems ?? ofForm).find((problem) => problem.field === field.name)?.text;

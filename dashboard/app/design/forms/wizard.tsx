@@ -21,26 +21,29 @@ export interface WizardStep<V> {
     set: (part: Partial<V>) => void;
     bind: FieldBinder<TextKey<V>>;
   }) => ComponentChildren;
-  /** What is wrong with the answer; empty when one may go on. May have to fetch what it compares with. */
+  /** The errors in the answer; empty if the user may continue. It may need to fetch data. */
   check: (values: V) => FieldError[] | Promise<FieldError[]>;
-  /** The answer as it stands among the answers to check. */
+  /** The answer's rows on the "check your answers" page. */
   answers: (values: V) => SummaryRow[];
 }
 
-/** One question a page, then all answers to check, then the act. Nothing happens before the last button. */
+/**
+ * Asks one question per page, then shows all answers for review, then submits. Nothing happens before the
+ * last button.
+ */
 export function FormWizard<V>(props: {
   steps: readonly WizardStep<V>[];
   initial: V;
-  /** The question to begin with: 0 unless answers were kept. */
+  /** The first question shown: 0 unless answers were restored. */
   startAt?: number;
   onChange?: (values: V) => void;
   submitLabel: string;
   onSubmit: (values: V) => void;
   isBusy?: boolean;
   onCancel?: () => void;
-  /** What must be read before the last button. */
+  /** Content that must be read before the last button. */
   beforeSubmit?: (values: V) => ComponentChildren;
-  /** Progress or failure of the act. */
+  /** Progress or failure of the submission. */
   outcome?: ComponentChildren;
 }) {
   const { steps } = props;
@@ -51,7 +54,8 @@ export function FormWizard<V>(props: {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const heading = useRef<HTMLHeadingElement>(null);
   const isFirst = useRef(true);
-  // Before it is painted: a key pressed as soon as the question shows must find the focus where it stays.
+  // Move the focus before painting, so that a key pressed as soon as the question appears goes to the right
+  // element.
   useLayoutEffect(() => {
     if (!isFirst.current) heading.current?.focus();
     isFirst.current = false;
@@ -103,7 +107,7 @@ export function FormWizard<V>(props: {
   );
 }
 
-/** What was answered so far; whoever keeps it hears of every change. */
+/** The answers so far. `onChange` is called on every change. */
 function useAnswers<V>({ initial, onChange }: { initial: V; onChange?: (values: V) => void }) {
   const [values, setValues] = useState(initial);
   useEffect(() => {
@@ -113,7 +117,7 @@ function useAnswers<V>({ initial, onChange }: { initial: V; onChange?: (values: 
   return [values, set] as const;
 }
 
-/** The browser's Back leads to the question before, and not out of the form. */
+/** Makes the browser's Back button go to the previous question instead of leaving the form. */
 function useBack(onBack: (to: number) => void): void {
   useEffect(() => {
     const follow = ({ state }: PopStateEvent): void => onBack((state as { step?: number } | null)?.step ?? 0);

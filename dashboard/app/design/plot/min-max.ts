@@ -1,4 +1,4 @@
-/** Lowest and highest of values that are there; undefined when none is. */
+/** The lowest and highest of the non-missing values; undefined if there are none. */
 export function minMax(values: ArrayLike<number>): { low: number; high: number } | undefined {
   let low = Number.POSITIVE_INFINITY;
   let high = Number.NEGATIVE_INFINITY;

@@ -1,14 +1,14 @@
 import type { PlotLine, PlotSeries, Span } from './plot-series.ts';
 
 const DAY_MS = 86_400_000;
-/** More of them are a block of ink. */
+/** More points than this merge into a solid block. */
 const POINTS_MAX = 400;
-/** So close, every point is worth seeing. */
+/** Over this few days, every point is shown. */
 const CLOSE_DAYS = 3;
-/** Above that, weeks. */
+/** Longer spans are aggregated by week. */
 const DAYS_MAX = 100;
 
-/** For what a point of a plot stands. */
+/** What one point of a plot represents. */
 export type PlotResolution = 'each' | 'day' | 'week';
 
 export function plotResolution({ timesMs }: Pick<PlotSeries, 'timesMs'>): PlotResolution {
@@ -17,7 +17,7 @@ export function plotResolution({ timesMs }: Pick<PlotSeries, 'timesMs'>): PlotRe
   return days <= DAYS_MAX ? 'day' : 'week';
 }
 
-/** Long rows as bands: the median of every day or week, between its lowest and its highest value. */
+/** Aggregates a long series into bands: the median, minimum and maximum of each day or week. */
 export function aggregateIntoBands(series: PlotSeries): PlotSeries {
   const resolution = plotResolution(series);
   if (resolution === 'each') return series;
@@ -50,7 +50,7 @@ function bandOf(whole: PlotLine, buckets: readonly { from: number; to: number }[
   };
 }
 
-/** Noon of the day, or of the Thursday of its week, where the reader is. */
+/** Local noon of the day, or of the Thursday of its week. */
 function bandMidpointMs(atMs: number, resolution: 'day' | 'week'): number {
   const date = new Date(atMs);
   date.setHours(12, 0, 0, 0);

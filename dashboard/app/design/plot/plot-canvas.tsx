@@ -17,13 +17,13 @@ export interface PlotCanvasProps {
   spanMs: Span;
   height: number;
   hasTimeLabels: boolean;
-  /** Somebody dragged across a part of the plot. */
+  /** Called when the user drags across part of the plot. */
   onZoom: (spanMs: Span) => void;
   /** The time under the pointer; undefined when the pointer leaves. */
   onPoint: (timeMs: number | undefined) => void;
 }
 
-/** The drawing itself, loaded when the first plot is shown. */
+/** The canvas, which is loaded when the first plot is shown. */
 export function PlotCanvas(props: PlotCanvasProps) {
   const { series, spanMs, height, hasTimeLabels } = props;
   const box = useRef<HTMLDivElement>(null);
@@ -34,7 +34,8 @@ export function PlotCanvas(props: PlotCanvasProps) {
     const { times, columns } = withGaps(drawn);
     const plot = new UPlot(uplotOptions(element, props, drawn), [times, ...columns], element);
     const observer = new ResizeObserver(() => {
-      // Its own drawing changes the height of the box, and the first report is of the size that it has.
+      // Only react to width changes: drawing changes the box's height, and the first callback reports the
+      // current size.
       if (element.clientWidth !== plot.width)
         plot.setSize({ width: element.clientWidth, height: plot.height });
     });
@@ -127,7 +128,7 @@ function columnStyles(line: PlotLine, color: Color): UPlot.Series[] {
       stroke,
       width: 1.5,
       spanGaps: false,
-      // In a band only a value that stands alone is a point.
+      // In a band, only isolated values are drawn as points.
       points: {
         size: 5,
         fill: stroke,
@@ -154,12 +155,13 @@ function valueRange({ values, reference }: PlotLine): [number, number] {
   const from = Math.min(low ?? Infinity, ...edges);
   const to = Math.max(high ?? -Infinity, ...edges);
   if (!Number.isFinite(from) || !Number.isFinite(to)) return [0, 1];
-  // Of one value alone, or of many that are the same, a tenth: creatinine is 0.9, a weight is 90.
+  // If all values are equal, pad by a tenth of the value, since scales differ: creatinine is 0.9 and a weight
+  // is 90.
   const room = (to - from) * 0.12 || Math.abs(to) * 0.1 || 1;
   return [from - room, to + room];
 }
 
-/** The band in which values usually lie, under the line. Open on one side, it goes on to the edge. */
+/** Draws the reference range behind the line. An open side extends to the edge. */
 function drawReference(plot: UPlot, reference: PlotLine['reference'], fill: string): void {
   if (reference === undefined) return;
   const { ctx, bbox } = plot;

@@ -12,36 +12,39 @@ type Numbers = Float64Array | readonly number[];
 export interface PlotLine {
   label: string;
   values: Numbers;
-  /** Lowest and highest of the day or week for which a value stands. */
+  /** The minimum and maximum of the day or week that each value represents. */
   lows?: Numbers;
   highs?: Numbers;
-  /** 1 where somebody typed the value in; absent when all are of one kind. */
+  /** 1 for values that were entered by hand; absent if all are of one kind. */
   isEntered?: Uint8Array | readonly number[];
-  /** -1 and 1 where what was measured lies below or above the value; absent when nowhere. */
+  /** -1 or 1 where the true value lies below or above the plotted one; absent if there is no such value. */
   bounds?: Int8Array | readonly number[];
   /** 1 where a value is out of range, and `LEVEL_URGENT` where it is urgent. */
   levels?: Uint8Array | readonly number[];
-  /** In which values usually lie; infinite where it is open. */
+  /** The reference range; an open side is infinite. */
   reference?: { low: number; high: number };
 }
 
-/** What is measured together, over time: mostly one quantity, or both pressures. */
+/** Quantities measured together over time: usually one, or both blood pressures. */
 export interface PlotSeries {
-  /** Unix milliseconds, rising. */
+  /** Unix milliseconds, ascending. */
   timesMs: Numbers;
   lines: readonly PlotLine[];
   /** UCUM unit as people write it. */
   unit: string;
   label: string;
-  /** First and last moment of the axis, Unix milliseconds: what was asked for, however little was found. */
+  /** The axis range in Unix milliseconds. It is the requested period, however little data was found. */
   spanMs?: Span;
-  /** The day says enough, and some have no time of day at all. */
+  /** Show only dates, because some values have no time of day. */
   isByDay?: boolean;
-  /** Times further apart than this are a gap: no line is drawn over it. Default: four times the usual distance. */
+  /**
+   * Times further apart than this form a gap, over which no line is drawn. Defaults to four times the typical
+   * interval.
+   */
   gapMs?: number;
 }
 
-/** A time of the plot in words; midnight of UTC is what a date without a time of day is read as. */
+/** Formats a time of the plot. A date without a time of day is represented as midnight UTC. */
 export function plotTimeText({ isByDay }: Pick<PlotSeries, 'isByDay'>, timeMs: number): string {
   if (isByDay !== true) return minuteText(timeMs);
   return timeMs % 86_400_000 === 0 ? dateText(timeMs, 'UTC') : dateText(timeMs);
@@ -81,7 +84,7 @@ export function withGaps({ timesMs, lines, gapMs }: PlotSeries): {
   return { times, columns };
 }
 
-/** Median distance between neighbours; a few samples of it are enough. */
+/** The median interval between values, estimated from a few samples. */
 function usualDistanceMs(timesMs: ArrayLike<number>): number {
   if (timesMs.length < 3) return Number.POSITIVE_INFINITY;
   const stride = Math.max(1, Math.floor(timesMs.length / 501));
@@ -90,10 +93,10 @@ function usualDistanceMs(timesMs: ArrayLike<number>): number {
   return distances.toSorted((a, b) => a - b)[Math.floor(distances.length / 2)] ?? Number.POSITIVE_INFINITY;
 }
 
-/** A single moment is shown within a day. */
+/** A single value is shown on an axis of one day. */
 const SPAN_MIN_MS = 86_400_000;
 
-/** The time axis of several plots: all that was asked for, and every value. */
+/** The shared time axis of several plots, covering all requested periods and every value. */
 export function sharedSpan(all: readonly Pick<PlotSeries, 'timesMs' | 'spanMs'>[]): Span {
   const ends = all
     .flatMap(({ timesMs, spanMs = [] }) => [...spanMs, timesMs[0], timesMs.at(-1)])
@@ -114,7 +117,7 @@ export function nearestValue(timesMs: Numbers, values: Numbers, atMs: number): n
 export const measuredText = (value: number): string =>
   Math.abs(value) >= 1000 ? numberText(value, 0) : numberText(Number(value.toPrecision(4)), 8);
 
-/** `4–5.6`, or the one side that a range has; the side that it lacks is infinite. */
+/** `4–5.6`, or the single bound of an open range, whose other side is infinite. */
 export function rangeText([low, high]: readonly [number, number]): string {
   if (low === -Infinity) return `≤ ${measuredText(high)}`;
   return high === Infinity ? `≥ ${measuredText(low)}` : `${measuredText(low)}–${measuredText(high)}`;

@@ -1,4 +1,4 @@
-/** What is measured, as the names of LOINC begin. */
+/** Analytes, which start LOINC names. */
 const ANALYTES = new Map(
   Object.entries({
     'ABO and Rh group': 'فصيلة الدم والعامل الريسوسي',
@@ -34,7 +34,7 @@ const ANALYTES = new Map(
   }),
 );
 
-/** In what, and how. */
+/** Specimens and methods. */
 const SPECIMENS = new Map(
   Object.entries({
     Blood: 'الدم',
@@ -46,8 +46,8 @@ const SPECIMENS = new Map(
 );
 
 /**
- * `Creatinine [Mass/volume] in Serum or Plasma` is the name of a code, not a person's wording. What the brackets say,
- * the unit beside it says too. Undefined unless all of the name is known.
+ * Translates a LOINC name such as `Creatinine [Mass/volume] in Serum or Plasma`. The bracketed part is
+ * dropped, since the unit says the same. Undefined unless the whole name is known.
  */
 export function arabicLabTestName(written: string): string | undefined {
   const at = written.lastIndexOf(' in ');

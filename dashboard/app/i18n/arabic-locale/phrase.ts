@@ -5,10 +5,10 @@ import { arabicUnit } from './units.ts';
 
 type Piece = Exclude<Phrase, readonly Phrase[]>;
 
-/** What a record says, made ready for `renderPhrase`, which gives each string a direction of its own. */
+/** Prepares a record's phrase for `renderPhrase`, which isolates the direction of each string. */
 export function arabicPhrase(phrase: Phrase): Phrase {
   const pieces = piecesOf(phrase);
-  // A letter in English, which is one piece, goes on running from the left.
+  // A single piece, such as a letter in English, stays left-to-right.
   return pieces.length > 1 ? [FROM_THE_RIGHT, ...pieces, END] : pieces;
 }
 
@@ -31,7 +31,10 @@ function flat(phrase: Phrase): Piece[] {
 }
 
 const isSigns = (text: string): boolean => !/[\p{L}\d]/u.test(text);
-/** What parts the members of a line; `/`, `–` and the colon of a titre hold a value together. */
+/**
+ * Punctuation that separates the parts of a line. `/`, `–` and the colon of a titre are part of a value
+ * instead.
+ */
 const isMark = (text: string): boolean => isSigns(text) && /[,;()]|: /.test(text);
 
 /** `120`, `/` and `80` become one string: as three they would be laid out from the right, and read as 80/120. */
@@ -57,12 +60,12 @@ function runsOf(pieces: readonly Piece[]): Piece[] {
 
 /** `< 5`, `120/80`, `–/60`, `3.5–5.1`, and what follows it. */
 const MEASURE = /^([-–<>=≤≥/ \d.,]*[\d–]) ?(\D.*)$/s;
-/** Words of ours that end in a number, whose unit comes behind them. */
+/** Messages that end in a number and are followed by its unit. */
 const COUNTED: ReadonlySet<string> = new Set(['readings-range', 'below-limit', 'above-limit']);
 const isCounted = (piece: Piece): boolean =>
   typeof piece === 'object' && 'word' in piece && COUNTED.has(piece.word);
 
-/** Only a whole value or the whole name of a test is put into Arabic: inside a sentence nothing is touched. */
+/** Only a whole value or a whole test name is translated. Text inside a sentence is never changed. */
 function textOf(run: string, before: readonly Piece[]): Piece[] {
   const text = run.trim();
   if (text === '') return [run];

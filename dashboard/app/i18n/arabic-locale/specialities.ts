@@ -1,4 +1,4 @@
-/** A speciality is typed by whoever applies. These are the usual English names, in small letters. */
+/** Applicants type their speciality as free text. These are the usual English names, in lower case. */
 const NAMES = new Map(
   Object.entries({
     'anaesthesia|anaesthesiology|anesthesia|anesthesiology': 'التخدير',
@@ -44,6 +44,6 @@ const NAMES = new Map(
   }).flatMap(([spellings, name]) => spellings.split('|').map((spelling) => [spelling, name])),
 );
 
-/** Undefined for whatever says more than the usual name: that stays as it was written. */
+/** Undefined for any other text, which is then shown as written. */
 export const arabicSpeciality = (written: string): string | undefined =>
   NAMES.get(written.trim().toLowerCase());

@@ -1,4 +1,4 @@
-/** What units are made of. Case counts, as it does in UCUM: `Mg` is no `mg`. */
+/** The components of units. They are case-sensitive, as in UCUM: `Mg` is not `mg`. */
 const PARTS = new Map(
   Object.entries({
     '%': '%',
@@ -51,7 +51,7 @@ const PARTS = new Map(
   }).flatMap(([spellings, name]) => spellings.split(' ').map((spelling) => [spelling, name])),
 );
 
-/** Units that are not said part by part. */
+/** Units that are translated as a whole. */
 const WHOLE = new Map([
   ['/min', 'في الدقيقة'],
   ['/s', 'في الثانية'],

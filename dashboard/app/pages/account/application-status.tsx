@@ -18,7 +18,7 @@ import { AccountStatusTag } from './overview.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { homePath } from '../../state/session.ts';
 
-/** Where the own application stands; looks again with every block. */
+/** The status of the user's application, refreshed with every block. */
 export function Page() {
   const application = useCall('account.application', undefined);
   const refresh = useAction('account.refresh');

@@ -3,7 +3,7 @@ import { Button, Panel } from '../../design/index.ts';
 import { notificationsEnabled, setNotificationsEnabled } from '../../state/notifications.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** Whether this browser says that something waits, asked for by a button and never by itself. */
+/** The setting for browser notifications. Permission is requested only when the user presses the button. */
 export function BrowserNotifications() {
   const [isOn, setOn] = useState(notificationsEnabled);
   const [isDenied, setDenied] = useState(false);

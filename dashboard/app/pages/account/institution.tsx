@@ -21,7 +21,7 @@ import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
 type View = OutputOf<'patient.institution'>;
 
-/** To whom I belong, and for a patient, how to belong to another institution. */
+/** The user's institution and, for a patient, the option to move to another. */
 export function Page() {
   const now = session.value;
   if (now.kind !== 'signed-in') return null;

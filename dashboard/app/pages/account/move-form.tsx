@@ -21,7 +21,10 @@ import type { OnCommitted } from '../../state/use-confirmation.ts';
 type View = OutputOf<'patient.institution'>;
 type MoveRequest = RegistrationValues & { home: string };
 
-/** Where to, what the new institution may read, and the answers to check: nothing happens before the signature. */
+/**
+ * The form for a move: the new institution, what it may read, and a review step. Nothing happens until it is
+ * signed.
+ */
 export function MoveForm({
   view,
   onCancel,

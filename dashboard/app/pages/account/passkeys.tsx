@@ -29,7 +29,7 @@ import { PasskeyTrouble } from '../public/passkey-trouble.tsx';
 
 type Wrap = OutputOf<'account.wraps'>[number];
 
-/** Passkeys of this account: one for each device, each opens the account alone. */
+/** The account's passkeys. There is one for each device, and each can open the account on its own. */
 export function Page() {
   const { wraps, name } = useCredentials();
   const [removing, setRemoving] = useState<Wrap>();
@@ -103,7 +103,7 @@ function PasskeyTable({ passkeys, onRemove }: { passkeys: Wrap[]; onRemove: (wra
   );
 }
 
-/** A passkey opens the account alone: a window that was left open is not enough to add one. */
+/** Adding a passkey needs reauthentication, because a passkey opens the account on its own. */
 function AddPanel(props: {
   step: 'no' | 'asked' | 'confirmed';
   onStep: (step: 'asked' | 'confirmed') => void;

@@ -18,7 +18,7 @@ import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
-/** A new passphrase, after the present one or a passkey. */
+/** Changes the passphrase, after confirming the current one or a passkey. */
 export function Page() {
   const { wraps, name } = useCredentials();
   const [isConfirmed, setConfirmed] = useState(false);
@@ -49,7 +49,7 @@ export function FirstPassphrase({ onDone }: { onDone: () => void }) {
   return wraps.kind === 'loading' ? <Loading /> : <NewPassphrase name={name} onDone={onDone} />;
 }
 
-/** `onDone`: where the way goes on, with a new one or without. */
+/** `onDone` is called when the user continues, with or without a new passphrase. */
 function NewPassphrase(props: { name: string; onDone?: () => void }) {
   const [values, setValues] = useState<NewAccountValues>({ name: props.name, passphrase: '', again: '' });
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
@@ -89,7 +89,7 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
   );
 }
 
-/** Who knew the old passphrase may still be signed in with it. */
+/** Anybody who knew the old passphrase may still be signed in. */
 function OtherSessions() {
   const sessions = useCall('account.sessions', undefined);
   const end = useAction('account.end-other-sessions');

@@ -17,7 +17,7 @@ import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { RecoverySheet } from './recovery-sheet.tsx';
 
-/** The recovery code on paper, and the practice that shows that the paper is good. */
+/** Prints the recovery code, and lets the user test that the printed code works. */
 export function Page() {
   const { name } = useCredentials();
   const [shown, setShown] = useState<OutputOf<'account.recovery-code'>>();

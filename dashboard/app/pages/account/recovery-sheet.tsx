@@ -13,7 +13,7 @@ import { lastPerson } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 import './recovery-sheet.css';
 
-/** The recovery code, to be printed or written down. The words are those of `public`. */
+/** The recovery code, to be printed or written down. Its texts are in the `public` catalogue. */
 export function RecoverySheet(props: {
   code: string;
   /** The number of the account, hex. */

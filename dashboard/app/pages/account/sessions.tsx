@@ -10,7 +10,7 @@ type Session = OutputOf<'account.sessions'>[number];
 const BROWSERS = ['chrome', 'firefox', 'safari', 'edge', 'opera', 'program'] as const;
 const SYSTEMS = ['windows', 'macos', 'linux', 'android', 'ios'] as const;
 
-/** Where this account is signed in now, and the way to end it there. */
+/** Lists the account's sessions and lets the user end them. */
 export function Page() {
   const sessions = useCall('account.sessions', undefined);
   const end = useAction('account.end-session');

@@ -2,12 +2,12 @@ import { useState } from 'preact/hooks';
 import { useAction } from '../../state/use-action.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 
-/** What asking for a passkey led to. `prf`: 32 bytes, to be handed to the worker and wiped. */
+/** The outcome of a passkey prompt. `prf` is 32 bytes, to be passed to the worker and then wiped. */
 export type PasskeyOutcome =
   | { kind: 'done'; prf: Uint8Array<ArrayBuffer> }
-  /** The person or the device said no; which, a browser does not tell. */
+  /** The user or the device declined; browsers do not say which. */
   | { kind: 'cancelled' }
-  /** This browser or this authenticator has no PRF: it can not give a key. */
+  /** The browser or authenticator has no PRF extension, so it cannot supply a key. */
   | { kind: 'unsupported' };
 
 const PASSKEY_TIMEOUT_MS = 120_000;
@@ -16,7 +16,7 @@ const PASSKEY_TIMEOUT_MS = 120_000;
 const ALGORITHMS = [-8, -7, -257];
 
 interface PasskeyPrompt {
-  /** Asks the device, and hands what it gave to `use`, which must have sent it on when it returns: it is wiped then. */
+  /** Prompts the device and passes its output to `use`. The bytes are wiped as soon as `use` returns. */
   ask: (use: (prf: Uint8Array) => Promise<void>) => Promise<void>;
   trouble: 'cancelled' | 'unsupported' | undefined;
   forget: () => void;
@@ -25,13 +25,13 @@ interface PasskeyPrompt {
 
 const randomChallenge = (): Uint8Array<ArrayBuffer> => crypto.getRandomValues(new Uint8Array(32));
 
-/** A passkey belongs to a name: browsers make none for a page that is reached by a bare address. */
+/** Passkeys are bound to a host name, so browsers do not offer them on a bare IP address. */
 export const supportsPasskeys = (): boolean =>
   'PublicKeyCredential' in window && isSecureContext && !/^[\d.]+$|:/.test(location.hostname);
 
 /**
- * Makes a passkey on this device and takes its PRF. The node never sees the passkey: no challenge of it is verified,
- * the key that the PRF gives is what opens the account.
+ * Creates a passkey on this device and gets its PRF output. The node never sees the passkey or verifies a
+ * challenge; the PRF output is the key that opens the account.
  */
 export async function createPasskey(salt: Uint8Array, name: string): Promise<PasskeyOutcome> {
   const made = await runWebAuthnCeremony(() =>
@@ -73,7 +73,7 @@ export function usePasskey(): PasskeyPrompt {
   return { ask, trouble, forget: () => setTrouble(undefined), error: salt.error };
 }
 
-/** Asks for any passkey of this node, or for one certain, and takes its PRF. */
+/** Prompts for a specific passkey, or any passkey of this node, and gets its PRF output. */
 async function requestPasskey(salt: Uint8Array, id?: ArrayBuffer): Promise<PasskeyOutcome> {
   const got = await runWebAuthnCeremony(() =>
     navigator.credentials.get({

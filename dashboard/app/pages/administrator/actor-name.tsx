@@ -5,7 +5,7 @@ import type { DirectoryPerson } from '../../worker/directory.ts';
 import { t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 
-/** A home is left out where the page does not know it. */
+/** `home` is omitted if the page does not know it. */
 type Somebody = Omit<DirectoryPerson, 'home'> & { home?: string };
 
 const ROLES = [
@@ -22,7 +22,7 @@ const ROLES = [
 const isReader = (id: string): boolean =>
   session.value.kind === 'signed-in' && session.value.person.id === id;
 
-/** The name, or what can be said instead: "An administrator of north". */
+/** The name, or a description such as "An administrator of north". */
 export function actorLabel({ id, name, role, home = '' }: Somebody): string {
   if (name !== '') return name;
   if (isReader(id)) return t('administrator.who.you');
@@ -30,7 +30,9 @@ export function actorLabel({ id, name, role, home = '' }: Somebody): string {
   return home === '' ? what : t('administrator.who.of', { what, home });
 }
 
-/** Who is described has the first letters of the number too: whoever oversees must tell two of them apart. */
+/**
+ * A description also shows the start of the account number, so that reviewers can tell two such people apart.
+ */
 export function ActorName({ withHome, ...who }: Somebody & { withHome?: boolean }) {
   if (who.name === '' && isReader(who.id)) return <>{actorLabel(who)}</>;
   return who.name !== '' ? (

@@ -8,7 +8,7 @@ import { ActorName } from './actor-name.tsx';
 
 type Applicant = OutputOf<'administrator.queue'>['people'][number];
 
-/** Everybody who waits at the administrator's institution. */
+/** The pending applications at the administrator's institution. */
 export function Page() {
   const queue = useCall('administrator.queue', undefined);
   return (

@@ -28,7 +28,7 @@ import { matchesName } from '../../i18n/name-match.ts';
 type Doctor = OutputOf<'administrator.doctors'>[number];
 type Detail = OutputOf<'administrator.person'>;
 
-/** Doctors to choose among at once; the others are found by typing. */
+/** Maximum doctors listed at once; the others are found by typing. */
 const SHOWN_MAX = 12;
 
 /** Proposes a doctor for a patient; the patient decides, and only then are keys handed over. */
@@ -129,7 +129,7 @@ function DoctorFields(props: {
       [currentLocale().speciality(profile?.speciality ?? ''), home, profile?.number ?? ''].filter(Boolean),
       ' · ',
     );
-  // Who was chosen stays in sight: nobody proposes whom the page does not show.
+  // Keep the selected doctor visible, so that nobody proposes a doctor who is not shown.
   const shown = free.filter(
     (one) =>
       one.id === doctor || matchesName(`${one.name} ${about(one)} ${one.profile?.speciality ?? ''}`, text),

@@ -10,10 +10,10 @@ import type { OnCommitted } from '../../state/use-confirmation.ts';
 
 type Row = OutputOf<'administrator.person'>['care'][number];
 
-/** Who treats whom, past ones too: the newest change first. */
+/** Current and past assignments, most recently changed first. */
 export function AssignmentsTable(props: {
   care: readonly Row[];
-  /** Whose list it is; the others are shown. */
+  /** Whose list this is; the other party is shown in each row. */
   of: 'patient' | 'doctor';
   canEnd: boolean;
   onEnded: OnCommitted;

@@ -17,10 +17,10 @@ import { CallResult } from '../common/call-result.tsx';
 
 type Backup = OutputOf<'administrator.backups'>['backups'][number];
 
-/** A backup that is older is worth a word. */
+/** A backup older than this gets a warning. */
 const OLD_MS = 7 * 86_400_000;
 
-/** What was copied of this node, whether it was proven whole, and what its pages were declared to be. */
+/** This node's backups and their verification status, and the declared release of its pages. */
 export function Page() {
   const state = useCall('administrator.backups', undefined);
   return (

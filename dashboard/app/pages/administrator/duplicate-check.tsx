@@ -24,19 +24,22 @@ type Found = OutputOf<'administrator.look-for'>;
 
 export const IDENTITY_LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
 
-/** What is known so far of whether somebody is registered under another number. */
+/** The state of the check for whether somebody is already registered under another number. */
 export interface DuplicateCheckState {
   readonly values: IdentityValues;
   readonly found: Found | undefined;
   readonly action: ReturnType<typeof useAction<'administrator.look-for'>>;
-  /** Nobody could be asked about what is said now. */
+  /** Whether the check failed for the current values. */
   readonly hasFailed: boolean;
   readonly problems: readonly FieldError[];
   readonly change: (values: IdentityValues) => void;
   readonly ask: () => Promise<Found | undefined>;
 }
 
-/** Asks all institutions, blinded, about the identity of a document. Its tags come with the answer: by them she is found later. */
+/**
+ * Runs a blinded check of a document's identity with all institutions. The result includes the tags by which
+ * the patient can be found later.
+ */
 export function useDuplicateCheck({ id, profile }: Detail): DuplicateCheckState {
   const action = useAction('administrator.look-for');
   const [values, setValues] = useState<IdentityValues>({
@@ -132,7 +135,7 @@ export function DuplicateMatches({
   );
 }
 
-/** Nobody could be asked: going on without is the administrator's own decision. */
+/** Shown when the check could not run. Continuing without it is the administrator's own decision. */
 function CheckUnavailable(props: { error: CallError; onChosen: (() => void) | undefined }) {
   return (
     <>

@@ -9,7 +9,10 @@ import { EmergencyList } from '../common/emergency-list.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
-/** Emergency accesses to vouch for, end and judge: those in which the institution has a part, and for an auditor all. */
+/**
+ * Emergency accesses to countersign, end or review: those that involve the institution, or all of them for an
+ * auditor.
+ */
 export function Page() {
   const role = currentPath.value.startsWith('/auditor') ? 'auditor' : 'administrator';
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);

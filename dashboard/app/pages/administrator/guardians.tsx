@@ -19,7 +19,7 @@ interface PendingAction {
   row: Row;
 }
 
-/** Who acts for the institution's patients: proposed by one administrator, confirmed by another. */
+/** Guardians of the institution's patients. One administrator proposes a guardian and another confirms. */
 export function Page() {
   const view = useCall('administrator.guardianships', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<PendingAction>(view.reload);

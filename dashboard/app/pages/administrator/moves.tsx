@@ -10,13 +10,13 @@ import { ActorName } from './actor-name.tsx';
 
 type Row = OutputOf<'administrator.moves'>['coming'][number];
 
-/** All of them, or one. */
+/** The list of moves, or a single move. */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'];
   return id === undefined ? <MovesPage /> : <MovePage id={id} />;
 }
 
-/** Patients between two institutions, one of them the administrator's. */
+/** Patients who are moving to or from the administrator's institution. */
 function MovesPage() {
   const moves = useCall('administrator.moves', undefined);
   return (

@@ -8,7 +8,7 @@ import { useCommit } from '../../state/use-confirmation.ts';
 
 type Row = OutputOf<'administrator.recoveries'>[number];
 
-/** Recoveries that run at the institution. */
+/** The recoveries in progress at the institution. */
 export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone: () => void }) {
   const act = useAction('administrator.recovery-act');
   const { height, onDone: onCommitted } = useCommit(onDone);

@@ -17,14 +17,14 @@ type Row = OutputOf<'administrator.people'>['people'][number];
 const ROLES = ['', 'patient', 'doctor', 'staff', 'researcher', 'auditor', 'administrator'] as const;
 const STATES = ['', 'pending', 'active', 'suspended', 'refused'] as const;
 
-/** Everybody of the institution, whatever became of the application. */
+/** All people of the institution, whatever the outcome of their application. */
 export function Page() {
   const asked = new URLSearchParams(currentQuery.value);
   const [role, setRole] = useState(ROLES.find((each) => each === asked.get('role')) ?? '');
   const [state, setState] = useState(STATES.find((each) => each === asked.get('state')) ?? '');
   const [text, setText] = useState('');
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
-  // A name or a state is looked for among all.
+  // Filtering by name or state needs the full list.
   const people = useCall('administrator.people', {
     role,
     limit: `${text.trim()}${state}` === '' ? limit : null,
@@ -82,7 +82,8 @@ function Found({ all, older, text }: { all: readonly Row[]; older: number; text:
   return (
     <Table
       caption={t('administrator.people.caption', { count: found.length + (wanted === '' ? older : 0) })}
-      // While older ones are missing the newest stay first: an alphabet with holes would look whole.
+      // Keep the newest first while the list is partial, since a partial alphabetical list would look
+      // complete.
       rows={older === 0 ? found.toSorted(byName) : found}
       pageSize={Number.MAX_SAFE_INTEGER}
       keyOf={({ id }) => id}

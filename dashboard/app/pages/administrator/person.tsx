@@ -32,7 +32,7 @@ import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 type Detail = OutputOf<'administrator.person'>;
 type HistoryEntry = Detail['history'][number];
 
-/** One person of the institution: who she is, who treats whom, what was decided, and what can be. */
+/** One person of the institution: her details, assignments, past decisions and available actions. */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const person = useCall('administrator.person', { id });
@@ -76,7 +76,7 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-/** Suspending, reinstating, ending sessions: at once, and with a reason that only the person can open. */
+/** Suspends or reinstates a person, or ends her sessions, with a reason that only she can decrypt. */
 function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
   const [asked, setAsked] = useState<'suspend' | 'reinstate'>();
   const end = useAction('administrator.end-sessions');
@@ -160,7 +160,7 @@ function Care({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
   );
 }
 
-/** What was decided about a person or by her, newest first. */
+/** Decisions about or by a person, newest first. */
 function DecisionHistory({ history }: { history: readonly HistoryEntry[] }) {
   if (history.length === 0) return <p class="soft">{t('administrator.history.none')}</p>;
   return (
@@ -184,8 +184,8 @@ function DecisionHistory({ history }: { history: readonly HistoryEntry[] }) {
 }
 
 /**
- * Takes the number of an account to the device of somebody who lost it with everything else. After the `#` it is in no log of
- * a server, and it opens nothing.
+ * A link that carries the account number to the device of somebody who has lost everything. The number is
+ * after the `#`, so no server logs it, and it gives no access.
  */
 function RecoveryLink({ id }: { id: string }) {
   const [isOpen, setOpen] = useState(false);

@@ -9,14 +9,14 @@ import { actorLabel } from './actor-name.tsx';
 
 type Detail = OutputOf<'administrator.queue'>['people'][number];
 
-/** Whose page it is, as soon as that is known. */
+/** The name of the page's person, once it has loaded. */
 export function personPageName(state: CallState<Detail>): string {
   if (state.kind !== 'ready') return '';
   const { profile } = state.value;
   return profile === null ? actorLabel(state.value) : `${profile.given} ${profile.family}`.trim();
 }
 
-/** What a person says of herself. What is not known is said so. */
+/** The details that a person declared. Missing ones are marked as unknown. */
 function declaredProfileRows(profile: NonNullable<Detail['profile']>, role: string): SummaryRow[] {
   const { family, given, birthDate, sex, speciality, number, contact, message } = profile;
   const row = (
@@ -41,7 +41,7 @@ function declaredProfileRows(profile: NonNullable<Detail['profile']>, role: stri
   ];
 }
 
-/** That, where the reader may know it, and what the ledger says of her. */
+/** The declared details, if the user may read them, and the person's ledger entry. */
 export function profileRows({ id, role, state, home, profile, registeredAtMs }: Detail): SummaryRow[] {
   return [
     ...(profile === null ? [] : declaredProfileRows(profile, role)),

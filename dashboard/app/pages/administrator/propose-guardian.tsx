@@ -21,7 +21,7 @@ import type { OnCommitted } from '../../state/use-confirmation.ts';
 type Patients = OutputOf<'administrator.guardianships'>['patients'];
 
 const DAY_MS = 24 * 3_600_000;
-/** What the ledger allows. */
+/** The ledger's limit. */
 export const DAYS_MAX = 730;
 const ELSEWHERE = 'elsewhere';
 export const dayAfter = (days: number): string =>
@@ -59,7 +59,7 @@ function problemsOf(values: Proposal): FieldError[] {
   ];
 }
 
-/** One administrator's proposal: for whom, who, until when. */
+/** The form in which an administrator proposes a guardian for a patient, with an end date. */
 export function ProposeGuardian({ patients, onDone }: { patients: Patients; onDone: OnCommitted }) {
   const act = useAction('administrator.guardian-act');
   const [values, setValues] = useState<Proposal>({

@@ -23,7 +23,9 @@ import type { OutputOf } from '../../worker/calls.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;
 
-/** New keys for somebody who lost everything: two administrators, and seven days in which it can be stopped. */
+/**
+ * New keys for somebody who lost everything. It takes two administrators, and can be stopped for seven days.
+ */
 export function Page() {
   const open = useCall('administrator.recoveries', undefined);
   return (

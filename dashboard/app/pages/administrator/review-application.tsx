@@ -112,7 +112,7 @@ interface VoteProps {
   onDecided: (decided: Decided & { choice: Choice }) => void;
 }
 
-/** A patient's application comes with the question whether she is registered already. */
+/** A patient's application includes the duplicate check. */
 function Application(props: VoteProps) {
   const { detail } = props;
   const duplicateCheck = useDuplicateCheck(detail);
@@ -126,8 +126,8 @@ function Application(props: VoteProps) {
 }
 
 /**
- * Only an approval can make a patient one who is found by name, so it asks first where nobody has. What comes of that has to
- * be read before it is signed: another registration, or that nobody could be asked.
+ * Runs the duplicate check first if it has not run, since only an approval can make a patient findable by
+ * name. A match or a failed check must be shown before the approval is signed.
  */
 async function beforeApproval(
   duplicateCheck: DuplicateCheckState,
@@ -136,7 +136,7 @@ async function beforeApproval(
   const found = duplicateCheck.hasFailed ? undefined : (duplicateCheck.found ?? (await duplicateCheck.ask()));
   if (found === undefined) return { warning: t('administrator.decide.unasked') };
   const { matches, identifiers } = found;
-  // An institution has each identity once: a namesake can only be approved without it.
+  // An identity is unique within an institution, so a namesake can be approved only without it.
   if (matches.some(({ institution }) => institution === home))
     return { warning: t('administrator.decide.namesake') };
   return { identifiers, ...(matches.length === 0 ? {} : { warning: t('administrator.decide.twice') }) };

@@ -22,7 +22,7 @@ import { profileRows } from './profile-rows.tsx';
 
 type Detail = OutputOf<'administrator.move'>;
 
-/** One patient who asks to come: what she says, whether she is registered twice, and the signature. */
+/** One patient's request to move here: her details, the duplicate check and the approval. */
 export function MovePage({ id }: { id: string }) {
   const [height, setHeight] = useState<number>();
   return (
@@ -69,12 +69,12 @@ function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height:
   );
 }
 
-/** Whether somebody else with her identity is there, and the signature as soon as it counts. */
+/** The duplicate check, and the approval once it is due. */
 function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height: number) => void }) {
   const act = useAction('administrator.receive');
   const duplicateCheck = useDuplicateCheck(detail);
   const [isBlind, setBlind] = useState(false);
-  /** What the institutions said; none when they could not be asked and the administrator goes on without. */
+  /** The identifiers from the check; none if it failed and the administrator continues without it. */
   const identifiers =
     duplicateCheck.found?.identifiers ?? (isBlind && duplicateCheck.hasFailed ? [] : undefined);
   const { id, isStopped, isDue, receiveFromMs } = detail;

@@ -12,7 +12,10 @@ import { ActorName } from './actor-name.tsx';
 
 const STEPS = ['open', 'sign-in', 'check', 'recovery'] as const;
 
-/** A sheet to hand out: that the account is active, where to sign in, and what to do first. Nothing secret is on it. */
+/**
+ * A handout that says that the account is active, where to sign in and what to do first. It contains no
+ * secrets.
+ */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const person = useCall('administrator.person', { id });

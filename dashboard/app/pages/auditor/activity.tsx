@@ -19,7 +19,9 @@ import { actorLabel, ActorName } from '../administrator/actor-name.tsx';
 
 type Activity = OutputOf<'auditor.activity'>['people'][number];
 
-/** Who read how much lately, what stands out marked: a list of thousands of events shows it to nobody. */
+/**
+ * Recent reading activity by person, with outliers marked, which a list of thousands of events would hide.
+ */
 export function Page() {
   const state = useCall('auditor.activity', undefined);
   return (

@@ -112,7 +112,7 @@ function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isW
   );
 }
 
-/** The patient who was looked for by name has one here; the others are numbers. */
+/** Only the patient who was searched for by name is shown by name; the others appear as numbers. */
 const columns = ({ concerning, name }: FilterForm): DataTableColumn<Row>[] => [
   { label: t('auditor.column.time'), cell: ({ timeMs }) => <Time atMs={timeMs} withSeconds /> },
   { label: t('auditor.column.what'), isHead: true, cell: (row) => <EventDescription row={row} /> },

@@ -13,12 +13,12 @@ import { ActionStatus } from '../common/action-status.tsx';
 type Made = OutputOf<'auditor.export'>;
 type Wanted = InputOf<'auditor.export'>;
 
-/** Files for an auditor to keep: tables of events, FHIR AuditEvents, and files that prove themselves. */
+/** Exports for an auditor: tables of events, FHIR AuditEvents and self-verifying files. */
 export function Page() {
   const [form, setForm] = useState(takeStashedFilterForm);
-  // Until one is typed: whom the events are about.
+  // Defaults to the person in the event filter.
   const [patient, setPatient] = useState<string>();
-  // The newest event knows how many came before it.
+  // The newest event gives the total count.
   const events = useCall('auditor.events', { filter: toEventFilter(form), shown: 1 });
   const make = useAction('auditor.export');
   const [made, setMade] = useState<Made>();

@@ -12,7 +12,7 @@ import { t } from '../../i18n/translate.ts';
 import { FILTER_GROUPS, type FilterForm } from './filter.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
 
-/** Which events: by kind, by whom they concern, by institution and day. Nothing chosen means everything. */
+/** Filters events by kind, person, institution and date. An empty filter matches everything. */
 export function FilterFields(props: { form: FilterForm; onChange: (form: FilterForm) => void }) {
   const { form } = props;
   const institutions = (networkStatus.value?.validators ?? []).map(({ name }) => name).toSorted();

@@ -11,11 +11,11 @@ export const FILTER_GROUPS = [
 ] as const;
 const DAY_MS = 24 * 3_600_000;
 
-/** What a person typed: days as `YYYY-MM-DD`, empty where nothing was. */
+/** The filter as typed: dates are `YYYY-MM-DD`, and blank fields are empty strings. */
 export interface FilterForm {
   groups: EventGroup[];
   concerning: string;
-  /** Who it is, where a patient was looked for by name. */
+  /** The patient's name, if she was searched for by name. */
   name: string;
   isSigner: boolean;
   institution: string;
@@ -35,7 +35,9 @@ const emptyForm: FilterForm = {
 
 let stashedForm = emptyForm;
 
-/** From the events to their export, and not in the address: it may have a name. */
+/**
+ * Passes the filter from the events page to the export in memory, because a name must not appear in the URL.
+ */
 export const stashFilterForm = (form: FilterForm): void => void (stashedForm = form);
 
 export function takeStashedFilterForm(): FilterForm {
@@ -44,13 +46,13 @@ export function takeStashedFilterForm(): FilterForm {
   return form;
 }
 
-/** Of an address that leads to the events of one person. */
+/** Reads the filter from a URL that links to one person's events. */
 export function filterFormFromQuery(search: string): FilterForm {
   const asked = new URLSearchParams(search);
   return { ...emptyForm, concerning: asked.get('concerning') ?? '', isSigner: asked.has('signer') };
 }
 
-/** Days begin and end in the reader's own zone; the last day counts in whole. */
+/** Days are in the user's time zone, and the last day is included in full. */
 export function toEventFilter({
   groups,
   concerning,

@@ -4,7 +4,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { ActorName } from '../administrator/actor-name.tsx';
 
-/** What a code means for who judges people; the others are about machines. */
+/** Explanations of the codes that concern people's conduct; the other codes are technical. */
 const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | 'unvouched' | 'late'>> = {
   'grant-revoked': 'revoked',
   'sharing-off': 'revoked',
@@ -18,7 +18,7 @@ const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | '
   'access-too-old': 'late',
 };
 
-/** What the proxy of this node refused since it started. */
+/** The requests that this node's proxy has refused since it started. */
 export function Page() {
   const refusals = useCall('auditor.refusals', undefined);
   return (

@@ -22,7 +22,7 @@ import { t } from '../../i18n/translate.ts';
 
 type Report = OutputOf<'auditor.verify'>;
 
-/** Executes the ledger anew from the genesis, and compares what the institutions signed. */
+/** Replays the ledger from the genesis, and compares the result with what the institutions signed. */
 export function Page() {
   const verify = useAction('auditor.verify');
   const [report, setReport] = useState<Report>();
@@ -151,7 +151,7 @@ function Nodes({ report }: { report: Report }) {
   );
 }
 
-/** What the node says now, beside what it signed: behind is no fault, silence is told as silence. */
+/** A node's current status. Being behind is not a fault, and a silent node is shown as silent. */
 function NodeStatusTag({ heard, isIn, height }: { heard: number | null; isIn: boolean; height: number }) {
   if (!isIn || heard === null) return <Tag tone="halt">{t('auditor.nodes.silent')}</Tag>;
   return heard >= height ? (

@@ -15,22 +15,28 @@ import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from './action-status.tsx';
 
-/** One call that is made after a question. It is there while it is asked: what failed for one thing is not said of the next. */
+/**
+ * Asks for confirmation, then makes one call. It is mounted only while open, so an error never carries over
+ * to the next item.
+ */
 export function ConfirmDialog<N extends CallName>(props: {
   title: string;
   call: N;
   input: InputOf<N>;
-  /** On the button that says yes. */
+  /** The label of the confirm button. */
   action: string;
-  /** Unless said, it takes something away. */
+  /** Defaults to the style for destructive actions. */
   kind?: ButtonKind;
   closeLabel?: string;
   /** Also called before `onDone`. */
   onClose: () => void;
   onDone: (output: OutputOf<N>) => void;
-  /** Asks why, and the call gets that as `reason`. `missing`: what is said without one, where it takes one. */
+  /**
+   * Asks for a reason, which is passed to the call as `reason`. `missing` is the error shown if a required
+   * reason is blank.
+   */
   reason?: { label: string; hint: string; missing?: string | undefined };
-  /** What follows from it. */
+  /** The consequences of the action. */
   children?: ComponentChildren;
 }) {
   const { title, onClose, reason, closeLabel = t('design.cancel') } = props;
@@ -40,7 +46,7 @@ export function ConfirmDialog<N extends CallName>(props: {
   });
   const why = form.values.reason;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  // The call has stopped to warn of a loss of keys, and goes on if it is made again.
+  // The call stopped to warn about losing keys, and proceeds if it is repeated.
   const isLastHolder = act.error?.reason === 'last-key-holder';
   const run = async (): Promise<void> => {
     const missing = reason?.missing;

@@ -36,7 +36,9 @@ const kindOf = (act: Action): 'danger' | 'primary' =>
   act === 'end' || act === 'not-justified' ? 'danger' : 'primary';
 const isUrgent = ({ phase }: Row): boolean => phase === 'waiting' || phase === 'open';
 
-/** Emergency accesses, what waits or is open first and then the newest, with what the reader may do about each. */
+/**
+ * Lists emergency accesses with the user's available actions: pending and open ones first, then the newest.
+ */
 export function EmergencyList(props: {
   rows: readonly Row[];
   action: 'administrator.emergency-act' | 'auditor.review';
@@ -91,7 +93,7 @@ function EmergencyItem({ row, onAsk }: { row: Row; onAsk: (act: Action) => void 
   );
 }
 
-/** A patient of another institution has no name here but that which the doctor gave. */
+/** For a patient of another institution, the only known name is the one that the doctor gave. */
 function Parties({ row }: { row: Row }) {
   return (
     <>

@@ -1,7 +1,7 @@
 import { Literal } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** What the doctor of an emergency wrote, or that it was not sealed to the reader. */
+/** The doctor's reason for an emergency, or a note that it was not encrypted for this user. */
 export function EmergencyReasonQuote({ text }: { text: string | null }) {
   return text === null ? (
     <p class="soft small">{t('sharing.emergency.text.sealed')}</p>

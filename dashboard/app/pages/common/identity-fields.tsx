@@ -3,10 +3,10 @@ import { DateField, TextField, type FieldError } from '../../design/index.ts';
 const FIELDS = ['family', 'given', 'birthDate'] as const;
 type Field = (typeof FIELDS)[number];
 
-/** Somebody as a document names them: by this the institutions compare people. */
+/** A person's identity as on a document, which the institutions use to compare people. */
 export type IdentityValues = Record<Field, string>;
 
-/** The same `text` at every field that is empty. */
+/** The same error `text` for every empty field. */
 export const missingIdentityErrors = (values: IdentityValues, text: string): FieldError[] =>
   FIELDS.filter((field) => values[field].trim() === '').map((field) => ({ field: `find-${field}`, text }));
 

@@ -1,7 +1,7 @@
 import './link-cards.css';
 import { Icon, List, ListRow, Panel } from '../../design/index.ts';
 
-/** Ways on from here, each with a sentence. */
+/** Navigation links, each with a one-sentence description. */
 export function LinkCards({ links }: { links: readonly { to: string; label: string; about: string }[] }) {
   return (
     <Panel>

@@ -1,7 +1,7 @@
 import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** `FAMILY NAME, Given`; the first digits of the account when nobody said. */
+/** `FAMILY NAME, Given`, or the start of the account number if the name is unknown. */
 export const patientNameText = ({ name }: PatientIdentityView, id: string): string =>
   personNameText(name, id);
 

@@ -1,12 +1,14 @@
 import './common.css';
 import { Literal } from '../../design/index.ts';
 
-/** Letters of an id that tell two people of one page apart. */
+/** The number of id characters that distinguish two people on one page. */
 const SHORT = 8;
 
 export const shortId = (id: string): string => id.slice(0, SHORT);
 
-/** A name where the reader may know it, else the first letters of the number; the whole number is in the tooltip. */
+/**
+ * The name if the user may know it, or else the start of the account number. The tooltip has the full number.
+ */
 export function PersonName({ name, id }: { name: string; id: string }) {
   return (
     <span title={id} class={name === '' ? 'short-id' : undefined}>

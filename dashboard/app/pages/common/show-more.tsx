@@ -1,10 +1,10 @@
 import { Button } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** Entries that a list shows at first, and more with each press. */
+/** The number of entries shown initially, and added with each press. */
 export const SHOW_MORE_COUNT = 50;
 
-/** The way to what a list that begins with the newest does not show yet; nothing when that is all. */
+/** A button that shows older entries of a list; renders nothing if there are none. */
 export function ShowMore({ older, onMore }: { older: number; onMore: () => void }) {
   if (older === 0) return null;
   return (

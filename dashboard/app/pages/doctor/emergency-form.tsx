@@ -42,7 +42,10 @@ interface Values {
   hours: (typeof HOURS)[number];
 }
 
-/** Reason code and words, then the person once more: nobody breaks the glass with a window that was left open. */
+/**
+ * Asks for a reason code and text, then reauthenticates, so that nobody can break the glass from an
+ * unattended window.
+ */
 export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }) {
   const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
   const form = useDraft<Omit<Values, 'patient'>>(patient === '' ? null : `emergency:${patient}`, {
@@ -54,7 +57,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
   const values = { ...form.values, patient };
   const change = ({ patient: next, ...part }: Partial<Values>): void =>
     next === undefined ? form.set(part) : setPatient(next);
-  /** Whom it is about, once the answers are checked. */
+  /** The patient's description, set once the answers are valid. */
   const [about, setAbout] = useState<string>();
   const account = useCredentials();
   const ask = useAction('doctor.request-emergency');
@@ -119,7 +122,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
     const found = problemsOf(values);
     setProblems(found);
     if (found.length > 0) return;
-    // Without a deposit there is nothing that could be opened: said before anybody is asked to vouch.
+    // Without a deposit nothing could be opened, so say so before anybody is asked to countersign.
     const availability = await checkAvailability.run({ patient: values.patient });
     if (availability?.isShared === true) onChecked(aboutText(availability.person, values));
     if (availability?.isShared === false)
@@ -179,7 +182,7 @@ function NoSummaryNotice({ patient }: { patient: string }) {
 const reasonText = (reason: (typeof REASONS)[number]): string =>
   reason === 'DISASTER' ? t('doctor.emergency.reason.disaster') : purposeName(reason);
 
-/** As the request will name her. */
+/** The patient as the request will name her. */
 function aboutText(known: PatientIdentityView | undefined, typed: Values): string {
   const { name, born } = known ?? { name: typed.name.trim(), born: '' };
   return listText([

@@ -35,7 +35,10 @@ import { ResourceRow, ResourceTags } from '../record/resource-row.tsx';
 import { PrintButton, ReceiptsPanel } from '../record/receipts.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 
-/** Asking for access without the patient's consent: a reason, a second person, an end, a review. What runs stands first. */
+/**
+ * Emergency access without the patient's consent, which needs a reason and a second person, expires, and is
+ * reviewed. Active accesses come first.
+ */
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const state = useCall('doctor.emergencies', { limit });
@@ -128,7 +131,10 @@ export function Page() {
 const isOpen = ({ phase }: EmergencyRow): boolean => phase === 'open';
 const isMoving = (row: EmergencyRow): boolean => row.phase === 'waiting' || isOpen(row);
 
-/** Somebody vouches, ends or judges it elsewhere: the list follows the blocks while one of them waits or runs. */
+/**
+ * Refreshes the list with each block while an access is pending or open, since others may countersign, end or
+ * review it.
+ */
 function useNewsOf(isFollowed: boolean, reload: () => void): void {
   const newest = recentBlocks.value[0]?.height;
   useEffect(() => {
@@ -262,10 +268,10 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
 
 const TICK_MS = 1_000;
 const MINUTE_MS = 60_000;
-/** Above this nobody counts minutes. */
+/** Longer times are not shown in minutes. */
 const MINUTES_SHOWN_MAX = 120;
 
-/** Says all the time that this is an emergency access and when it ends by itself. */
+/** A persistent notice that this is an emergency access, with the time until it expires. */
 function Countdown({ untilMs, onOver }: { untilMs: number; onOver: () => void }) {
   const [nowMs, setNowMs] = useState(Date.now());
   const isOver = nowMs >= untilMs;

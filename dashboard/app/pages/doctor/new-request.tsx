@@ -58,12 +58,12 @@ export function Page() {
 
 interface About {
   patient: string;
-  /** What the doctor calls somebody of whom there is nothing but a card. */
+  /** The name that the doctor enters for somebody known only from a card. */
   name: string;
   onSent: (height: number) => void;
 }
 
-/** Who can be asked about the patient. */
+/** The people who can be asked to share the patient's record. */
 function Asked(about: About) {
   const state = useCall('doctor.who-to-ask', { patient: about.patient });
   return <CallResult state={state}>{(asked) => <AskForm {...about} asked={asked} />}</CallResult>;

@@ -11,11 +11,12 @@ import { isStaff } from '../../state/session.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { CareTeams, ClosureNotice } from '../team/care-teams.tsx';
 
-/** The record of one patient: who she is, how she is, and everything that was written. */
+/** One patient's record: identity, current state and all entries. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
-  // Who she is stands at once, however long her record is. What fails here fails there too, and is said there.
+  // Load the identity separately, so that it appears at once however long the record is. The chart reports
+  // any error.
   const banner = useCall('doctor.whose', { patient });
   const may = (act: Act): boolean => banner.kind === 'ready' && banner.value.acts.includes(act);
   const care = useCall('team.care', { patient });

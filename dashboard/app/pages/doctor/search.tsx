@@ -5,7 +5,7 @@ import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { RecordList } from '../record/record-list.tsx';
 
-/** Words over sealed records, compared on this device, with a proof that nothing was left out. */
+/** Searches encrypted records by keyword on this device, with a proof that no result is missing. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   return (

@@ -14,7 +14,10 @@ import { chartLocation } from '../record/chart-location.ts';
 import { issuerText, PrintButton, ShareReceipts } from '../record/receipts.tsx';
 import { ShareEndedNotice } from '../record/access-guard.tsx';
 
-/** Somebody else's patient, as far as she is shared: opened through the institutions, each opening with a receipt. */
+/**
+ * A shared record of another doctor's patient. It is opened through the institutions, and each opening has a
+ * receipt.
+ */
 export function Page({ parameters }: PageProps) {
   const state = useCall('doctor.shared-grant', { grant: parameters['grant'] ?? '' });
   const share = state.kind === 'ready' ? state.value : undefined;
@@ -58,7 +61,7 @@ function Share({ share }: { share: SharedGrant }) {
   );
 }
 
-/** From whom, why, until when, and what. */
+/** The share's issuer, purpose, expiry and scope. */
 function Terms({ share }: { share: SharedGrant }) {
   const { home, issuerContact, message, purpose, expiresAtMs, periods } = share;
   return (

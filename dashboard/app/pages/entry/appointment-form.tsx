@@ -12,12 +12,12 @@ import { SavedNotice } from './saved-notice.tsx';
 
 type Entry = OutputOf<'entry.appointment'>;
 
-/** As it is typed: the start without a zone, where the person is. */
+/** The values as typed; the start is in local time, without a zone. */
 type Typed = Record<keyof Entry, string>;
 
 const MINUTES_MAX = 24 * 60;
 
-/** A new appointment, or one that is changed. */
+/** The form for a new or existing appointment. */
 export function AppointmentForm(props: ChartFormProps) {
   // A doctor usually books her own appointments.
   const who = lastPerson.value?.role === 'doctor' ? lastPerson.value.name : '';
@@ -46,7 +46,7 @@ const typedOf = (entry: Entry): Typed => ({
 function problemsOf({ what, start, minutes }: Typed, before: string): FieldError[] {
   const startMs = new Date(start).getTime();
   const length = parseTypedNumber(minutes);
-  // What has taken place can still be put right.
+  // A past appointment can still be corrected.
   const isAhead = startMs > Date.now() || start === before;
   return [
     ...fieldErrorIf(what.trim() === '', 'what', t('entry.appointment.what.missing')),

@@ -7,13 +7,16 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { formPath } from '../record/chart-location.ts';
 
-/** Appointments that lie ahead, and a way to one more. `patient`: hex, empty for one's own; `base`: where the pages of the record are. */
+/**
+ * Upcoming appointments, with a link to add one. `patient` is a hex id, empty for the user's own record;
+ * `base` is the path of the record's pages.
+ */
 export function UpcomingAppointments(props: {
   patient?: string;
   base: string;
   /** False when the reader may be missing records. */
   isComplete: boolean;
-  /** Nothing else on the page says why the record does not open. */
+  /** Set if nothing else on the page would explain why the record does not open. */
   isAlone?: boolean;
 }) {
   const { patient = '', base, isComplete, isAlone = false } = props;
@@ -33,7 +36,7 @@ export function UpcomingAppointments(props: {
         <p class="soft">{t(isComplete ? 'clinical.ahead.none' : 'clinical.ahead.unknown')}</p>
       </Panel>
     );
-  // What takes place stands before what was called off.
+  // Cancelled appointments come last.
   const rows = state.value.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
   return (
     <Panel title={title} icon="appointment" actions={add}>
@@ -49,7 +52,7 @@ export function UpcomingAppointments(props: {
 function Appointment({ one, base }: { one: AppointmentView; base: string }) {
   const { id, what, aside, status, isOff, start } = one;
   const startMs = Date.parse(start);
-  // A day alone is the same day everywhere; a time is that of who reads.
+  // A date without a time is the same everywhere; a time is shown in the user's zone.
   const when =
     start.length > 10
       ? minuteText(startMs).replace(dateText(startMs), dayText(startMs))

@@ -16,14 +16,14 @@ const LENGTH_MAX = 4_000;
 
 interface ConsultProps {
   grant: string;
-  /** Of the other. */
+  /** The other party's name. */
   name: string;
   isRunning: boolean;
-  /** The patient (hex) into whose record the reader, her doctor, may put an answer. */
+  /** The hex id of the patient to whose record the user, as her doctor, may save a reply. */
   record?: string;
 }
 
-/** By share: how many notes are new; nothing for one under which nobody wrote. */
+/** The number of unread notes by share; shares without notes are absent. */
 export type UnreadByShare = Readonly<Record<string, number>>;
 
 export function useUnreadConsults(): UnreadByShare {
@@ -31,7 +31,10 @@ export function useUnreadConsults(): UnreadByShare {
   return state.kind === 'ready' ? state.value : {};
 }
 
-/** Under a share that one gave: nothing until the doctor who has it answered. `unread`: undefined until then. */
+/**
+ * Replies under a share that the user gave. Renders nothing, and `unread` is undefined, until the recipient
+ * has replied.
+ */
 export function ConsultReplies({ unread, ...consult }: ConsultProps & { unread: number | undefined }) {
   const [isOpen, setOpen] = useState(false);
   if (unread === undefined) return null;
@@ -48,12 +51,12 @@ export function ConsultReplies({ unread, ...consult }: ConsultProps & { unread: 
 export const UnreadTag = ({ unread = 0 }: { unread: number | undefined }) =>
   unread === 0 ? null : <Tag tone="wait">{t('clinical.unread', { count: unread })}</Tag>;
 
-/** What the one who shared and the doctor who was asked write to each other, for either of them. */
+/** The notes between a share's issuer and its recipient, for either of them. */
 export function ConsultPanel({ grant, name, isRunning, record }: ConsultProps) {
   const state = useCall('contact.advice', { grant });
   const newest = state.kind === 'ready' ? (state.value.notes.at(-1)?.id ?? '') : undefined;
   useEffect(() => {
-    // What was fetched is read, and the count in the menu says so at once.
+    // Fetching the notes marks them as read, so update the menu's count at once.
     if (newest !== undefined) void refreshTaskCounts();
   }, [newest]);
   const below = (one: ThreadMessage) =>
@@ -107,7 +110,7 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
   );
 }
 
-/** As a note of the doctor in charge, which says whose words they are. */
+/** Saves a reply as a note by the doctor in charge, attributed to its author. */
 function SaveToRecord({ patient, name, message }: { patient: string; name: string; message: ThreadMessage }) {
   const add = useAction('doctor.add-note');
   const [isAdded, setAdded] = useState(false);

@@ -4,15 +4,15 @@ import { t } from '../../i18n/translate.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 
-/** As many characters as a message may have. */
+/** Maximum length of a message, in characters. */
 const LENGTH_MAX = 4_000;
 
 export function MessageForm(props: {
-  /** To whom, hex. */
+  /** The recipient's hex id. */
   person: string;
-  /** For whom a guardian writes, hex; otherwise empty. */
+  /** The ward's hex id if a guardian is writing; otherwise empty. */
   patient: string;
-  /** Of who writes. */
+  /** The sender's role. */
   role: 'patient' | 'doctor';
   answers: string;
   onSent: () => void;

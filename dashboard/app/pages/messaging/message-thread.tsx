@@ -7,13 +7,16 @@ import { t } from '../../i18n/translate.ts';
 export interface ThreadMessage {
   id: string;
   isOwn: boolean;
-  /** Who wrote it, if that is neither of the two. */
+  /** The author, if it is neither of the two parties. */
   by?: string;
   text: string;
   timeMs: number;
 }
 
-/** What two people wrote to each other, with the newest in sight. `name`: of the other; `below`: what can be done with one. */
+/**
+ * A message thread, scrolled to the newest. `name` is the other party's; `below` renders the actions for a
+ * message.
+ */
 export function MessageThread(props: {
   messages: readonly ThreadMessage[];
   name: string;
@@ -25,7 +28,7 @@ export function MessageThread(props: {
     if (list.current !== null) list.current.scrollTop = list.current.scrollHeight;
   }, [messages.at(-1)?.id]);
   return (
-    // It scrolls by itself, so the keyboard must get to it; what comes is read aloud.
+    // The thread scrolls, so it must be focusable. Screen readers announce new messages.
     <div class="talk" ref={list} role="log" tabIndex={0} aria-label={t('contact.with', { name })}>
       <ol>
         {messages.map((one) => (

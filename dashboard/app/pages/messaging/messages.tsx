@@ -3,7 +3,10 @@ import { chartLocation } from '../record/chart-location.ts';
 import { ConversationPage } from './conversation.tsx';
 import { ContactsPage } from './contacts.tsx';
 
-/** Messages between a patient and who looks after her, for both: who opens the list opens one of them next. */
+/**
+ * The contact list and the conversation, for patients and their clinicians. They share a chunk, since one
+ * leads to the other.
+ */
 export function Page({ parameters }: PageProps) {
   const { person } = parameters;
   const chart = chartLocation(parameters);

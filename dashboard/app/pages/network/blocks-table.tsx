@@ -18,7 +18,7 @@ export function BlocksTable({
   return (
     <section class="panel" aria-labelledby="blocks-title">
       <h2 id="blocks-title">{t('network.blocks')}</h2>
-      {/* Roles are said because the table changes its display on a phone, which takes them away. */}
+      {/* The roles are explicit, because changing the table's display on a phone removes the implicit ones. */}
       <table
         id="blocks"
         class="blocks"

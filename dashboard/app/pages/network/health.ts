@@ -1,7 +1,7 @@
 import type { NodeStatus } from '#client/sdk';
 import { t } from '../../i18n/translate.ts';
 
-/** How the condition is painted; the words never depend on the colour. */
+/** The colour of the condition. The text never relies on it. */
 export type HealthTone = 'waiting' | 'working' | 'stopped' | 'syncing';
 
 export interface NetworkHealth {
@@ -13,7 +13,7 @@ export interface NetworkHealth {
 const NUMBERS = ['2', '3', '4', '5', '6', '7', '8', '9'] as const;
 const PHASES = ['idle', 'proposing', 'preparing', 'committing', 'deciding'] as const;
 
-/** The state of the network as a person says it. */
+/** The state of the network in plain words. */
 export function networkHealth(status: NodeStatus): NetworkHealth {
   const total = status.validators.length;
   const { quorum, height } = status;
@@ -71,7 +71,7 @@ export function networkHealth(status: NodeStatus): NetworkHealth {
   }
 }
 
-/** What can be said when the node has fallen silent: what it said last, and that it is not known any more. */
+/** The health to show when the node is unreachable: its last report, marked as out of date. */
 export function healthWhenDisconnected(last: NodeStatus | undefined): NetworkHealth {
   return {
     tone: 'waiting',
@@ -91,7 +91,7 @@ function marginOf(spare: number): string {
 const percentOf = ({ done, all }: { readonly done: number; readonly all: number }): number =>
   Math.floor((100 * done) / Math.max(1, all));
 
-/** What is to be said of the copies of records: nothing while all are there. */
+/** A warning about missing copies of records; empty if all are there. */
 function copiesOf({ copies }: NodeStatus): string {
   if (copies === undefined || copies.short === 0) return '';
   const { records, short, away, lost } = copies;
@@ -114,7 +114,7 @@ export function isVoting({
   return (self || connected) && silence === undefined && !isClockPaused;
 }
 
-/** Where an institution stands, as this node sees it. */
+/** An institution's status, as this node sees it. */
 export function institutionStatus(validator: NodeStatus['validators'][number], ownHeight: number): string {
   const { height } = validator;
   if (validator.self) return t('network.at', { height: ownHeight });
@@ -124,13 +124,13 @@ export function institutionStatus(validator: NodeStatus['validators'][number], o
   return behind > 0 ? t('network.at.behind', { height, behind }) : t('network.at', { height });
 }
 
-/** What the protocol does at the moment; a phase without words of ours is shown by its name. */
+/** Describes the protocol's current phase. An unknown phase is shown by its name. */
 export function phaseText(phase: string): string {
   const known = PHASES.find((each) => each === phase);
   return known === undefined ? phase : t(`network.phase.${known}`);
 }
 
-/** The first hexadecimal digits of an id or hash, grouped for the eye. */
+/** The first hex digits of an id or hash, grouped for readability. */
 export function shortHash(hash: string): string {
   return `${hash.slice(0, 4)} ${hash.slice(4, 8)} ${hash.slice(8, 12)}`;
 }

@@ -114,7 +114,7 @@ function NetworkStats({ status: now }: { status: NodeStatus | undefined }) {
   );
 }
 
-/** The one figure that moves by itself. */
+/** The only figure that updates on a timer. */
 function LastBlock({ status: now }: { status: NodeStatus | undefined }) {
   const [, setSecond] = useState(0);
   useEffect(() => {
@@ -159,7 +159,7 @@ function Guarantees() {
   );
 }
 
-/** The version of the ledger's rules, and the one that was decided to follow. */
+/** The current version of the ledger's rules, and any scheduled next one. */
 function rulesText({ inForce, next }: NonNullable<NodeStatus['rules']>): string {
   return next === null
     ? t('network.rules.now', { version: inForce })

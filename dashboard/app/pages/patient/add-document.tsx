@@ -17,7 +17,7 @@ import { localNow } from '../common/parse-input.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { UploadList } from './upload-list.tsx';
 
-/** What FHIR can name. */
+/** The largest size that a FHIR attachment can state. */
 const BYTES_MAX = 2 ** 31 - 1;
 const FILES_MAX = 32;
 const TITLE_LENGTH_MAX = 120;
@@ -44,11 +44,11 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
   const choose = (chosen: File[]): void => {
     setFiles(chosen);
     setProblems([]);
-    // Each begins with its own name, unless the person has said what the only one is.
+    // Each title defaults to the file's name, unless the user has already typed one for a single file.
     const [typed = ''] = titles;
     const isTyped = chosen.length === 1 && typed !== '' && (only === undefined || typed !== titleOf(only));
     setTitles(isTyped || chosen.length === 0 ? [typed] : chosen.map(titleOf));
-    // The same each time that the file is chosen: an upload that was broken off is found again in its month.
+    // Use the file's own date, so that choosing it again finds an interrupted upload in the same month.
     if (chosen[0] !== undefined) setFileDate(dayOf(chosen[0].lastModified));
   };
   const discard = (): void => {
@@ -107,7 +107,7 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
   );
 }
 
-/** What each file is; of several, the field says which one it means. */
+/** The title of each file. With several files, each field names its file. */
 function Titles(props: {
   files: readonly File[];
   titles: readonly string[];

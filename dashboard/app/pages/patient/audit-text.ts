@@ -6,7 +6,7 @@ import { textFor } from './ward-text.ts';
 
 type ActKey = Extract<TranslationKey, `patient.act.${string}`>;
 
-/** Acts by which somebody has seen something of the content, or tried to find it. */
+/** Acts in which somebody viewed or searched the content. */
 const SEEING = new Set([
   'access.request',
   'access.search',
@@ -17,7 +17,7 @@ const SEEING = new Set([
 
 export const isViewingEntry = ({ kind }: AuditEntryView): boolean => SEEING.has(kind);
 
-/** Who did it; somebody without a name by role and institution. */
+/** The actor's name, or the role and institution if there is no name. */
 export function actorText({ actorName, actorRole, actorHome, actor, isOwn, ward }: AuditEntryView): string {
   if (isOwn) return t('clinical.you');
   if (actorName !== '') return actorName;

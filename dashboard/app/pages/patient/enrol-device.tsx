@@ -23,7 +23,10 @@ import { textFor } from './ward-text.ts';
 const WRITABLE = ['vital-signs', 'laboratory', 'device', 'other'];
 const AHEAD = ['1', '3', '6', '12'] as const;
 
-/** A code for the device, its answer back, and what it may write. Two texts cross by hand or by camera. */
+/**
+ * Enrols a device: shows it a code, takes its answer, and sets what it may write. Both texts are passed by
+ * hand or by camera.
+ */
 export function EnrolDevice({ patient, onDone }: { patient: string; onDone: () => void }) {
   const invite = useAction('patient.invite');
   const [code, setCode] = useState<{ code: string; expiresAtMs: number }>();

@@ -3,7 +3,10 @@ import { Button, Literal, PageLayout, QrCode } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** To be printed and carried: by it a doctor finds a patient who can not say her name. It opens nothing. */
+/**
+ * A slip to print and carry, with which a doctor can find a patient who cannot give her name. It gives no
+ * access.
+ */
 export function Page() {
   const now = session.value;
   if (now.kind !== 'signed-in') return null;

@@ -15,10 +15,10 @@ import { ClaimNotice } from '../desk/claim-notice.tsx';
 
 type Done = (height: number | null) => void;
 
-/** After a recovery through the institution: what stays sealed, why, and who can open it again. */
+/** After a recovery through the institution: explains what is still locked, why, and who can unlock it. */
 export function Page() {
   const state = useCall('patient.sealed', undefined);
-  /** The block; null: there was nothing to seal, so none was needed. */
+  /** The block's height; null if there was nothing to re-encrypt. */
   const [height, setHeight] = useState<number | null>();
   const isDone = height !== undefined;
   const done = (at: number | null): void => {
@@ -117,7 +117,7 @@ function Helpers({ view, onRefresh }: { view: SealedView; onRefresh: () => void 
   );
 }
 
-/** The last way: what lies there is given up. */
+/** The last resort, which abandons the existing record. */
 function StartNewRecord({ onDone }: { onDone: Done }) {
   const [isAsked, setAsked] = useState(false);
   return (

@@ -25,7 +25,7 @@ import { fileSizeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 
-/** Every document that is on its way, was begun in an earlier visit or has arrived, each with its own progress. */
+/** Lists running, interrupted and finished uploads, each with its progress. */
 export function UploadList({ chart: { chartRef, base } }: { chart: ChartLocation }) {
   useEffect(() => void restoreUploads(), []);
   return (
@@ -98,7 +98,7 @@ function UploadProgress({ step, label }: { step: ProgressStep | undefined; label
   );
 }
 
-/** A browser gives a page no file that was not chosen in this visit. */
+/** Browsers do not let a page reopen a file that was chosen in an earlier visit. */
 function ChooseAgain({ upload: { id, name, size } }: { upload: DocumentUpload }) {
   const [isOther, setOther] = useState(false);
   const field = `again-${id}`;

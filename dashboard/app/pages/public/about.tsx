@@ -6,7 +6,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 const PROMISES = ['keys', 'stores', 'reads', 'code', 'habit'] as const;
 
-/** What this node is, what it can do with what it holds, and what it can not be trusted with. */
+/** Explains what this node is, what it can do with its data, and what it cannot be trusted with. */
 export function Page() {
   const node = useCall('account.place', undefined);
   const agreed = useCall('account.agreed', undefined);

@@ -3,7 +3,7 @@ import { homePath } from '../../state/session.ts';
 import { safeNextPath } from './next-path.ts';
 import type { UnlockFormResult } from './unlock-form.tsx';
 
-/** Where to go after the sign-in: back to where the person wanted to go, else to the home of her role. */
+/** After sign-in, goes to the page that the user asked for, or else to her role's home. */
 export function redirectAfterSignIn(result: UnlockFormResult): void {
   if (result.kind !== 'in') return;
   const { person } = result;

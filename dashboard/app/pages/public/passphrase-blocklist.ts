@@ -2,8 +2,8 @@ import { ZxcvbnFactory } from '@zxcvbn-ts/core';
 import { adjacencyGraphs, dictionary } from '@zxcvbn-ts/language-common';
 
 /**
- * Guesses that it must take who tries the likeliest first, as a power of ten: what zxcvbn calls "very unguessable". The
- * account puts 19 MiB and two passes of Argon2id before each of them.
+ * The minimum number of guesses, as a power of ten, for an attacker who tries the likeliest first: zxcvbn's
+ * "very unguessable". Each guess also costs two passes of Argon2id with 19 MiB.
  */
 const GUESSES_LOG10_MIN = 10;
 
@@ -13,11 +13,11 @@ const LOOKED_AT_LENGTH_MAX = 128;
 const zxcvbn = new ZxcvbnFactory({ dictionary, graphs: adjacencyGraphs, maxLength: LOOKED_AT_LENGTH_MAX });
 
 /**
- * Whether a passphrase would be found soon by trying what people choose: the 49,233 commonest passwords of published
- * leaks, whole and as parts, in disguise and backwards, with runs of keys, repetitions, years and dates. This module
- * brings the list along, so that nobody is asked: load it only where a passphrase is chosen.
+ * Whether a passphrase is easy to guess. It checks the 49,233 most common leaked passwords, whole or in part,
+ * with substitutions or reversed, and keyboard runs, repetitions, years and dates. The list is bundled so
+ * that no service is contacted; load this module only where a passphrase is chosen.
  *
- * @param context words that belong to the place or the person; they count as the first guesses
+ * @param context words related to the institution or the person, which are assumed to be guessed first
  */
 export function isKnownPassphrase(passphrase: string, context: readonly string[] = []): boolean {
   const words = context

@@ -10,7 +10,10 @@ export interface NewAccountValues {
   again: string;
 }
 
-/** Account name, passphrase and its repetition. The lock screen has fields of the other names, and may lie over these. */
+/**
+ * The account name, passphrase and confirmation. The field names differ from those of the lock screen, which
+ * may overlay them.
+ */
 export function PassphraseFields(props: {
   values: NewAccountValues;
   set: (part: Partial<NewAccountValues>) => void;
@@ -51,7 +54,7 @@ export function PassphraseFields(props: {
   );
 }
 
-/** What is wrong with them; empty when the account can be made. Loads the list of common ones: see there. */
+/** The errors in these fields; empty if the account can be created. Loads the list of common passwords. */
 export async function newAccountProblems({
   name,
   passphrase,
@@ -69,7 +72,7 @@ export async function newAccountProblems({
     : [...missing, { field: 'again', text: t('public.passphrase.differ') }];
 }
 
-/** `unchecked` when the list does not come: what was not looked at is not taken. */
+/** Returns `unchecked` if the list fails to load, since an unchecked passphrase is not accepted. */
 async function knownProblem(
   passphrase: string,
   context: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Words out of which the commonest passphrases of published leaks are put together: "password1234", "iloveyou2024",
- * "qwertyuiop123". One line each for words, names and games, and for words of this place that anybody would try first.
+ * Words that make up the most common leaked passphrases, such as "password1234", "iloveyou2024" and
+ * "qwertyuiop123". They are grouped as common words, names and games, and words related to this product.
  */
 const WORDS = [
   'password passwort passwd passphrase pass word secret secure security login signin logon access account admin root user',
@@ -18,7 +18,10 @@ const WORDS = [
   .split(' ')
   .toSorted((a, b) => b.length - a.length);
 
-/** Keys that lie in a row, the alphabet and digits: any four neighbours of one are a run, forwards or backwards. */
+/**
+ * Keyboard rows, the alphabet and the digits. Any four consecutive characters, forwards or backwards, are a
+ * run.
+ */
 const ROWS = [
   'qwertyuiop',
   'qwertzuiop',
@@ -33,18 +36,18 @@ const RUNS = ROWS.flatMap((row) => [row, Array.from(row).toReversed().join('')])
   Array.from({ length: row.length - RUN_LETTERS_MIN + 1 }, (_, at) => row.slice(at, at + RUN_LETTERS_MIN)),
 );
 
-/** Letters that digits and signs are written for. */
+/** Digits and symbols that are commonly substituted for letters. */
 const DISGUISES = new Map(
   Object.entries({ '0': 'o', '1': 'i', '3': 'e', '4': 'a', '5': 's', '7': 't', '@': 'a', $: 's', '!': 'i' }),
 );
-/** What an attacker's list of common ones does not hold: this many letters that are of none of its parts. */
+/** The minimum number of letters that are not part of any common pattern. */
 const OWN_LETTERS_MIN = 4;
 
 /**
- * Whether a passphrase is made of nothing but common words, runs of keys, digits and signs. Words of one's own between
- * them make it another one.
+ * Whether a passphrase consists only of common words, keyboard runs, digits and symbols. Adding other words
+ * makes it acceptable.
  *
- * @param context words that belong to the place or the person, such as the name of an institution
+ * @param context words related to the institution or the person, such as the institution's name
  */
 export function isCommonPassphrase(passphrase: string, context: readonly string[] = []): boolean {
   const plain = passphrase.normalize('NFKC').toLowerCase();

@@ -2,10 +2,13 @@ import { isCommonPassphrase } from './passphrase-patterns.ts';
 
 export const PASSPHRASE_LENGTH_MIN = 12;
 
-/** Why a passphrase is not taken. Long is what counts (NIST SP 800-63B, 3.1.1.2): no rules on kinds of letters. */
+/**
+ * Reasons for rejecting a passphrase. Length is what matters (NIST SP 800-63B, 3.1.1.2), so there are no
+ * composition rules.
+ */
 export type PassphraseProblem = 'short' | 'name' | 'repeats' | 'common';
 
-/** @param context words that anybody would try at this place, such as the name of the institution */
+/** @param context words that anybody would try here, such as the institution's name */
 export function passphraseProblem(
   passphrase: string,
   name: string,

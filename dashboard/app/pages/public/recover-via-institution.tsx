@@ -24,7 +24,10 @@ import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number
 
 type NewKeys = OutputOf<'account.request-recovery'>;
 
-/** New keys for who lost everything. The institution sees the person, two administrators act, seven days pass. */
+/**
+ * New keys for somebody who lost everything. The institution checks her identity, two administrators approve,
+ * and seven days pass.
+ */
 export function Page() {
   const [made, setMade] = useState<NewKeys>();
   const linked = useLinkedNumber();
@@ -46,7 +49,7 @@ export function Page() {
   );
 }
 
-/** Of the link from the office, which may be opened while this page is. */
+/** The account number in the link from the office, which may be followed while this page is already open. */
 function useLinkedNumber(): string {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {
@@ -103,7 +106,7 @@ export function RecoveryRequestReady({ made, next }: { made: NewKeys; next: stri
       bytes: new TextEncoder().encode(`${JSON.stringify(made.request, null, 2)}\n`),
     };
   };
-  // Without the file all of this was for nothing, and it is made only once.
+  // The file is created only once, and the recovery is impossible without it.
   const leave = (): void =>
     isSaved
       ? setDone(true)

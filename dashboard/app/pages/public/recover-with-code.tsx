@@ -23,7 +23,7 @@ import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number
 
 type CodeResult = Exclude<RecoveryCodeResult, { kind: 'replace' }>;
 
-/** Back in with the recovery code alone; then a new passphrase, or new keys for a patient. */
+/** Signs in with the recovery code alone, then sets a new passphrase, or new keys for a patient. */
 export function Page() {
   const [result, setResult] = useState<CodeResult>();
   if (result?.kind === 'in') {
@@ -80,7 +80,7 @@ function CodeForm({
         onInput={setCode}
         lengthMax={120}
       />
-      {/* Only where the institution does not know to whom a recovery gave these keys. */}
+      {/* Shown only if the institution does not know which account a recovery gave these keys to. */}
       {result?.kind !== 'unknown' && person === '' ? null : (
         <TextField
           name="number"

@@ -2,7 +2,7 @@ import { PageLayout } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { LinkCards } from '../common/link-cards.tsx';
 
-/** The two ways back: the code on paper, or the institution. */
+/** The two recovery options: the recovery code, or the institution. */
 export function Page() {
   return (
     <PageLayout title={t('public.recover.title')} lead={t('public.recover.lead')}>

@@ -40,7 +40,7 @@ export const registrationRole = (
   { role }: RegistrationValues,
 ): 'patient' | (typeof ROLES)[number] => (kind === 'patient' ? 'patient' : role || 'doctor');
 
-/** What a patient says of herself, to whichever institution. */
+/** The steps for a patient's details, which are the same for every institution. */
 export const patientSteps = (): WizardStep<RegistrationValues>[] => [nameStep(), birthStep(), contactStep()];
 
 export const registrationSteps = (kind: RegistrationKind): WizardStep<RegistrationValues>[] =>

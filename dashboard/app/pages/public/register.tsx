@@ -37,7 +37,7 @@ export function RegisterPage({ kind }: { kind: RegistrationKind }) {
   return <Questions kind={kind} node={node.value} beginning={beginning} />;
 }
 
-/** Who has applied keeps the recovery code, before anything else. */
+/** Asks the applicant to save her recovery code before anything else. */
 export function Registered({ made }: { made: OutputOf<'account.register'> }) {
   return (
     <FocusOnMount>
@@ -52,13 +52,13 @@ export function Registered({ made }: { made: OutputOf<'account.register'> }) {
   );
 }
 
-/** Undefined while it is looked whether this tab has answers of before. */
+/** Undefined while this tab's saved answers are being loaded. */
 function useRegistrationStart(kind: RegistrationKind): RegistrationStart | undefined {
   const anew = { initial: emptyRegistration, startAt: 0 };
   const [beginning, setBeginning] = useState(sessionStorage.length === 0 ? anew : undefined);
   useEffect(() => {
     const now = session.peek();
-    // Loaded anew, or gone back to, after the application was sent.
+    // The page was reloaded or revisited after the application was sent.
     if (now.kind === 'signed-in' && now.person.state === 'pending') follow();
     else if (beginning === undefined)
       void loadRegistrationDraft(kind).then(setBeginning, () => setBeginning(anew));

@@ -1,11 +1,14 @@
 import { emptyRegistration, registrationSteps, type RegistrationValues } from './register-steps.tsx';
 import type { RegistrationKind } from './register.tsx';
 
-/** The answers of this tab, locked. */
+/** The storage key of this tab's encrypted answers. */
 const BOX = 'phr-application';
-/** What opens them: a cookie without an age, which browsers hold in memory, and not beside the box on the disk. */
+/**
+ * The decryption key is in a session cookie, which browsers keep in memory rather than on disk beside the
+ * answers.
+ */
 const KEY = 'phr-application-key';
-/** As long as a session lasts without use: nobody finds the answers of who sat here before. */
+/** The same as a session's idle timeout, so that the next user does not find the previous one's answers. */
 const AGE_MAX_MS = 15 * 60_000;
 const IV_BYTES = 12;
 
@@ -22,7 +25,7 @@ interface StoredDraft {
 }
 
 let last: Promise<unknown> = Promise.resolve();
-/** One after the other, or an older answer could overwrite a newer one, or come back after the end. */
+/** Runs writes in order, so that an older answer cannot overwrite a newer one or reappear after clearing. */
 function serialized(work: () => unknown): void {
   last = last.then(work).catch(() => undefined);
 }
@@ -30,7 +33,7 @@ function serialized(work: () => unknown): void {
 /** Keeps the answers for a reload of this tab; the account name and the passphrase never leave the page. */
 export function saveRegistrationDraft(kind: RegistrationKind, application: RegistrationValues): void {
   const { name: _, passphrase: __, again: ___, ...answers } = application;
-  // By its step a page knows after a reload that it stands in the middle of the form.
+  // After a reload, the step in the history state shows that the form is in progress.
   if (history.state === null) history.replaceState({ step: 0 }, '');
   const stored: StoredDraft = { kind, answers, savedAtMs: Date.now() };
   serialized(async () => {
@@ -42,7 +45,7 @@ export function saveRegistrationDraft(kind: RegistrationKind, application: Regis
   });
 }
 
-/** The application was sent, or is not to be. */
+/** Call when the application was sent or abandoned. */
 export function clearRegistrationDraft(): void {
   serialized(() => {
     sessionStorage.removeItem(BOX);
@@ -50,7 +53,7 @@ export function clearRegistrationDraft(): void {
   });
 }
 
-/** What was answered before a reload or on the way back into the form, at the first question that is still open. */
+/** Restores the answers after a reload or a return to the form, starting at the first unanswered question. */
 export async function loadRegistrationDraft(kind: RegistrationKind): Promise<RegistrationStart> {
   const { step } = (history.state as { step?: number } | null) ?? {};
   const stored = step === undefined ? undefined : await openBox().catch(() => undefined);
@@ -61,7 +64,7 @@ export async function loadRegistrationDraft(kind: RegistrationKind): Promise<Reg
   const initial = { ...emptyRegistration, ...stored.answers };
   const steps = registrationSteps(kind);
   let startAt = 0;
-  // The passphrase is asked for again, so that nobody gets past its question.
+  // The passphrase is not saved, so stop at its step at the latest.
   while (startAt < step && (await steps[startAt]?.check(initial))?.length === 0) startAt += 1;
   return { initial, startAt };
 }

@@ -102,7 +102,7 @@ export function UnlockForm(props: UnlockFormProps) {
   );
 }
 
-/** The keys are right, and the account is closed. */
+/** Shown when the credentials are correct but the account is closed. */
 function Closed({ result }: { result: UnlockFormResult }) {
   if (result.kind === 'in') return null;
   const state = result.kind === 'closed' ? result.state : 'unknown';

@@ -17,7 +17,7 @@ import { t } from '../../i18n/translate.ts';
 
 type Proven = OutputOf<'account.verify-proof'>;
 
-/** Checks a receipt, an audit or evidence in this browser; the file goes nowhere. */
+/** Verifies a receipt, an audit or evidence in this browser. The file is not uploaded. */
 export function Page() {
   const [proven, setProven] = useState<{ name: string; proven: Proven }>();
   const verify = useAction('account.verify-proof');

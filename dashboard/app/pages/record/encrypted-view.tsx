@@ -9,7 +9,7 @@ import { t } from '../../i18n/translate.ts';
 import { chartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 
-/** The encrypted medical record: what lies at the institutions, beside what people read. */
+/** Shows a record as the institutions store it, encrypted, beside its readable form. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const id = parameters['id'] ?? '';
@@ -68,7 +68,7 @@ function Sealed({ view }: { view: EncryptedView }) {
   );
 }
 
-/** 32 bytes a row, in groups of four. */
+/** 32 bytes per row, in groups of four. */
 function rowsOfHex(hex: string): string {
   const groups = hex.match(/.{1,8}/g) ?? [];
   return groups.map((group, i) => `${group}${i % 8 === 7 ? '\n' : ' '}`).join('');

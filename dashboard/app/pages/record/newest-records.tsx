@@ -6,10 +6,10 @@ import type { ProgressStep } from '../../worker/rpc/protocol.ts';
 import { t } from '../../i18n/translate.ts';
 import { RecordsByDay } from './records-by-day.tsx';
 
-/** Of fewer records that are left to read the whole list is there as soon. */
+/** With fewer records left to read, the full list arrives just as quickly. */
 const LONG = 200;
 
-/** Whether a long log is being read for what a page waits for, until that is there. */
+/** Whether the page's call is waiting for a long log to be read. */
 export function useIsReadingLongLog(
   state: Pick<CallState<unknown>, 'kind'> & { step?: ProgressStep },
 ): boolean {

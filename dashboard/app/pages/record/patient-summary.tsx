@@ -4,7 +4,7 @@ import { t } from '../../i18n/translate.ts';
 import { KeyInformationSections } from './key-information.tsx';
 import { ResourceRow } from './resource-row.tsx';
 
-/** A patient summary: who, unless the page says that already, as of when, and what a stranger has to know first. */
+/** A patient summary: the patient (unless the page already names her), its date, and the key information. */
 export function PatientSummarySheet({
   summary,
   isAlone = true,

@@ -6,11 +6,14 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 
-/** Who gave a share: a doctor, or the patient, whose name stands in it. */
+/** The issuer of a share: a doctor, or the patient, whose name is in the share. */
 export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant): string =>
   personNameText(issuer === patient ? person.name : issuerName, issuer);
 
-/** Below every page of a share: what was opened of it so far; on paper also under whose share, by whom and when. */
+/**
+ * Shown below every page of a share: what has been opened so far. In print it also names the share, the
+ * reader and the time.
+ */
 export function ShareReceipts({ grant }: { grant: string }) {
   const share = useCall('doctor.shared-grant', { grant });
   const opened = useCall('doctor.shared-opened', { grant });
@@ -33,7 +36,10 @@ export function ShareReceipts({ grant }: { grant: string }) {
   );
 }
 
-/** How much was opened through the institutions, and what proves it. `text`: what the patient learns. */
+/**
+ * How many records were opened through the institutions, with their receipts. `text` says what the patient is
+ * told.
+ */
 export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text: string }) {
   const { count, receipts, liars, refusals, height } = opened;
   return (

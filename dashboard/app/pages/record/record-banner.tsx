@@ -3,7 +3,7 @@ import { useCall } from '../../state/use-call.ts';
 import { chartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 
-/** Above what a doctor searches or writes: nobody advises somebody without her name and allergies before the eyes. */
+/** Shown above a doctor's search or form, so that the patient's name and allergies are always visible. */
 export function RecordBanner({ patient }: { patient: string }) {
   const state = useCall('record.holds', { patient });
   const chart = chartLocation({ patient });
@@ -17,7 +17,10 @@ export function RecordBanner({ patient }: { patient: string }) {
   );
 }
 
-/** Who she is stands at once, however long her record is. What fails here fails there too, and is said there. */
+/**
+ * Load the identity separately, so that it appears at once however long the record is. The banner reports any
+ * error.
+ */
 function LoadingBanner({ patient }: { patient: string }) {
   const state = useCall('doctor.whose', { patient });
   return state.kind === 'ready' ? <PatientBanner banner={state.value} /> : null;

@@ -5,10 +5,10 @@ import { t } from '../../i18n/translate.ts';
 import { RecordsByDay } from './records-by-day.tsx';
 import { LabResults } from './measurements/lab-results.tsx';
 
-/** Records of a list that are opened at first, and with each look further back. */
+/** The number of records opened initially, and added with each request for more. */
 export const RECORDS_PER_PAGE = 60;
 
-/** `base`: where the pages of this record are. */
+/** `base` is the path of this record's pages. */
 export function RecordRows({
   list,
   base,

@@ -1,7 +1,7 @@
-/** What anybody opens of a record that she may read. */
+/** The record pages that are shared by every role. */
 export const loadRecordPage = () => import('./record-detail.tsx');
 export const loadEncryptedViewPage = () => import('./encrypted-view.tsx');
 export const loadSeriesPage = () => import('./measurements/series.tsx');
 
-/** Messages are the same pages for both who write them. */
+/** Patients and doctors use the same message pages. */
 export const loadMessagesPage = () => import('../messaging/messages.tsx');

@@ -7,7 +7,7 @@ import { ActionStatus } from '../common/action-status.tsx';
 
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 
-/** A file that is too large to be shown: what it is, and a way to save it. */
+/** Describes a file that is too large to display, and offers to save it. */
 export function StoredFileDownload({ file }: { file: FileView }) {
   const save = useAction('record.save-file');
   const name = nameOf(file);
@@ -16,7 +16,7 @@ export function StoredFileDownload({ file }: { file: FileView }) {
     try {
       target = await pick(name);
     } catch {
-      // The person closed the dialogue.
+      // The user closed the dialog.
       return;
     }
     const bytes = await save.run({ ...file, target });
@@ -52,7 +52,7 @@ export function StoredFileDownload({ file }: { file: FileView }) {
   );
 }
 
-/** Straight to the disk where the browser can; undefined: it cannot. Rejects when the person does not want to. */
+/** Asks where to save the file; undefined if the browser has no save picker. Rejects if the user cancels. */
 async function pick(suggestedName: string): Promise<FileSystemFileHandle | undefined> {
   const { showSaveFilePicker } = globalThis as { showSaveFilePicker?: Picker };
   return await showSaveFilePicker?.call(globalThis, { suggestedName });
@@ -68,7 +68,7 @@ const SUFFIXES: Readonly<Record<string, string>> = {
   'video/mp4': 'mp4',
 };
 
-/** The title as a name for a file; whoever wrote it decides nothing about where it goes. */
+/** Turns the title into a safe file name, so that its author cannot control where the file is saved. */
 function nameOf({ title, mediaType }: FileView): string {
   const plain = title
     .replaceAll(/[^\p{L}\p{N} ._-]/gu, '_')

@@ -6,7 +6,7 @@ import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
 
-/** What the patients see of this researcher. */
+/** This researcher's accesses, as the patients see them. */
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const accesses = useCall('researcher.accesses', { limit });

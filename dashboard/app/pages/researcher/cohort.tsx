@@ -11,7 +11,7 @@ type Row = OutputOf<'researcher.export'>['rows'][number];
 const STATISTICS = ['count', 'lowest', 'mean', 'highest'] as const;
 const SEXES = ['female', 'male', 'other'] as const;
 
-/** What was measured of the people of an export, under its pseudonyms. */
+/** The measurements in an export, by pseudonym. */
 export function Cohort({ rows }: { rows: readonly Row[] }) {
   if (rows.length === 0) return <p>{t('researcher.cohort.none')}</p>;
   return (

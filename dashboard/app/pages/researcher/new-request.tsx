@@ -27,7 +27,7 @@ import { SendRequests } from './send-requests.tsx';
 interface RequestValues {
   protocol: string;
   title: string;
-  /** As scanned or pasted, one a line. */
+  /** The scanned or pasted cards, one per line. */
   cards: string;
   /** The doctor or guardian of one patient; null for the patients themselves. */
   doctor: { id: string; name: string } | null;
@@ -38,7 +38,9 @@ type Study = Pick<RequestValues, 'protocol' | 'title'>;
 
 const EMPTY: RequestValues = { protocol: '', title: '', cards: '', doctor: null, message: '' };
 const LINES_NAMED_MAX = 10;
-/** As `isProtocol` of the records' room: letters, digits and `-./`, at least one digit. */
+/**
+ * The same pattern as `isProtocol` in client/clinical: letters, digits and `-./`, with at least one digit.
+ */
 const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
 
 /** Asks patients, or the doctor in charge of one, to share for a study. */

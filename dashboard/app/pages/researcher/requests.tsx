@@ -10,7 +10,7 @@ type Known = keyof typeof TONES;
 const knownOf = (state: string): Known =>
   (Object.keys(TONES) as Known[]).find((each) => each === state) ?? 'open';
 
-/** Requests of this researcher, newest first, with what was answered. */
+/** This researcher's requests with their answers, newest first. */
 export function Page() {
   const requests = useCall('researcher.requests', undefined);
   return (

@@ -16,10 +16,13 @@ import { t } from '../../i18n/translate.ts';
 import { participantText } from './participant.ts';
 
 type Request = InputOf<'researcher.ask'>;
-/** The block of a request, or why this patient can not be asked. */
+/** The height of a request's block, or the reason why this patient cannot be asked. */
 type Result = number | CallError;
 
-/** Sends one after the other, for as long as the page is open. What fails for all of them stops it, until `goOn`. */
+/**
+ * Sends the requests one at a time while the page is open. An error that would affect them all pauses sending
+ * until `goOn`.
+ */
 function useSending(requests: readonly Request[]) {
   const [results, setResults] = useState<readonly Result[]>([]);
   const [stopped, setStopped] = useState<CallError>();
@@ -38,7 +41,7 @@ function useSending(requests: readonly Request[]) {
 const isOfThePatient = ({ code, refusal }: CallError): boolean =>
   code === 'not-found' || (refusal !== undefined && !refusal.startsWith('sender-'));
 
-/** Requests on their way, and what became of each. */
+/** Shows the progress and outcome of each request. */
 export function SendRequests(props: {
   requests: readonly Request[];
   onFinished: () => void;

@@ -6,7 +6,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 type Study = OutputOf<'researcher.studies'>[number];
 
-/** Studies, out of the purposes of what was shared. */
+/** The researcher's studies, derived from the purposes of her shares. */
 export function Page() {
   const studies = useCall('researcher.studies', undefined);
   return (

@@ -34,7 +34,7 @@ const TONES = {
   unreadable: 'halt',
 } as const satisfies Record<Shared['state'], Tone>;
 
-/** One study: what is shared under which condition, and the export. */
+/** One study: its shares with their terms, and the export. */
 export function Page({ parameters }: PageProps) {
   const protocol = parameters['protocol'] ?? '';
   const studies = useCall('researcher.studies', undefined);
@@ -129,11 +129,11 @@ const columns = (): DataTableColumn<Shared>[] => [
   },
 ];
 
-/** A category as it comes out of an export: of who the patient is, only what Safe Harbor leaves. */
+/** A category's name in an export. Demographics are reduced to what Safe Harbor allows. */
 const exportCategoryText = (category: string): string =>
   category === 'demographics' ? t('researcher.category.demographics') : categoryName(category);
 
-/** `Oct 2026 to Nov 2026, and what has no date`: months as a person says them. */
+/** Describes the months in words, e.g. `Oct 2026 to Nov 2026, and what has no date`. */
 function exportMonthsText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
   const [first] = dated;

@@ -6,7 +6,7 @@ import { listText } from '../../i18n/locale.ts';
 
 const STATUSES = ['open', 'refused', 'granted'] as const;
 
-/** What was asked for stays in sight while it is answered, by a patient or her doctor. */
+/** Keeps a request's message visible while the patient or her doctor answers it. */
 export function RequestMessage({ id }: { id: string }) {
   const request = useCall('patient.request', { id });
   if (request.kind !== 'ready' || request.value.message === '') return null;
@@ -24,7 +24,7 @@ export function requestStatusText(status: string): string {
   return known === undefined ? status : t(`sharing.request.status.${known}`);
 }
 
-/** The row of a summary that names a study; none without one. */
+/** The summary row that names a study, if there is one. */
 export const studyRow = (study: Study | null): SummaryRow[] =>
   study === null
     ? []

@@ -4,7 +4,7 @@ import type { ShareRow } from '../../worker/sharing/share-calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
-/** Ends a share, for the patient or her doctor. `name`: of who has it. */
+/** Lets the patient or her doctor end a share. `name` is the recipient's. */
 export function RevokeDialog<N extends 'patient.revoke' | 'doctor.revoke'>({
   name,
   ...question
@@ -23,7 +23,10 @@ export function RevokeDialog<N extends 'patient.revoke' | 'doctor.revoke'>({
   );
 }
 
-/** Those that run and those that do not; `ended`: taken back on this page, which the list may not say yet. */
+/**
+ * Splits shares into active and past. `ended` are those revoked on this page, which the list may not reflect
+ * yet.
+ */
 export function splitActiveAndPast<T extends ShareRow>(
   shares: readonly T[],
   ended: readonly T[],

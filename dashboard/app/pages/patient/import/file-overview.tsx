@@ -7,7 +7,7 @@ import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import { limitReason } from './skipped-rows.tsx';
 
-/** Types of FHIR as people call them; a rare one keeps its own name. */
+/** Plain names for FHIR types; rare types keep their FHIR name. */
 const TYPE_WORDS = new Map<string, TranslationKey>([
   ['AllergyIntolerance', 'patient.import.kind.allergies'],
   ['Appointment', 'patient.import.kind.appointments'],
@@ -42,12 +42,12 @@ const day = (time: string | undefined): string =>
 
 type People = ImportOverview['people'];
 
-/** What a file calls somebody; of several without a name, its own mark is all that tells them apart. */
+/** A person's name in a file. Several unnamed people are distinguished by their ids in the file. */
 export function importedPersonName(people: People, { id, name }: People[number]): string {
   return name ?? t(people.length === 1 ? 'patient.import.unnamed' : 'patient.import.unnamed.one', { id });
 }
 
-/** Why the reading ended, and what helps. */
+/** Why reading the file failed, and what to do. */
 function failureText({ code, line, limit }: NonNullable<ImportOverview['failure']>): string {
   if (limit !== undefined) return t('patient.import.too-large', { reason: limitReason(limit) });
   if (code === 'breaks-off' && line !== undefined) return t('patient.import.breaks', { line });
@@ -55,7 +55,7 @@ function failureText({ code, line, limit }: NonNullable<ImportOverview['failure'
   return t(code === 'no-table' ? 'patient.import.no-table' : 'patient.import.damaged');
 }
 
-/** What was understood of a file, before anything of it is stored. */
+/** A preview of a file's contents, before anything is stored. */
 export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
   const { records, people, failure } = overview;
   const unsafe = overview.readability?.unsafe ?? 0;
@@ -84,7 +84,7 @@ export function FileOverview({ overview, isAsking }: { overview: ImportOverview;
   );
 }
 
-/** How many records of each kind, and from when. */
+/** The number of records of each kind, and their dates. */
 export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
   return kinds.length === 0 ? null : (
     <Table

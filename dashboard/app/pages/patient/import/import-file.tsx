@@ -41,7 +41,7 @@ function chosenOf(files: readonly File[]): Chosen | undefined {
   };
 }
 
-/** One file on its way into the record: what was said of it, what was found in it, what became of it. */
+/** The state of one file's import: the user's answers, the preview and the result. */
 function useImport(patient: string) {
   const [preview, take, undo] = [
     useAction('patient.look-at-file'),
@@ -86,7 +86,7 @@ function useImport(patient: string) {
   return { preview, take, undo, file, answers, overview, report, undone, inspect, choose, store, takeBack };
 }
 
-/** A file from elsewhere: first what is in it and what it leaves open, then the storing, and the way back. */
+/** Imports a file: shows a preview and any questions, stores the records, and offers to undo. */
 export function ImportFile({ chart }: { chart: ChartLocation }) {
   const { patient } = chart.chartRef;
   const canUndo = patient === '';
@@ -95,7 +95,7 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
   const [problems, setProblems] = useState<FieldError[]>([]);
   const submit = (): void => {
     setProblems(fieldErrorIf(file === undefined, 'import', t('patient.import.wrong.file')));
-    // Enter in a field sends a form also while its button is not there.
+    // Enter in a field submits the form even while its button is hidden.
     if (file !== undefined && isReady(one)) void one.store(file);
   };
   return (
@@ -171,11 +171,11 @@ function Example() {
   );
 }
 
-/** What was found, then what the person can answer, then the rest. */
+/** Shows the findings, then the questions, then the rest. */
 function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
   const { file } = one;
   const isAsking = file !== undefined && hasQuestions(overview, one.answers);
-  // After an undo, that is what has to be heard.
+  // After an undo, its confirmation gets the focus instead.
   const Box = one.undone === undefined ? FocusOnMount : Fragment;
   return (
     <Box>

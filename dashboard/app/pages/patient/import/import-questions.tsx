@@ -28,17 +28,17 @@ import { importedPersonName } from './file-overview.tsx';
 interface OpenQuestions {
   readonly zone: boolean;
   readonly order: boolean;
-  /** The first date of a spreadsheet that counts days, by either beginning. */
+  /** The first serial date of a spreadsheet, in each of the two epochs. */
   readonly dates: readonly string[];
   readonly units: readonly { readonly column: string; readonly choices: readonly string[] }[];
-  /** Of a table without a time or a measure. */
+  /** The columns of a table in which no time or measure was recognised. */
   readonly columns: readonly string[];
   readonly people: readonly { readonly value: string; readonly label: string }[];
-  /** Beforehand: whose record it is, where that is known. */
+  /** The preselected people: the record's owner, if known. */
   readonly chosen: readonly string[];
 }
 
-/** Whether only those people are in the file whose records are taken without a word, or the person named them. */
+/** Whether everybody in the file is imported without confirmation, or the user has already chosen. */
 export const isPatientUnambiguous = (
   overview: ImportOverview | undefined,
   { people }: ImportAnswers,
@@ -87,7 +87,7 @@ export function hasQuestions(overview: ImportOverview, answers: ImportAnswers): 
   return zone || order || dates.length + units.length + columns.length + people.length > 0;
 }
 
-/** What was chosen so far; empty where nothing was. */
+/** The answers so far; unanswered fields are empty. */
 interface FormAnswers {
   readonly zone: string;
   readonly order?: DateOrder;
@@ -120,7 +120,7 @@ function problemsOf(open: OpenQuestions, values: FormAnswers): FieldError[] {
   ];
 }
 
-/** Asks once for the whole file what it leaves open. */
+/** Asks about a file's ambiguities, once for the whole file. */
 export function ImportQuestions({
   overview,
   answers,
@@ -146,7 +146,7 @@ export function ImportQuestions({
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
-    // It answers the question, and does not store the file.
+    // Enter answers the question; it must not store the file.
     event.preventDefault();
     answer();
   };
@@ -184,7 +184,7 @@ export function ImportQuestions({
   );
 }
 
-/** What dates in figures mean. */
+/** Asks how to read numeric dates. */
 function DateQuestions({
   open,
   values,

@@ -31,7 +31,7 @@ interface SkippedRow {
   readonly part?: string;
 }
 
-/** Lines that are not taken, each with its reason; columns that are not read are one sentence. */
+/** The skipped lines with their reasons. Unread columns are summarised in one sentence. */
 export function SkippedRowsTable({ rows }: { rows: readonly SkippedRow[] }) {
   const isUnread = ({ code, about }: SkippedRow): boolean =>
     code === 'column-unknown' && about?.column !== undefined;

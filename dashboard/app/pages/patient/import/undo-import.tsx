@@ -7,7 +7,10 @@ import type { LastImport } from '../../../worker/patient/import.ts';
 import { t } from '../../../i18n/translate.ts';
 import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
 
-/** The way back from an import, after its page was left: a wrong file is mostly noticed in the record. */
+/**
+ * Offers to undo the last import after its page was left, since a wrong file is usually noticed in the
+ * record.
+ */
 export function UndoLastImport() {
   const state = useCall('patient.last-import', undefined);
   const { asked, ask, onClose, onDone } = useConfirmation<LastImport>(state.reload);

@@ -26,7 +26,7 @@ function toPlotSeries({ code, name, unit, spanMs, timesMs, lines }: SeriesView):
     timesMs,
     unit: currentLocale().unit(unit),
     label,
-    // Laboratories measure now and then: the line goes on between their results.
+    // Laboratory results are sporadic, so the line is drawn across gaps.
     ...(name === null ? {} : { gapMs: Infinity, isByDay: true }),
     lines: lines.map((line) => ({
       label: name === null ? measurementName(line.code) : label,

@@ -4,7 +4,10 @@ import { minMax } from '../../../design/plot/min-max.ts';
 const WIDTH = 100;
 const HEIGHT = 30;
 
-/** A small line without numbers, beside its newest value; it says nothing that the plot page does not say in words. */
+/**
+ * A small line without numbers, shown beside the newest value. It is decorative: the plot page gives the same
+ * information as text.
+ */
 export function Sparkline({
   timesMs,
   values,

@@ -8,7 +8,7 @@ import { t } from '../../../i18n/translate.ts';
 import { formPath } from '../chart-location.ts';
 import { Sparkline } from './sparkline.tsx';
 
-/** `base`: where the series are. */
+/** `base` is the path of the series pages. */
 export function Vitals(props: {
   vitals: readonly VitalView[];
   base: string;
