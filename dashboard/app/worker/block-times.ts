@@ -1,7 +1,7 @@
 import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
 import { mapPerTerm } from './cache/per-client.ts';
 
-/** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
+/** The time of the block at this height, in Unix milliseconds; 0 if the block is unavailable. */
 export async function blockTimeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {
   return await client.chain.block(height, options).then(
     ({ header }) => header.time,
@@ -9,7 +9,7 @@ export async function blockTimeAt(client: PhrClient, height: number, options: Ca
   );
 }
 
-/** A block keeps its time, and a list is read again whenever something is new. */
+/** Cached, because block times never change and lists are reloaded often. */
 const knownTimes = mapPerTerm<number, number>();
 
 /** Like `blockTimeAt`, for the rows of a list: the state records heights, but people want dates. */

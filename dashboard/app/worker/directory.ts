@@ -5,7 +5,7 @@ import { readPerson, stateKeys, type Person } from '#consensus/ledger';
 import { ClientError, readableProfile, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { findInstitution } from './institutions.ts';
 
-/** What somebody is called, as far as the reader may know it: empty when not. */
+/** A person's name; empty if the user may not read it. */
 export async function displayName(client: PhrClient, person: Person, options: CallOptions): Promise<string> {
   const profile = await readableProfile(client, person, options);
   if (profile === null) return '';
@@ -15,16 +15,21 @@ export async function displayName(client: PhrClient, person: Person, options: Ca
 /** `Maria Keller`. */
 export const fullName = ({ given, family }: Profile): string => `${given} ${family}`;
 
-/** `KELLER, Maria`: a patient everywhere, and everybody in a list that has patients too. */
+/**
+ * `KELLER, Maria`: the format for patients everywhere, and for everybody in a list that includes patients.
+ */
 export const listedName = ({ family, given }: Pick<Profile, 'family' | 'given'>): string =>
   `${family.trim().toUpperCase()}, ${given.trim()}`;
 
-/** Somebody as far as the reader may know them. Role and home describe who has no name here, as first administrators have none. */
+/**
+ * A person, as far as the user may know them. Role and home describe people without a name, such as founding
+ * administrators.
+ */
 export interface DirectoryPerson {
   /** Hex. */
   id: string;
   name: string;
-  /** Empty, as the others, for an id that is nobody's. */
+  /** Empty, like the other fields, for an unknown id. */
   role: string;
   home: string;
 }
@@ -91,7 +96,7 @@ export async function ownPerson(client: PhrClient, options: CallOptions): Promis
   return person;
 }
 
-/** The name of an institution that belongs or did; its first letters when it is none. */
+/** The name of a current or former member institution, or the start of the id if it is unknown. */
 export function institutionDisplayName(client: PhrClient, id: Uint8Array): string {
   return findInstitution(client, id)?.name ?? toHex(id).slice(0, 8);
 }
@@ -101,7 +106,7 @@ export function institutionNames(client: PhrClient, ids: readonly Uint8Array[]):
   return [...new Set(ids.map((id) => institutionDisplayName(client, id)))];
 }
 
-/** Bytes of an id that came from the page. @throws ClientError `input-invalid` */
+/** Parses a hex id from the page. @throws ClientError `input-invalid` */
 export function parseHexId(text: string): Uint8Array {
   if (!/^[0-9a-f]{64}$/.test(text)) throw new ClientError('input-invalid', { what: 'id' });
   return fromHex(text);

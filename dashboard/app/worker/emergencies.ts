@@ -16,10 +16,15 @@ import { blockTimesAt } from './block-times.ts';
 import type { PatientIdentityView } from './record/patient-identity.ts';
 import { transaction } from './rpc/context.ts';
 
-/** Of each list: all that may still run or wait, and what was asked for of late. */
+/**
+ * The scan limit for each list. It covers everything that may still be open or pending, and recent requests.
+ */
 export const EMERGENCY_SCAN_LIMIT = 128;
 
-/** An emergency access as those see it who vouch for it or judge it. Ids are hex, times Unix milliseconds. */
+/**
+ * An emergency access as its countersigners and reviewers see it. Ids are hex, and times are Unix
+ * milliseconds.
+ */
 export interface EmergencyRow {
   id: string;
   patient: string;
@@ -30,9 +35,9 @@ export interface EmergencyRow {
   doctorHome: string;
   /** v3-ActReason: ETREAT, BTG, DISASTER. */
   reason: string;
-  /** What the doctor wrote; null when it was not sealed to the reader, or does not open. */
+  /** The doctor's reason; null if it was not encrypted for the user or cannot be decrypted. */
   text: string | null;
-  /** Whom the doctor says that it is about. */
+  /** The patient's identity according to the doctor. */
   about: PatientIdentityView | null;
   requestedAtMs: number;
   requestedHeight: number;
@@ -40,13 +45,13 @@ export interface EmergencyRow {
   phase: string;
   countersignedBy: DirectoryPerson | null;
   expiresAtMs: number | null;
-  /** Null unless somebody ended it; 0 when the time is out of reach. */
+  /** Null unless somebody ended it; 0 if the time is unavailable. */
   endedAtMs: number | null;
-  /** One review against it counts. */
+  /** A single negative review decides the verdict. */
   verdict: string | null;
   /** Everybody who reviewed it. */
   reviewedBy: DirectoryPerson[];
-  /** What the reader may do about it now; the ledger decides again. */
+  /** The user's available actions. The ledger checks them again. */
   may: { countersign: boolean; end: boolean; review: boolean };
 }
 
@@ -58,7 +63,10 @@ interface Concern {
   readonly may: ReturnType<typeof allowedActions>;
 }
 
-/** The newest emergencies that concern the reader, or of all institutions; `older` were not looked at. */
+/**
+ * The newest emergencies that concern the user, or those of all institutions. `older` counts the ones that
+ * were not examined.
+ */
 export async function findEmergencies(
   client: PhrClient,
   init: { isEverywhere?: boolean; isOwn?: boolean; limit: number },
@@ -72,7 +80,7 @@ export async function findEmergencies(
     const [doctor, patient] = [readPerson(get, emergency.doctor), readPerson(get, emergency.patient)];
     if (doctor === undefined || patient === undefined) return [];
     const may = allowedActions(reader, emergency, { doctor, patient });
-    // One of a doctor and patient of the same institution waits for a review by any other.
+    // An emergency whose doctor and patient are at the same institution needs a review by any other.
     const isForUs = may.isOurs || (may.review && emergency.reviews.length === 0);
     return init.isEverywhere === true || reader.role === 'doctor' || isForUs ? [{ emergency, may }] : [];
   });
@@ -82,7 +90,7 @@ export async function findEmergencies(
 /** Emergencies as a list shows them. */
 export interface EmergencyRows {
   rows: EmergencyRow[];
-  /** Older ones that were not looked at. */
+  /** The number of older ones that were not examined. */
   older: number;
 }
 
@@ -130,7 +138,7 @@ export async function emergencyRows(
   return { rows, older };
 }
 
-/** A list must not fail for one reason that is damaged or out of reach. */
+/** One damaged or unavailable reason must not fail the whole list. */
 export async function tryOpenEmergencyReason(
   client: PhrClient,
   emergency: Uint8Array,

@@ -1,20 +1,23 @@
 import { equalBytes } from '#crypto';
 import { genesisRoster, type CallOptions, type PhrClient, type RosterEntry } from '#client/sdk';
 
-/** What each client has learned, proven, since it signed in. */
+/** The proven member list that each client has loaded since it signed in. */
 const learned = new WeakMap<PhrClient, readonly RosterEntry[]>();
 
-/** Reads who belongs, and did: once for a sign-in, since members change a few times a year. @throws ClientError */
+/**
+ * Loads the current and former members, once per sign-in, since they change only a few times a year. @throws
+ * ClientError
+ */
 export async function loadInstitutions(client: PhrClient, options: CallOptions): Promise<void> {
   learned.set(client, await client.consortium.roster(options));
 }
 
-/** Every institution that ever belonged; those of the genesis while nothing newer was learned. */
+/** All current and former members; those of the genesis until a newer list is loaded. */
 export function allInstitutions(client: PhrClient): readonly RosterEntry[] {
   return learned.get(client) ?? genesisRoster(client.genesis);
 }
 
-/** The institutions that decide now. */
+/** The current voting members. */
 export function currentInstitutions(client: PhrClient): readonly RosterEntry[] {
   return allInstitutions(client).filter(({ isMember }) => isMember);
 }

@@ -8,7 +8,7 @@ import type { FromWorker, ToWorker } from './rpc/protocol.ts';
 import { serializeError } from './rpc/serialize-error.ts';
 
 /**
- * The place where keys live. The page asks by name and gets plain data back; it never sees a key.
+ * The worker that holds the keys. The page calls it by name and gets plain data back; it never sees a key.
  */
 const scope = globalThis as unknown as {
   postMessage(message: FromWorker): void;

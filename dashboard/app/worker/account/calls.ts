@@ -32,18 +32,19 @@ export const accountCalls = {
       chainId: status.chainId,
       isDevnet: status.devnet,
       quorum: status.quorum,
-      // Whoever applies chooses among them; that it is a member is proven before anything is sealed to it.
+      // Applicants choose from this list. An institution's membership is proven before anything is encrypted
+      // to it.
       institutions: status.validators.map(({ id, name }) => ({ id, name })),
     };
   },
 
-  /** What the institutions agreed on for good, from the genesis. */
+  /** The network's permanent settings, from the genesis. */
   'account.agreed': async ({ signal }: WorkerContext) => {
     const { genesis } = await getServingNode(signal);
     return { grantThresholdMin: genesis.parameters.grantThresholdMin };
   },
 
-  /** What a passkey's PRF is asked with. */
+  /** The salt for a passkey's PRF. */
   'account.passkey-salt': nodePasskeySalt,
 
   /** Signs in with a credential. @throws CryptoError `open-failed` */
@@ -55,18 +56,21 @@ export const accountCalls = {
     );
   },
 
-  /** The account, wrapped for the next page of this browser: opens nothing without the node, and the running session. */
+  /**
+   * Wraps the account for this browser's next page. It cannot be opened without the node and the live
+   * session.
+   */
   'account.keep': wrapSession,
 
-  /** Goes on with what another page of this browser kept. */
+  /** Resumes from what another page of this browser saved. */
   'account.come-back': restoreSession,
 
   'account.register': submitRegistration,
 
-  /** Where one's own application stands, read from the proven state. */
+  /** The status of the user's application, read from the proven state. */
   'account.application': getApplicationStatus,
 
-  /** Takes up what the ledger says of the account now: an application that was approved opens everything. */
+  /** Reloads the account's state from the ledger, so that an approved application takes effect. */
   'account.refresh': async (context: WorkerContext) => {
     const { client, person } = context.signedIn();
     return activateAccount(context, client.keys, person);
@@ -75,7 +79,10 @@ export const accountCalls = {
   /** Wipes the keys from the worker at once. The page ends the session at the node. */
   'account.lock': async ({ account }: WorkerContext): Promise<void> => account.lock(),
 
-  /** The session is over: by an administrator, from another device, by time, or to let somebody else sign in. */
+  /**
+   * The session was ended by an administrator, from another device, by a timeout, or to let somebody else
+   * sign in.
+   */
   'account.ended': async (
     { account }: WorkerContext,
     { reason }: { reason: 'ended' | 'closed' | 'switch' },
@@ -125,7 +132,7 @@ export const accountCalls = {
     return { code: client.account.recoveryCode(), person: person.id };
   },
 
-  /** Opens the account once more with the code alone, as if everything else were lost. */
+  /** Tests that the recovery code alone opens the account. */
   'account.practise': async (context: WorkerContext, { code }: { code: string }): Promise<boolean> => {
     if (!context.signedIn().client.account.isRecoveryCode(code)) return false;
     return context.account.isSelf(await unlockKeys(context, { kind: 'recovery-code', code }));
@@ -161,7 +168,7 @@ export const accountCalls = {
 
   'mail.find': async ({ signedIn, signal }: WorkerContext) => signedIn().client.mail.find({ signal }),
 
-  /** Gives whether it counts at once; else a code was mailed. */
+  /** Returns whether the settings apply immediately; otherwise a verification code was mailed. */
   'mail.choose': async (
     { signedIn, signal }: WorkerContext,
     input: { address: string; topics: readonly MailTopic[]; language: MailLanguage },

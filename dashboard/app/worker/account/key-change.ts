@@ -34,7 +34,7 @@ export interface RestoreResult {
   height: number | null;
 }
 
-/** With the recovery code from before. @throws CryptoError, ClientError `record-invalid` */
+/** Restores the former keys with the old recovery code. @throws CryptoError, ClientError `record-invalid` */
 export async function restoreWithCode(
   context: WorkerContext,
   { code, startAnew = false }: { code: string; startAnew?: boolean },
@@ -49,7 +49,10 @@ export async function restoreWithCode(
   }
 }
 
-/** With the key that she stored with the institutions. An empty passphrase means that it has none. */
+/**
+ * Restores the former keys with the key that she deposited with the institutions. An empty passphrase means
+ * that it has none.
+ */
 export async function restoreWithDeposit(
   context: WorkerContext,
   { passphrase, startAnew = false }: { passphrase: string; startAnew?: boolean },

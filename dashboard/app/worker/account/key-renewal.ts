@@ -1,12 +1,13 @@
 import { ClientError, updateOwner, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** The pages that somebody waits for come first. */
+/** The delay lets the pages that the user is waiting for load first. */
 const AFTER_MS = 10_000;
 
 /**
- * Some time after the sign-in: makes a passphrase anew that opens the account alone, finishes a change of keys, and looks after the keys of everybody
- * whom the person has keys of. A patient's devices write on with their old keys until somebody in charge of her does so.
+ * Runs key maintenance shortly after sign-in: hardens a legacy passphrase, finishes a pending key change, and
+ * renews the keys of every patient whose keys the user holds. A patient's devices keep writing with their old
+ * keys until somebody in charge of her does this.
  */
 export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): void {
   const { client, person } = account.signedIn;
@@ -44,7 +45,8 @@ async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void
     try {
       await client.care.renewKeys(patient);
     } catch (error) {
-      // One patient hides no other: her right or his may be over, or the keys are sealed to former ones.
+      // One patient's failure must not stop the others. A right may have ended, or the keys may be encrypted
+      // to former ones.
       if (!(error instanceof ClientError)) throw error;
     }
   }

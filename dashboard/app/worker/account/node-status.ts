@@ -5,8 +5,9 @@ import type { WorkerContext } from '../rpc/context.ts';
 let known: NodeStatus | undefined;
 
 /**
- * An answer of the node that serves this page, in the shape that it has not been checked for.
- * @throws ClientError `unreachable` when the node does not answer, or is too busy to
+ * Fetches an unvalidated response from the node that serves this page.
+ *
+ * @throws ClientError `unreachable` if the node is down or too busy
  */
 export async function fetchFromNode(path: string, signal: AbortSignal): Promise<unknown> {
   const response = await fetch(`${globalThis.location.origin}/api/v1${path}`, {
@@ -19,13 +20,13 @@ export async function fetchFromNode(path: string, signal: AbortSignal): Promise<
   return response.json();
 }
 
-/** What the node says of itself and its network: asked once for the life of the worker, its word, not proven. */
+/** The node's unverified status, fetched once for the life of the worker. */
 export async function cachedNodeStatus(signal: AbortSignal): Promise<NodeStatus> {
   known ??= parseAnswer(statusSchema, await fetchFromNode('/status/details', signal), 'status');
   return known;
 }
 
-/** What a passkey of this node is asked with, 32 bytes. */
+/** The 32-byte PRF salt for this node's passkeys. */
 export async function nodePasskeySalt({ signal }: WorkerContext): Promise<Uint8Array> {
   const { chainId, node } = await cachedNodeStatus(signal);
   return passkeySalt({ chainId: fromHex(chainId), nodeId: fromHex(node) });

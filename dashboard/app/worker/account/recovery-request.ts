@@ -3,7 +3,10 @@ import { signKeyChange } from '#consensus/ledger';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getServingNode } from './serving-node.ts';
 
-/** A file for the institution: new keys for somebody who lost the old ones, and that whoever has them wants this. */
+/**
+ * The file that a user who lost her keys takes to the institution: her new public keys, with proof that their
+ * holder requests the recovery.
+ */
 export interface RecoveryRequestFile {
   format: 'phr-mesh-recovery-request';
   version: 1;
@@ -14,13 +17,16 @@ export interface RecoveryRequestFile {
 
 export interface PreparedRecovery {
   request: RecoveryRequestFile;
-  /** The new keys, written down: there is no other copy until the recovery is finished. */
+  /** The new keys as a recovery code. There is no other copy until the recovery is finished. */
   recoveryCode: string;
-  /** First letters of the new keys' own id, to be compared with what the office sees. */
+  /** The start of the new keys' id, to compare with what the office sees. */
   fingerprint: string;
 }
 
-/** New keys for the number of somebody who lost everything; the institution starts the recovery with the file. */
+/**
+ * Generates new keys for the account of somebody who lost everything. The institution starts the recovery
+ * with the file.
+ */
 export async function requestRecovery(
   { signal }: WorkerContext,
   { person }: { person: string },

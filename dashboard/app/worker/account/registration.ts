@@ -25,7 +25,7 @@ export interface RegistrationResult {
   person: string;
 }
 
-/** Where an application stands. */
+/** The status of an application. */
 export interface ApplicationStatusView {
   state: string;
   role: SessionPerson['role'];
@@ -37,8 +37,8 @@ export interface ApplicationStatusView {
 }
 
 /**
- * Makes keys, applies, and keeps the wrapped root at the node. When something fails on the way, the keys stay, and a
- * second try goes on where the first one stopped.
+ * Generates keys, submits the application, and stores the wrapped root at the node. After a failure the keys
+ * are kept, and a retry continues from the failed step.
  */
 export async function submitRegistration(
   context: WorkerContext,
@@ -56,7 +56,7 @@ export async function submitRegistration(
     try {
       await client.people.register({ role, home: fromHex(input.home), profile }, { signal });
     } catch (error) {
-      // Agreed on in a try whose answer was lost.
+      // An earlier attempt was committed, but its response was lost.
       if (!isLedgerRefusal(error, 'nonce-used')) throw error;
     }
     draft.isRegistered = true;
@@ -74,7 +74,7 @@ export async function submitRegistration(
   return { result, recoveryCode, person: toHex(client.keys.id) };
 }
 
-/** One's own, read from the proven state. */
+/** The user's own application, read from the proven state. */
 export async function getApplicationStatus({
   signedIn,
   signal,

@@ -15,8 +15,8 @@ import { fetchFromNode } from './node-status.ts';
 import { getServingNode } from './serving-node.ts';
 
 /**
- * What opens the account that this browser kept: the node has it, for the session whose cookie no script can read. A key
- * of the browser's own would lie on the same disk as what it locks.
+ * Fetches the key that decrypts this browser's saved account. The node holds it for the session, whose cookie
+ * no script can read. A key kept in the browser would be on the same disk as the data that it protects.
  */
 async function secretsOf(signal: AbortSignal): Promise<AccountSecrets> {
   const answer = tryParseAnswer(wrappingKeySchema, await fetchFromNode('/session/wrapping-key', signal));
@@ -24,7 +24,7 @@ async function secretsOf(signal: AbortSignal): Promise<AccountSecrets> {
   return { lookup: fromHex(answer.person), key: fromBase64Url(answer.key) };
 }
 
-/** The account of who is signed in, wrapped for the next page. @throws ClientError `no-keys` */
+/** Wraps the signed-in account for the next page. @throws ClientError `no-keys` */
 export async function wrapSession({ signedIn, signal }: WorkerContext): Promise<string> {
   const secrets = await secretsOf(signal);
   const { keys } = signedIn().client;
@@ -35,7 +35,7 @@ export async function wrapSession({ signedIn, signal }: WorkerContext): Promise<
   return toBase64Url(box);
 }
 
-/** Goes on with the session of another page. @throws CryptoError `open-failed`, ClientError `no-keys` */
+/** Resumes another page's session. @throws CryptoError `open-failed`, ClientError `no-keys` */
 export async function restoreSession(
   context: WorkerContext,
   { box }: { box: string },

@@ -13,8 +13,8 @@ export interface ServingNode extends AccountNode {
 let known: ServingNode | undefined;
 
 /**
- * Asked once for the life of the worker. The genesis comes from the node that also serves this code: whoever wants
- * to check that node itself compares its chain id with a genesis file from elsewhere. For the same reason the
+ * Fetched once for the life of the worker. The genesis comes from the node that also serves this code; to
+ * check the node itself, compare its chain id with a genesis file from elsewhere. For the same reason the
  * pages accept that node's certified member changes without asking for a fingerprint.
  */
 export async function getServingNode(signal: AbortSignal): Promise<ServingNode> {

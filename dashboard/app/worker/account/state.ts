@@ -4,7 +4,7 @@ import type { SignedIn } from '../rpc/context.ts';
 import { saveVerifiedHeight } from '../browser-store/verified-heights.ts';
 import type { LockReason, SessionView } from '../rpc/protocol.ts';
 
-/** Keys that were made for an application which is not complete yet: it goes on with the same ones. */
+/** The keys of an unfinished application, which a retry reuses. */
 export interface PendingRegistration {
   readonly keys: PersonKeys;
   isRegistered: boolean;
@@ -16,7 +16,7 @@ export function wipeKeys(keys: PersonKeys): void {
     wipe(root, sign.secretKey, seal.secretKey, delegate.secret);
 }
 
-/** Whose keys the worker holds. Nothing of it is ever written anywhere. */
+/** The account whose keys the worker holds. None of this state is ever persisted. */
 export class AccountState {
   #signedIn: SignedIn | undefined;
   #locked: { name: string; reason: LockReason } | undefined;
@@ -26,11 +26,11 @@ export class AccountState {
   draft: PendingRegistration | undefined;
   #keptHeight = 0;
 
-  /** @param stopWork ends what works with the keys, before they are overwritten under it */
+  /** @param stopWork aborts work that uses the keys, before they are overwritten */
   constructor(announce: (session: SessionView) => void, stopWork: () => void = () => undefined) {
     this.#announce = announce;
     this.#stopWork = stopWork;
-    // Tabs of one browser share the session at the node: it can be only one person's.
+    // The tabs of a browser share one session at the node, so only one person can be signed in.
     this.#otherTabs = 'BroadcastChannel' in globalThis ? new BroadcastChannel('phr-session') : undefined;
     this.#otherTabs?.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
       // Messages that are not ids are for the pages.
@@ -92,7 +92,8 @@ export class AccountState {
   #forget(): void {
     this.#stopWork();
     const keys = this.#signedIn?.client.keys;
-    // What this code holds is overwritten; copies that the engine made are collected with the worker's memory.
+    // Overwrite the keys that this code holds. Any copies made by the engine remain until they are
+    // garbage-collected.
     if (keys !== undefined) {
       wipeKeys(keys);
       for (const keyring of this.#signedIn?.client.vault.keyrings ?? []) {

@@ -13,8 +13,9 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { getServingNode } from './serving-node.ts';
 
 /**
- * What a file proves to who trusts the genesis of this network. Ids in hex, nodes by the names that the genesis or the
- * file itself proves; by its id who signed two certificates, joined later, and whose name the file does not prove.
+ * What a file proves, given this network's genesis. Ids are hex. Nodes are named as in the genesis or the
+ * file. A node that signed two certificates is shown by its id if it joined later and the file does not prove
+ * its name.
  */
 export type VerifiedProofView =
   | {
@@ -33,7 +34,7 @@ export type VerifiedProofView =
 
 const OPENING_BRACE = 0x7b;
 
-/** Checks a file with the genesis alone: nothing is asked of anybody. @throws ClientError */
+/** Verifies a file against the genesis alone, without any network request. @throws ClientError */
 export async function checkUploadedProof(
   { signal }: WorkerContext,
   { file }: { file: File },

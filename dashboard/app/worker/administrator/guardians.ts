@@ -28,11 +28,14 @@ export interface InstitutionGuardianshipsView {
   rows: InstitutionGuardianshipRow[];
   /** Whether the rules in force renew a guardianship while it runs. */
   canRenew: boolean;
-  /** Patients of the institution, who may be wards and guardians; of other institutions by number alone. */
+  /**
+   * The institution's patients, who may be wards or guardians. Patients of other institutions are entered by
+   * number.
+   */
   patients: { id: string; name: string }[];
 }
 
-/** Guardianships of the institution's patients: those who ever had one are looked at. */
+/** Lists the guardianships of the institution's patients, checking every patient who has ever had one. */
 export async function listGuardianships(context: WorkerContext): Promise<InstitutionGuardianshipsView> {
   const { client, options } = callerOf(context);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
@@ -94,11 +97,11 @@ export type GuardianshipAction =
   | { act: 'propose'; patient: string; guardian: string; untilMs: number }
   | { act: 'confirm' | 'end'; patient: string; guardian: string };
 
-/** @throws ClientError `not-found` for a guardian whom nobody knows */
+/** @throws ClientError `not-found` for an unknown guardian */
 export const actOnGuardian = transaction(async ({ client, options }, input: GuardianshipAction) => {
   const [patient, guardian] = [parseHexId(input.patient), parseHexId(input.guardian)];
   if (input.act !== 'propose') return await client.guardians[input.act](patient, guardian, options);
-  // The ledger would say it of either of the two.
+  // Check here, because the ledger's refusal would not say which of the two is unknown.
   if ((await client.people.find(guardian, options)) === undefined)
     throw new ClientError('not-found', { what: 'guardian' });
   return await client.guardians.propose({ patient, guardian, untilMs: input.untilMs }, options);

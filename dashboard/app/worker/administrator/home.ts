@@ -8,10 +8,10 @@ import { ownInstitution } from './people.ts';
 import { peopleAt } from './person-rows.ts';
 import { hasVoted } from './proposals.ts';
 
-/** What waits for an administrator, in numbers. */
+/** The counts on an administrator's home page. */
 export interface AdministratorHome {
   institution: string;
-  /** Applications that wait. */
+  /** Pending applications. */
   waiting: number;
   /** How many of those the signed-in administrator has already voted on. */
   waitingForOthers: number;
@@ -19,7 +19,7 @@ export interface AdministratorHome {
   emergenciesToReview: number;
   proposalsToReview: number;
   actsToApprove: number;
-  /** Emergencies of before that were not looked at. */
+  /** The number of older emergencies that were not examined. */
   olderEmergencies: number;
   /** Active people by role. */
   active: Readonly<Record<string, number>>;
@@ -31,7 +31,7 @@ export interface AdministratorHome {
 
 export async function getAdministratorHome(context: WorkerContext): Promise<AdministratorHome> {
   const { client, options } = callerOf(context);
-  // Once for the institution, and for no page to wait for: nobody who registered twice is found without it.
+  // Create the institution's key for duplicate checks in the background, if it does not exist yet.
   void client.identities.ensureKey().catch(() => undefined);
   const { id, name } = await ownInstitution(client, options);
   const [waiting, { people: ours }, emergencies, proposals, actsToApprove, untagged] = await Promise.all([

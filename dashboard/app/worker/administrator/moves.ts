@@ -14,18 +14,18 @@ import { ownInstitution } from './people.ts';
 import { callerOf, callOptions, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
-/** A patient who wishes to come, or to leave. Ids are hex. */
+/** A patient who wants to move to or from the institution. Ids are hex. */
 export interface MoveRow {
   id: string;
-  /** Empty when the reader can not know it. */
+  /** Empty if the user may not read it. */
   name: string;
-  /** Where she comes from, or wants to go. */
+  /** The other institution. */
   institution: string;
   height: number;
-  /** 0 when it is out of reach. */
+  /** 0 if the block is unavailable. */
   askedMs: number;
   receiveFromMs: number;
-  /** The three days are over, or her home belongs no more. */
+  /** The three-day waiting period is over, or her institution has left the network. */
   isDue: boolean;
 }
 
@@ -77,16 +77,16 @@ export async function listPendingMoves(context: WorkerContext): Promise<MovesVie
   return { coming: timed(coming), leaving: timed(leaving) };
 }
 
-/** One who wishes to come, with what she says to this institution. */
+/** A patient who wants to move here, with the details that she sent to this institution. */
 export interface MoveDetail extends ApplicantRow {
   askedHeight: number;
   receiveFromMs: number;
   isDue: boolean;
-  /** Her home suspended her, or gives her account new keys: either stops the move. */
+  /** Her institution has suspended her or is recovering her account; either blocks the move. */
   isStopped: boolean;
 }
 
-/** @throws ClientError `not-found` when she does not ask this institution */
+/** @throws ClientError `not-found` if she has not asked to move here */
 export async function getMove(context: WorkerContext, { id: text }: { id: string }): Promise<MoveDetail> {
   const { client, options } = callerOf(context);
   const id = parseHexId(text);
@@ -107,23 +107,26 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
   };
 }
 
-/** What every institution says of an identity that was read from a document. */
+/** The institutions' answers to a duplicate check of an identity. */
 export interface IdentityMatches {
-  /** The own institution's tags: with them she is found again by all. */
+  /** This institution's tags, by which all institutions can find her later. */
   identifiers: Uint8Array[];
   matches: { id: string; institution: string }[];
-  /** Institutions of whose patients some or all could not be looked for. */
+  /** Institutions whose patients could not all be searched. */
   unchecked: string[];
 }
 
-/** @throws ClientError `input-invalid` for no name or day; `no-access` when the own institution gives no tags */
+/**
+ * @throws ClientError `input-invalid` without a name or birth date; `no-access` if the user's institution
+ * gives no tags
+ */
 export async function findIdentityMatches(
   context: WorkerContext,
   input: { id: string; family: string; given: string; birthDate: string },
 ): Promise<IdentityMatches> {
   const { client } = context.signedIn();
   const identity = { familyName: input.family, givenNames: input.given, birthDate: input.birthDate };
-  // Once for the institution, by whoever looks first.
+  // The first check creates the institution's key.
   await client.identities.ensureKey(callOptions(context));
   const checked = await client.identities.check(parseHexId(input.id), identity, callOptions(context));
   const unchecked = checked.unchecked.map(({ institution }) => institution);
@@ -137,7 +140,10 @@ export async function findIdentityMatches(
   };
 }
 
-/** By one administrator, who has seen a document; without `identifiers` nobody finds her by her identity. */
+/**
+ * Accepts a move, by one administrator who has checked an identity document. Without `identifiers` the
+ * patient cannot be found by her identity.
+ */
 export const acceptMove = transaction(
   ({ client, options }, input: { id: string; identifiers: Uint8Array[] }) =>
     client.people.receive(parseHexId(input.id), { ...options, identifiers: input.identifiers }),

@@ -52,12 +52,12 @@ export interface AssignmentRow {
   patient: DirectoryPerson;
   doctor: DirectoryPerson;
   state: string;
-  /** 0 when it is out of reach. */
+  /** 0 if the block is unavailable. */
   createdMs: number;
   changedMs: number;
 }
 
-/** Something that was decided about people. */
+/** A past decision about a person. */
 export interface PastDecision {
   kind: TransactionKind | 'unknown';
   height: number;
@@ -80,12 +80,12 @@ export interface PersonDetail extends ApplicantRow {
   devices: number;
   /** A patient without identity tags, or with tags of a lost node key: only her card finds her. */
   isUnfindable: boolean;
-  /** What was decided about her or by her, newest first. */
+  /** Decisions about or by her, newest first. */
   history: PastDecision[];
   recovery: { status: string; finishFromMs: number; fingerprint: string; isStartedByMe: boolean } | null;
 }
 
-/** The institution of whoever is signed in. */
+/** The signed-in user's institution. */
 export async function ownInstitution(
   client: PhrClient,
   options: CallOptions,
@@ -94,11 +94,11 @@ export async function ownInstitution(
   return { id: home, name: institutionDisplayName(client, home) };
 }
 
-/** One form of name for all who stand in one list. */
+/** Uses one name format for everybody in a list. */
 const listed = <T extends PersonRow>(row: T, profile: Profile | null): T =>
   profile === null ? row : { ...row, name: listedName(profile) };
 
-/** Applications that wait at the reader's institution, oldest first. */
+/** The pending applications at the user's institution, oldest first. */
 export async function listApplications(
   context: WorkerContext,
 ): Promise<{ institution: string; people: ApplicantRow[] }> {
@@ -117,8 +117,8 @@ export async function listApplications(
 }
 
 /**
- * The newest people of the reader's institution, of one role or of all, whatever became of the application; all of them
- * without a limit, which costs a request for each name.
+ * The newest people of the user's institution, of one role or all, whatever the outcome of their application.
+ * Without a limit it lists everybody, which costs a request for each name.
  */
 export async function listPeople(
   context: WorkerContext,
@@ -293,7 +293,7 @@ export async function listAssignableDoctors(
   }));
 }
 
-/** Nothing follows until the patient accepts and seals her keys to the doctor. */
+/** Nothing changes until the patient accepts and encrypts her keys to the doctor. */
 export const proposeDoctor = transaction(({ client, options }, input: { patient: string; doctor: string }) =>
   client.care.assign(parseHexId(input.patient), parseHexId(input.doctor), options),
 );

@@ -10,22 +10,22 @@ import {
 import { findInstitution } from '../institutions.ts';
 import { displayName, institutionDisplayName } from '../directory.ts';
 
-/** Acts that are looked at for the first one of somebody. */
+/** The number of acts searched for a person's first one. */
 const FIRST_ACTS = 8;
 
-/** Somebody in a list. Ids are hex. */
+/** A person in a list. Ids are hex. */
 export interface PersonRow {
   id: string;
   role: string;
   state: string;
   home: string;
-  /** Empty when the reader can not know it. */
+  /** Empty if the user may not read it. */
   name: string;
   registeredAtMs: number;
   registeredHeight: number;
 }
 
-/** Somebody who waits for a decision. */
+/** An applicant awaiting a decision. */
 export interface ApplicantRow extends PersonRow {
   profile: Profile | null;
   approvals: number;
@@ -41,18 +41,18 @@ export async function appliedAtMs(
   options: CallOptions,
 ): Promise<number> {
   if (registeredHeight === 0) return client.genesis.timeMs;
-  // An application is the first of all that is said of somebody, and few things are said of most.
+  // The application is a person's first act, and most people have only a few.
   const { entries } = await client.people.acts(id, { ...options, limit: FIRST_ACTS });
   const applied = entries.find(({ height }) => height === registeredHeight);
   return applied?.timeMs ?? (await client.chain.block(registeredHeight, options)).header.time;
 }
 
-/** Somebody, and when she applied. */
+/** A person with the time of her application. */
 export type AppliedPerson = Person & { timeMs: number };
 
 /**
- * People of some institutions with the newest state, whatever became of their applications: newest first, and last the first
- * administrators, who are always there.
+ * The people of these institutions in their current state, whatever the outcome of their applications. The
+ * newest come first, and the founding administrators, who are always included, come last.
  */
 export async function peopleAt(
   client: PhrClient,
@@ -82,7 +82,10 @@ export async function peopleAt(
   return { people: [...registered, ...appointed], older };
 }
 
-/** People of an institution about whom something of this kind was ever begun: what became of it the state says. */
+/**
+ * The people of an institution who have ever had an event of this kind. Its outcome must be read from the
+ * state.
+ */
 export async function peopleWithEvent(
   client: PhrClient,
   home: Uint8Array,

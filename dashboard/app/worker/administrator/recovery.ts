@@ -24,7 +24,7 @@ const requestSchema = z.strictObject({
   signature: key,
 });
 
-/** The file that somebody made who lost her keys. */
+/** The contents of a recovery request file. */
 export interface RecoveryFile {
   person: DirectoryPerson;
   /** To be compared with what the person shows at the desk. */
@@ -67,10 +67,10 @@ export async function readRecoveryFile(
   };
 }
 
-/** A recovery that runs at the reader's institution. */
+/** A recovery in progress at the user's institution. */
 export interface RecoveryRow extends RecoveryFile {
   finishFromMs: number;
-  /** Whoever started it can not finish it. */
+  /** The administrator who started it cannot finish it. */
   isStartedByMe: boolean;
   /** It cannot be finished until a doctor in charge or another institution endorses it. */
   isDisputed: boolean;

@@ -3,11 +3,11 @@ import { eventRows } from './events.ts';
 import type { DirectoryPerson } from '../directory.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
-/** Events that are looked through: their blocks are fetched and checked. */
+/** The number of events scanned; their blocks are fetched and verified. */
 const EVENT_SCAN_LIMIT = 1_000;
-/** What somebody reads, tries to find or is let into. */
+/** The kinds of event in which somebody reads, searches or requests access. */
 const SEEING = /^(access\.|emergency\.request$)/;
-/** Who reads that many times what is common, and of more than a few patients, stands out. */
+/** A reader is an outlier if she reads this many times the usual amount, for more than a few patients. */
 const TIMES_COMMON = 4;
 const PATIENTS_FEW = 5;
 const [NIGHT_BEGINS, NIGHT_ENDS] = [22, 6];
@@ -23,9 +23,9 @@ export interface ReaderActivity {
 }
 
 export interface ActivityView {
-  /** Who read of most patients first. */
+  /** Sorted by the number of patients read, highest first. */
   people: ReaderActivity[];
-  /** From when on; null when nothing has happened yet. */
+  /** The start of the scanned period; null if there are no events. */
   sinceMs: number | null;
   proof: ProofView;
 }
@@ -35,7 +35,7 @@ const isAtNight = (timeMs: number): boolean => {
   return hour >= NIGHT_BEGINS || hour < NIGHT_ENDS;
 };
 
-/** Who read how much lately: where an auditor begins to look. */
+/** Recent reading activity by person, as a starting point for an auditor. */
 export async function getReaderActivity(context: WorkerContext): Promise<ActivityView> {
   const { client, options } = callerOf(context);
   const { entries } = await client.chain.events({ ...options, limit: EVENT_SCAN_LIMIT });

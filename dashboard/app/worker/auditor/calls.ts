@@ -8,9 +8,9 @@ import { listUnusualEmergencies } from './unusual-emergencies.ts';
 import { replayAndReport } from './verify-chain.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
 
-/** What an auditor's pages ask of the worker. */
+/** The worker calls for an auditor's pages. */
 export const auditorCalls = {
-  /** How much waits for the person, by the page where it is. */
+  /** The number of pending tasks, by page. */
   'auditor.waiting': countProfessionalTasks,
   'auditor.verify': replayAndReport,
   'auditor.events': getEventPage,
@@ -29,7 +29,7 @@ export const auditorCalls = {
     return days.map((day) => ({ ...day, doctor: who(day.doctor) }));
   },
   'auditor.review': applyEmergencyAction,
-  /** What the proxy of this node refused since it started: its own word. */
+  /** The requests that this node's proxy reports having refused since it started; unverified. */
   'auditor.refusals': async (context: WorkerContext) => {
     const { client, options } = callerOf(context);
     const refusals = await client.audit.refusals(options);

@@ -11,7 +11,7 @@ export const EVENT_GROUPS = {
   care: /^(assignment|keyring|device)\./,
   records: /^record\./,
   sharing: /^grant\./,
-  // Single readings of an emergency summary leave no event: it is open from the countersignature on.
+  // Individual readings of an emergency summary leave no event, so the countersignature counts as the access.
   access: /^access\.|^emergency\.countersign$/,
   emergency: /^emergency\./,
   evidence: /^evidence\./,
@@ -21,7 +21,7 @@ export type EventGroup = keyof typeof EVENT_GROUPS;
 export interface EventFilter {
   /** Empty: all. */
   groups: EventGroup[];
-  /** Id, or its beginning, of anybody or anything concerned; or a name. Empty: all. */
+  /** The id or id prefix of anybody or anything involved, or a name. Empty for all. */
   concerning: string;
   /** Only what that person signed, not what others did about them. */
   isSigner?: boolean;
@@ -46,13 +46,13 @@ export interface EventRow {
 
 export interface EventPage {
   rows: EventRow[];
-  /** That fit the filter, of those that were looked through. */
+  /** The number of scanned events that match the filter. */
   found: number;
-  /** Where to look on, and back to when that was done; null when nothing older can fit. */
+  /** Where to continue scanning, and the time reached; null if no older event can match. */
   next: LedgerEventPage['next'];
-  /** A patient's own list was followed, which does not have the records that were added. */
+  /** Set if a patient's own audit list was used, which omits added records. */
   isWithoutRecords: boolean;
-  /** Of the whole ledger. */
+  /** The number of events in the whole ledger. */
   total: number;
   height: number;
   signersMin: number;
@@ -91,7 +91,7 @@ export async function getEventPage(
 }
 
 type EventBatch = Omit<LedgerEventPage, 'entries'> & { rows: EventRow[] };
-/** Each letter that is typed into a filter asks for the same again. */
+/** Caches the last batch, because every keystroke in a filter requests it again. */
 const lastBatches = new WeakMap<PhrClient, { key: string; batch: EventBatch }>();
 
 async function loadEventBatch(
@@ -109,7 +109,7 @@ async function loadEventBatch(
   return batch;
 }
 
-/** Every event that fits, in order of the ledger. */
+/** Every matching event, in ledger order. */
 export async function allMatchingEvents(
   client: PhrClient,
   filter: EventFilter,
@@ -127,7 +127,7 @@ export async function allMatchingEvents(
   return { rows: rows.toReversed(), height };
 }
 
-/** A patient's audit leads to all that concerns her, however long ago, but for the records that were added. */
+/** A patient's audit list covers all her events, however old, except added records. */
 async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOptions): Promise<EventRange> {
   const { groups, fromMs, toMs } = filter;
   const times = { ...(fromMs === null ? {} : { fromMs }), ...(toMs === null ? {} : { toMs }) };

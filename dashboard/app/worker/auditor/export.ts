@@ -11,7 +11,7 @@ export interface ExportedFile {
   name: string;
   mediaType: string;
   bytes: Uint8Array;
-  /** Lines, resources or blocks in it. */
+  /** The number of lines, resources or blocks in it. */
   count: number;
   height: number;
 }
@@ -45,7 +45,10 @@ const COLUMNS: Record<string, (row: EventRow) => string | number | null | undefi
   senderName: ({ sender }) => (sender.role === 'patient' ? '' : csvCell(sender.name)),
 };
 
-/** Events that fit, as RFC 4180: but for the names of professionals, ids, numbers, times and kinds of a fixed list. */
+/**
+ * Exports the matching events as RFC 4180 CSV. Apart from professionals' names, it contains only ids,
+ * numbers, times and fixed kinds.
+ */
 async function exportCsv(
   client: PhrClient,
   filter: EventFilter,
@@ -63,7 +66,10 @@ async function exportCsv(
   };
 }
 
-/** The proven audit lists of all patients whom the events concern, as FHIR R4 AuditEvent (IHE BALP), one a line. */
+/**
+ * Exports the proven audit lists of all patients in the events as FHIR R4 AuditEvents (IHE BALP), one per
+ * line.
+ */
 async function exportFhir(
   client: PhrClient,
   filter: EventFilter,
@@ -91,7 +97,10 @@ async function exportFhir(
   };
 }
 
-/** One patient's whole list as a file that proves itself to anybody with the genesis: `phr audit verify`. */
+/**
+ * Exports one patient's whole audit list as a file that anybody with the genesis can check with `phr audit
+ * verify`.
+ */
 async function exportProof(
   client: PhrClient,
   { patient: text }: { patient: string },
@@ -104,7 +113,10 @@ async function exportProof(
   return { name, mediaType: 'application/octet-stream', bytes, count, height };
 }
 
-/** By the whole number, or by as much of it as the events show. @throws ClientError `not-found` unless it is one patient's */
+/**
+ * Finds a patient by her full number, or by the prefix that the events show. @throws ClientError `not-found`
+ * unless exactly one matches
+ */
 async function patientOf(client: PhrClient, text: string, options: CallOptions): Promise<Uint8Array> {
   if (!/^[0-9a-f]{8,63}$/.test(text)) return parseHexId(text);
   const homes = allInstitutions(client).map(({ id }) => id);
@@ -114,7 +126,7 @@ async function patientOf(client: PhrClient, text: string, options: CallOptions):
   return only;
 }
 
-/** All blocks with the certificates of those who signed them: whoever has the genesis can execute them anew. */
+/** Exports all blocks with their certificates, so that anybody with the genesis can replay them. */
 async function exportBlocks(client: PhrClient, options: CallOptions): Promise<ExportedFile> {
   const blocks: { block: Uint8Array; certificate: Uint8Array }[] = [];
   for await (const { bytes, certificate } of client.chain.blocks({ from: 1 }, options)) {

@@ -3,9 +3,9 @@ import { validatorsOf } from '#consensus/ledger';
 import { ChainReplay, ClientError, type CallOptions } from '#client/sdk';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
-/** What a verified chain says of itself, for the page. */
+/** The result of verifying the chain, for the page. */
 export interface ChainReport {
-  /** False of a chain that is longer than a browser can execute: all else is of its beginning. */
+  /** False if the chain is too long for a browser to replay. The report then covers only its start. */
   isWhole: boolean;
   blocks: number;
   transactions: number;
@@ -32,7 +32,7 @@ export interface NodeReport {
   proposed: number;
   /** The newest block with its signature; 0 when there is none. */
   lastSigned: number;
-  /** Its newest signed word on how far it is, as the reader's node heard it; null when it heard none. */
+  /** Its latest signed height as received by the user's node; null if there is none. */
   heard: number | null;
   isConnected: boolean;
   isSelf: boolean;
@@ -48,7 +48,7 @@ async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<bo
   }
 }
 
-/** Executes the ledger anew and says what came out, and what each institution signed. */
+/** Replays the ledger, and reports the result and what each institution signed. */
 export async function replayAndReport(context: WorkerContext): Promise<ChainReport> {
   const { client, options } = callerOf(context);
   const startMs = performance.now();

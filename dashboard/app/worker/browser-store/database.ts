@@ -1,8 +1,10 @@
 import type { MemberTrust } from '#client/sdk';
 
-/** What this browser keeps between visits. Nothing of it is readable without an account, or worth reading. */
+/**
+ * The data that this browser stores between visits. It is either encrypted for an account or not sensitive.
+ */
 export interface SealedRow {
-  /** Hex; the name does not tell the form. */
+  /** Hex; it does not reveal which form it belongs to. */
   slot: string;
   /** Hex; the same for all drafts of one person. */
   owner: string;
@@ -27,7 +29,7 @@ export interface StoredReportRow {
   box: Uint8Array;
 }
 
-/** Unsent forms; the contents of keyrings, sealed again; and how far a person has read her messages. */
+/** Unsent forms, re-encrypted keyrings, and read marks for messages. */
 export const SEALED_STORES = ['drafts', 'keyrings', 'marks'] as const;
 export type SealedStore = (typeof SEALED_STORES)[number];
 
@@ -50,7 +52,7 @@ function open(): Promise<IDBDatabase> {
         result.createObjectStore('reports', { keyPath: 'name' });
     });
     request.addEventListener('success', () => {
-      // A newer page in another window waits for it.
+      // Close the database so that a newer page in another window can upgrade it.
       request.result.addEventListener('versionchange', () => {
         request.result.close();
         opening = undefined;
@@ -62,7 +64,7 @@ function open(): Promise<IDBDatabase> {
   });
 }
 
-/** One request to one store. Rejects where a browser keeps nothing, as in some private windows. */
+/** Runs one request on one store. Rejects if the browser has no storage, as in some private windows. */
 export async function storeRequest<T>(
   store: SealedStore | 'heights' | 'reports',
   mode: IDBTransactionMode,

@@ -3,7 +3,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { SEALED_STORES } from './database.ts';
 import { openRow, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
 
-/** What was typed into a form, by the names of its fields. */
+/** A form's values, by field name. */
 export type DraftValues = Readonly<Record<string, string>>;
 
 export interface FormDraft {
@@ -17,9 +17,9 @@ export interface UnsentDrafts {
   count: number;
 }
 
-/** Of one person on one device; the oldest gives way. */
+/** Maximum drafts per person on one device; the oldest is evicted. */
 const DRAFTS_MAX = 32;
-/** What nobody came back to for so long is not kept any longer. */
+/** Drafts older than this are deleted. */
 const DRAFT_AGE_MAX_MS = 14 * 86_400_000;
 
 const keysOf = ({ signedIn }: WorkerContext): DraftKeys => {
@@ -45,9 +45,9 @@ function valuesOf(value: unknown): DraftValues {
   return Object.fromEntries(entries) as DraftValues;
 }
 
-/** What a person typed and has not sent, sealed under keys of her account, in this browser only. */
+/** Calls for unsent drafts, which are encrypted with the account's keys and stored only in this browser. */
 export const draftCalls = {
-  /** False where this browser keeps nothing. @throws CryptoError `too-large` */
+  /** Returns false if this browser has no storage. @throws CryptoError `too-large` */
   'draft.save': async (
     context: WorkerContext,
     { form, values }: { form: string; values: DraftValues },
@@ -62,7 +62,7 @@ export const draftCalls = {
     }
   },
 
-  /** Null when there is none, or one that these keys do not open. */
+  /** Null if there is no draft, or these keys cannot decrypt it. */
   'draft.load': async (context: WorkerContext, { form }: { form: string }): Promise<FormDraft | null> => {
     const keys = keysOf(context);
     try {

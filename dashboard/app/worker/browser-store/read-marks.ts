@@ -3,20 +3,20 @@ import type { PhrClient } from '#client/sdk';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { openRow, putRow, sealRow } from './sealed-rows.ts';
 
-/** How far somebody has read what another wrote to her. */
+/** How far the user has read one conversation. */
 export interface ReadMark {
   /** Everything up to this height was on her screen. */
   readonly height: number;
-  /** Records of the two when it was counted last: as long as there are no more, nothing has to be searched. */
+  /** The conversation's record count at the last count. While it is unchanged, no search is needed. */
   readonly records: number;
   readonly unread: number;
   /** When the newest message was written, Unix milliseconds; null when there is none. */
   readonly newestMs: number | null;
 }
-/** By the id (hex) of the other. */
+/** By the other party's hex id. */
 export type ReadMarks = ReadonlyMap<string, ReadMark>;
 
-/** Of this sign-in: a browser that keeps nothing knows them until then. */
+/** The marks of this sign-in, which are all that a browser without storage has. */
 const known = new WeakMap<PhrClient, ReadMarks>();
 
 /** A row holds 256 KiB, and a mark takes up to 250 bytes. */
@@ -25,10 +25,12 @@ const rowName = (page: number): string => (page === 0 ? 'read marks' : `read mar
 
 const keysOf = ({ keys: { root, id } }: PhrClient): DraftKeys => draftKeys(root, id);
 
-/** Under which the heights alone lie at the node, sealed, for her other devices. */
+/** The name under which the heights are stored at the node, encrypted, for the user's other devices. */
 const READ = 'read 1';
 
-/** Those that another tab wrote meanwhile are among them, and what she had read on another device when she signed in. */
+/**
+ * Loads the marks, including those from other tabs, and those from the user's other devices as of sign-in.
+ */
 export async function loadReadMarks(client: PhrClient): Promise<ReadMarks> {
   const mine = known.get(client) ?? new Map<string, ReadMark>();
   const marks = new Map([...mine, ...(await loadStoredMarks(client))]);
@@ -49,8 +51,9 @@ async function loadStoredMarks(client: PhrClient): Promise<[string, ReadMark][]>
 }
 
 /**
- * Sealed as drafts are. Unlike a draft they do not age: what was read stays read. Who read further
- * meanwhile is right. @returns all that there are now
+ * Saves marks, encrypted like drafts but without expiry. If another tab has read further, its mark wins.
+ *
+ * @returns all current marks
  */
 export async function saveReadMarks(client: PhrClient, changed: ReadMarks): Promise<ReadMarks> {
   const marks = new Map(await loadReadMarks(client));

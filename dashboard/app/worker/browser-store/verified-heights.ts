@@ -26,7 +26,7 @@ export async function saveVerifiedHeight(chain: string, vault: Vault): Promise<v
       heights.put({ chain, height, term, trust } satisfies StoredHeightRow),
     );
   } catch {
-    // A browser that keeps nothing still verifies everything within this visit.
+    // A browser without storage still verifies everything within this visit.
   }
 }
 

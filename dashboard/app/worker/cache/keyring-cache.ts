@@ -3,7 +3,7 @@ import type { KeyringCache } from '#client/sdk';
 import type { SealedRow } from '../browser-store/database.ts';
 import { getRow, putRow, removeRow, rowsOf, sealRow } from '../browser-store/sealed-rows.ts';
 
-/** What was opened so long ago is opened anew: patients go, and their keys with them. */
+/** Cached keyrings expire after this time, so that the keys of former patients are not kept. */
 const KEPT_MS = 30 * 86_400_000;
 
 /** A person's rows are all read at once. A larger one is listed with an empty box, and stored apart until it is needed. */
@@ -13,16 +13,19 @@ const apartSlot = (slot: string): string => `${slot}/apart`;
 
 type Root = Pick<PersonKeys, 'root' | 'id'>;
 
-/** Undefined when a lock has overwritten them: what is sealed under the rest, anybody opens. Never held on to. */
+/**
+ * Undefined if a lock has wiped the root, since data encrypted under zeroed keys could be opened by anybody.
+ * Never cache the result.
+ */
 const keysOf = ({ root, id }: Root): DraftKeys | undefined =>
   root.every((byte) => byte === 0) ? undefined : draftKeys(root, id);
 
 const rowName = (keyring: string): string => `keyring/${keyring}`;
 
-/** What lay here when each of these keys first asked, and what they have stored since. */
+/** For each set of keys: the rows found at first use, plus those stored since. */
 const found = new WeakMap<Root, Promise<Map<string, SealedRow>>>();
 
-/** Keyrings of the patients of this person, sealed as her drafts are, in this browser only. */
+/** Caches the keyrings of the user's patients in this browser, encrypted like drafts. */
 export function browserKeyringCache(person: Root): KeyringCache {
   return {
     get: async (name) => {
@@ -51,7 +54,7 @@ export function browserKeyringCache(person: Root): KeyringCache {
         if (isLarge) await putRow('keyrings', { ...row, slot: apartSlot(row.slot), owner: '' });
         (await found.get(person))?.set(row.slot, listed);
       } catch {
-        // A browser that keeps nothing, and one that is too large: it is opened each time.
+        // Without storage, or if the keyring is too large, it is simply opened each time.
       }
     },
   };
@@ -70,7 +73,7 @@ async function remove(slot: string): Promise<void> {
   for (const one of [apartSlot(slot), slot]) await removeRow('keyrings', one).catch(() => undefined);
 }
 
-/** By slot; empty where a browser keeps nothing. */
+/** By slot; empty if the browser has no storage. */
 async function allOf(owner: string): Promise<Map<string, SealedRow>> {
   const mine = await rowsOf('keyrings', owner).catch(() => []);
   const isOld = ({ savedAtMs }: SealedRow): boolean => Date.now() - savedAtMs > KEPT_MS;

@@ -3,14 +3,14 @@ import type { ChartAccess } from '../record/chart-access.ts';
 import { loadCachedView, saveCachedView } from './view-cache.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 
-/** A part of a page that was made of a whole record. */
+/** A part of a page that is computed from a whole record. */
 interface Proven {
-  /** Null when something of it could not be read. */
+  /** Null if part of it could not be read. */
   proof: ProofView | null;
 }
 
 interface CacheEntry<T> {
-  /** Of the record, the day and the program that it was made of. */
+  /** Identifies the record's state, the day and the script that it was computed from. */
   mark: string;
   /** The chart's `erasures` token at that time. */
   erasures?: string;
@@ -18,10 +18,12 @@ interface CacheEntry<T> {
 }
 
 /**
- * What is said of the signed-in patient's own record: as it was last while nothing has changed since, which the ledger proves, and
- * otherwise made anew. `show` gets what it said last until then, unless something was erased since.
- * Another's record is read each time, so that its owner learns of it.
- * @param program address of the script that makes it: a new one may read the same record otherwise
+ * A cached view of the signed-in patient's own record. It is reused while the ledger proves that nothing has
+ * changed, and recomputed otherwise. Meanwhile `show` receives the old view, unless something has been erased
+ * since. Other people's records are always read again, so that the access is audited.
+ *
+ * @param program URL of the script that computes the view, since a new version may read the same record
+ * differently
  */
 export async function cachedRecordView<T extends Proven>(
   { client, patient, options }: ChartAccess,

@@ -7,19 +7,19 @@ import { careIndex, isInCharge, savedCareIndex, type CareIndex } from '../care/c
 import { activityRows, updateActivity, type ActivityRow } from './recent-activity.ts';
 
 export interface DoctorHome {
-  /** The patients with the newest records. Null until something of it is known. */
+  /** The patients with the newest records. Null until the first are known. */
   work: ActivityRow[] | null;
   /** How many patients are in her care, her teams' included. */
   patients: number;
   /** Patients who have recovered their accounts and wait for their keys. */
   sealedOut: number;
-  /** The list is what it was last time, or not whole. */
+  /** The list is cached from last time, or incomplete. */
   isLooking: boolean;
   /** Requests to this doctor that nobody has answered. */
   requests: number;
-  /** Running grants of others to her. */
+  /** Active grants that others gave her. */
   shared: number;
-  /** Her emergency accesses that are open or wait. */
+  /** Her open or pending emergency accesses. */
   emergencies: number;
   /** Null until those three are counted. */
   proof: ProofView | null;

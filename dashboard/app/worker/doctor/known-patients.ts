@@ -14,7 +14,7 @@ import { careIndex, isInCharge } from '../care/care-index.ts';
 import { listChartAccess, patientsWith } from '../record/chart-access.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
-/** Somebody whom this doctor may have to ask about, by name. */
+/** A patient whom this doctor knows by name and may request access to. */
 export interface KnownPatient {
   id: string;
   person: PatientIdentityView;
@@ -23,7 +23,7 @@ export interface KnownPatient {
 /** For so few patients, checking the doctor's rights costs less than reading her list of patients first. */
 const CHECKED_SINGLY_MAX = 4;
 
-/** Of these patients those whose record this doctor may read: their names, by id. */
+/** The names, by id, of those of these patients whose records this doctor may read. */
 export async function patientsByName(
   context: WorkerContext,
   ids: readonly string[],
@@ -43,7 +43,7 @@ export async function patientsByName(
   return new Map(named.filter(([, { name }]) => name !== ''));
 }
 
-/** Patients of others whom this doctor knows by name, since something of them is or was shared with her. */
+/** Other doctors' patients whom this doctor knows by name from a current or past share. */
 export async function listKnownPatients(context: WorkerContext): Promise<KnownPatient[]> {
   const { client } = context.signedIn();
   const shares = await receivedShares(client, { signal: context.signal });
@@ -60,26 +60,32 @@ export async function listKnownPatients(context: WorkerContext): Promise<KnownPa
 /** Patients who were approved with this name and date of birth: their numbers, and where they are registered. */
 export interface FoundPatients {
   found: { id: string; home: string }[];
-  /** Institutions of whose patients some or all could not be looked for. */
+  /** Institutions whose patients could not all be searched. */
   unchecked: string[];
   limit: IdentityLimit | null;
 }
 
-/** Whom this doctor has looked for by name in this sign-in, and found. */
+/** The patients whom this doctor has found by name during this sign-in. */
 const searched = mapPerClient<PatientIdentityView>();
 
 /** Somebody whom this doctor has found by name in this sign-in. */
 export const searchedPatient = (client: PhrClient, id: string): PatientIdentityView | undefined =>
   searched(client).get(id);
 
-/** Under which the names of those whom she asked for are kept, sealed: a request does not say them. */
+/**
+ * The name of the encrypted view that stores the names of requested patients, which the requests do not
+ * contain.
+ */
 const ASKED = 'asked 1';
 const ASKED_MAX = 500;
 
 const askedPatients = async (client: PhrClient): Promise<[string, PatientIdentityView][]> =>
   (await loadCachedView(client, ASKED)) ?? [];
 
-/** Keeps the name that she typed, or under which she found somebody whom she asks, for her other devices and days. */
+/**
+ * Saves the name of a requested patient, as typed or as searched for, for the doctor's other devices and
+ * later visits.
+ */
 export async function rememberRequestedPatient(client: PhrClient, id: string, typed: string): Promise<void> {
   const person = typed === '' ? searchedPatient(client, id) : { name: typed, born: '' };
   if (person === undefined) return;
@@ -87,7 +93,7 @@ export async function rememberRequestedPatient(client: PhrClient, id: string, ty
   saveCachedView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));
 }
 
-/** @throws ClientError `input-invalid` for no name or day */
+/** @throws ClientError `input-invalid` without a name or birth date */
 export async function findPatient(
   { signedIn, signal }: WorkerContext,
   input: { family: string; given: string; birthDate: string; isEmergency?: boolean },
@@ -133,7 +139,7 @@ async function findInRosters(
     .map(({ patient }) => patient);
 }
 
-/** Names of patients, whether they are her own, something of them is shared with her, or she has looked for them. */
+/** The names of patients who are in her care, shared with her or found by her searches. */
 export async function namesOfPatients(
   context: WorkerContext,
   ids: readonly string[],
@@ -142,7 +148,7 @@ export async function namesOfPatients(
   if (ids.every((id) => own.has(id))) return own;
   const { client } = context.signedIn();
   const [known, asked] = await Promise.all([listKnownPatients(context), askedPatients(client)]);
-  // What nobody keeps again is forgotten after a month.
+  // Save again, because a view that is not saved for a month expires.
   if (asked.length > 0) saveCachedView(client, ASKED, asked);
   const found = searched(client);
   return new Map([...asked, ...found, ...known.map(({ id, person }) => [id, person] as const), ...own]);

@@ -6,14 +6,14 @@ import { careIndex } from '../care/care-index.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 
-/** Where marks were lost, a share that was looked at long ago is not new again. */
+/** Only shares this recent count as new, so that old ones do not reappear if the read marks are lost. */
 const NEW_MS = 7 * 86_400_000;
 
 /** The grants of one share have the same parties and the same end, so nothing is opened to count it once. */
 const markOf = ({ issuer, patient, expiresAtMs }: Grant): string =>
   `share ${toHex(issuer)} ${toHex(patient)} ${expiresAtMs}`;
 
-/** Shares of the last days that this doctor has not looked at. */
+/** The number of recent shares that this doctor has not opened. */
 export async function newShares(context: WorkerContext): Promise<number> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };

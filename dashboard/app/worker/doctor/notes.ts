@@ -11,7 +11,7 @@ export interface NoteInput extends FormInput {
 
 export const CLINICAL_NOTE_LENGTH_MAX = 20_000;
 
-/** A note of the doctor: a document with plain text, sealed to the patient and who is in charge of her. */
+/** Adds a doctor's note: a plain-text document, encrypted for the patient and those in charge of her. */
 export async function addNote(context: WorkerContext, input: NoteInput): Promise<FormResult> {
   const chart = await requireInCharge(context, input.patient);
   const [title, text] = [input.title.trim(), input.text.trim()];

@@ -16,13 +16,13 @@ import { openedResource, replaceRecord } from './entries.ts';
 import { toHex, utf8 } from '#crypto';
 import { loadDisplayContext } from '../record/display-context.ts';
 
-/** `record`: the one that it changes; empty for a new one. */
+/** `record` is the appointment to change; empty for a new one. */
 export interface SaveAppointmentInput extends RecordLocator {
   entry: AppointmentEntry;
 }
 
 export interface AppointmentView extends Omit<UpcomingAppointment, 'resource'> {
-  /** Of the record, hex. */
+  /** The record's hex id. */
   id: string;
 }
 
@@ -68,7 +68,7 @@ export async function cancelAppointment(
   return replaceRecord(chart, before, cancelledAppointment(stored, new Date().toISOString()));
 }
 
-/** Appointments that lie ahead, the next first. Those of former months are not opened. */
+/** The upcoming appointments, soonest first. Those of past months are not opened. */
 export async function listUpcomingAppointments(
   context: WorkerContext,
   input: { patient: string },

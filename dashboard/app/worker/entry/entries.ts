@@ -34,7 +34,7 @@ import { recordById } from '../record/find-and-open.ts';
 import { keyInformationRecords, loadKeyInformation, patientIdentity } from '../record/key-information.ts';
 import { isClinician, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 
-/** `record`: the one that it corrects; empty for a new entry. */
+/** `record` is the entry to correct; empty for a new one. */
 export interface SaveEntryInput extends RecordLocator, FormInput {
   entry: KeyInformationEntry;
 }
@@ -51,7 +51,7 @@ export const openedResource = ({ resource }: OpenedRecord): Resource => parseRes
 
 const SECTIONS = { allergy: 'allergies', condition: 'conditions', drug: 'drugs' } as const;
 
-/** Whether the record has any of this kind: then nobody says that none is known. */
+/** Whether the record has entries of this kind, in which case "none known" cannot be entered. */
 export async function hasEntries(
   context: WorkerContext,
   { patient, kind }: { patient: string; kind: KeyInformationEntry['kind'] },
@@ -136,7 +136,7 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
   });
 }
 
-/** It stays readable, and counts for nothing any more. */
+/** Marks a record as entered in error. It stays readable, but no longer counts. */
 export async function markEnteredInError(context: WorkerContext, input: RecordLocator): Promise<WriteResult> {
   const chart = await requireWriteAccess(context, input.patient);
   const before = await recordById(chart, input.record);

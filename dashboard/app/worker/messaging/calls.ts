@@ -3,13 +3,13 @@ import { getConversation, markRead, sendChatMessage } from './conversation.ts';
 import { getConsult, sendConsultNote, unreadByShare } from './consult.ts';
 import { listUpcomingAppointments } from '../entry/appointments.ts';
 
-/** Between a patient and who looks after her. `person`: the other of the two, hex. */
+/** Messages between a patient and her clinicians. `person` is the other party's hex id. */
 export const messagingCalls = {
   'contact.people': listContacts,
   'contact.conversation': getConversation,
   'contact.send': sendChatMessage,
   'contact.mark-read': markRead,
-  /** Between who gave a share and the doctor who has it. */
+  /** Notes between a share's issuer and its recipient. */
   'contact.advice': getConsult,
   'contact.send-advice': sendConsultNote,
   'contact.unread-advice': unreadByShare,

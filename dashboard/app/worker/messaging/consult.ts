@@ -40,7 +40,7 @@ export async function sendConsultNote(
   return true;
 }
 
-/** None where the node keeps no such notes: what else waits is still counted. */
+/** Empty if the node does not support these notes, so that other tasks are still counted. */
 export async function listConsultThreads({ signedIn, signal }: WorkerContext): Promise<ConsultThread[]> {
   try {
     return await signedIn().client.advice.threads({ signal });
@@ -50,7 +50,7 @@ export async function listConsultThreads({ signedIn, signal }: WorkerContext): P
   }
 }
 
-/** Of each share under which something was written, by its id: how much of it is new. */
+/** The number of unread notes for each share that has notes, by its id. */
 export const unreadByShare = async (context: WorkerContext): Promise<Record<string, number>> =>
   Object.fromEntries((await listConsultThreads(context)).map(({ grant, unread }) => [toHex(grant), unread]));
 

@@ -22,11 +22,11 @@ import { findMessages, readMarkKey, UNREAD_WINDOW_MS } from './unread.ts';
 import { pairsOfPatient } from './pairs.ts';
 
 export interface MessageView {
-  /** Of the record, hex. */
+  /** The record's hex id. */
   id: string;
-  /** Of the message itself, by which an answer names it. */
+  /** The message's own id, which a reply refers to. */
   message: string;
-  /** By the key that signed it, whatever it says of its sender. */
+  /** Determined by the signing key, not by the sender that the message claims. */
   isOwn: boolean;
   author: 'patient' | 'guardian' | 'doctor';
   text: string;
@@ -34,26 +34,29 @@ export interface MessageView {
 }
 
 export interface ConversationView {
-  /** Of the other; empty when it is not known. */
+  /** The other party's name; empty if it is unknown. */
   name: string;
-  /** Both may write. */
+  /** Whether both may still write. */
   isOpen: boolean;
   /** The oldest first. */
   messages: MessageView[];
-  /** Older ones that were found and not opened. */
+  /** The number of older messages that were found but not opened. */
   left: number;
-  /** Everything up to it was found. */
+  /** All messages up to this height were found. */
   height: number;
 }
 
-/** The record in which two people write to each other. */
+/** The record that holds a conversation. */
 interface ConversationContext {
   readonly chart: ChartAccess;
   readonly doctor: Uint8Array;
   readonly isOpen: boolean;
 }
 
-/** @param person the other of the two, hex @throws ClientError `no-access` unless one of them is, or was, the other's doctor */
+/**
+ * @param person the other party's hex id
+ * @throws ClientError `no-access` unless one of them is, or was, the other's doctor
+ */
 async function conversationContext(
   context: WorkerContext,
   person: string,
@@ -84,7 +87,7 @@ export async function getConversation(
     const messages = records.toReversed().flatMap((record) => messageIn(conversation, record));
     return { name, isOpen, messages, left: Math.max(0, hits.length - count), height };
   };
-  // The newest of a long life are there before the rest was read.
+  // Show the newest messages before the rest of a long record has been read.
   context.part(await view({ sinceMs: Date.now() - UNREAD_WINDOW_MS, isFirstLook: true }));
   return await view({});
 }
@@ -95,7 +98,7 @@ async function nameOfOther({ chart, doctor }: ConversationContext): Promise<stri
   return (await lookUpPerson(client, doctor, options)).name;
 }
 
-/** Nothing for what was withdrawn. */
+/** Returns nothing for a withdrawn message. */
 function messageIn(
   { chart: { client, patient }, doctor }: ConversationContext,
   record: OpenedRecord,
@@ -116,14 +119,14 @@ function messageIn(
 }
 
 export interface SendMessageInput extends WriteTarget {
-  /** The other, hex. */
+  /** The other party's hex id. */
   person: string;
   text: string;
   /** `MessageView.message` of the one that it answers; empty for none. */
   answers: string;
 }
 
-/** A sealed record of the patient, as any other: all who look after her can open it. */
+/** Stores a message as an ordinary encrypted record, which all the patient's clinicians can open. */
 export async function sendChatMessage(context: WorkerContext, input: SendMessageInput): Promise<WriteResult> {
   const conversation = await conversationContext(context, input.person, input.patient);
   const { chart, doctor, isOpen } = conversation;
@@ -147,7 +150,7 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
   });
 }
 
-/** Who writes, and to whom. */
+/** The sender and the recipient. */
 async function partiesOf(conversation: ConversationContext): Promise<[MessageParty, MessageParty]> {
   const { client, patient, options } = conversation.chart;
   const { name: own } = await lookUpPerson(client, client.keys.id, options);
@@ -164,7 +167,7 @@ async function partiesOf(conversation: ConversationContext): Promise<[MessagePar
   ];
 }
 
-/** What was on the screen is read. */
+/** Marks the displayed messages as read. */
 export async function markRead(
   context: WorkerContext,
   { person, height, patient }: WriteTarget & { person: string; height: number },
@@ -173,7 +176,7 @@ export async function markRead(
   const key = readMarkKey(person, patient);
   const mark = (await loadReadMarks(client)).get(key);
   if (mark !== undefined && mark.height >= height) return;
-  // It is counted anew: something may have come since.
+  // Force a recount, since more may have arrived.
   const newestMs = mark?.newestMs ?? null;
   await saveReadMarks(client, new Map([[key, { height, records: -1, unread: 0, newestMs }]]));
 }

@@ -5,7 +5,7 @@ import { followState } from '#client/sdk';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 export interface ConversationPair extends Pick<Assignment, 'patient' | 'doctor'> {
-  /** Hex: the one of the two who is not signed in. */
+  /** The other party's hex id. */
   readonly other: string;
   readonly isOpen: boolean;
 }

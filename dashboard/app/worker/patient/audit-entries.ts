@@ -7,12 +7,13 @@ import { lookUpTeams, type TeamName } from '../team/teams.ts';
 import { guardianNames } from './guardians.ts';
 
 /**
- * How sure a line is. `construction`: the network does not do it without writing the line. `word`: a client or device
- * said so, and an honest node asked for it; somebody who changed her own program could have kept quiet.
+ * How reliable an entry is. `construction`: the network cannot perform the act without writing the entry.
+ * `word`: a client or device reported it, as an honest node requires, but a modified client could have stayed
+ * silent.
  */
 export type AuditAssurance = 'construction' | 'word';
 
-/** One line of who has seen or changed something. Ids are hex. */
+/** One entry of the access history. Ids are hex. */
 export interface AuditEntryView {
   position: number;
   kind: string;
@@ -46,11 +47,14 @@ export interface AuditEntryView {
 export interface AuditEntryPage {
   /** Newest first. */
   rows: AuditEntryView[];
-  /** Lines before these, which were not read. */
+  /** The number of older entries that were not read. */
   older: number;
 }
 
-/** If most of the newest lines are her own or automatic checks, this many times more are read: she asks who has looked. */
+/**
+ * If most of the newest entries are the patient's own or automatic checks, this many times more are read,
+ * since she wants to see who else has looked.
+ */
 const FURTHER = 4;
 
 /** The newest `limit` lines, or more. */

@@ -14,7 +14,7 @@ import {
 import { encodeGenesis } from '#consensus/ledger';
 import { auditEventsOf } from '#client/clinical';
 
-/** What this node's proxy refused: the node's word, since it started. */
+/** A request that this node's proxy reports having refused since it started; unverified. */
 export interface RefusalRow {
   code: string;
   delegate: string;
@@ -78,7 +78,7 @@ export async function getAuditEntryProof(
   return { row, signers, blockHash: toHex(block.hash) };
 }
 
-/** The list as a file: one that proves itself without a network, a table, or FHIR for other systems. */
+/** Exports the audit list as a self-verifying file, a table, or FHIR. */
 export async function exportAuditLog(
   context: WorkerContext,
   input: WriteTarget & { format: 'proof' | 'csv' | 'fhir' },
@@ -89,7 +89,7 @@ export async function exportAuditLog(
     return { name: 'who-has-seen-my-data.phr-proof', mediaType: 'application/octet-stream', bytes };
   }
   if (input.format === 'csv') {
-    // The file that proves itself, read back as anybody else would read it.
+    // Verify the exported file as any other reader would.
     const proof = await client.audit.export(patient, options);
     const range = auditRange(verifyAudit(client.backend, encodeGenesis(client.genesis), proof));
     const text = auditCsvWithRecipients(range, await client.audit.recipients(patient, range.lines, options));

@@ -22,7 +22,7 @@ export interface DeviceRow {
   months: string[];
 }
 
-/** The code that was shown last: good for one answer, and gone with the worker. */
+/** The last code shown. It is valid for one answer, and is lost when the worker ends. */
 let invited: EnrolmentCode | undefined;
 
 /** @throws ClientError `no-access` unless the caller may manage this patient's devices */
@@ -57,7 +57,7 @@ export async function listDevices(context: WorkerContext, whose?: WriteTarget): 
   });
 }
 
-/** A code for the device, by hand or camera; valid for half an hour. */
+/** Creates a code to pass to the device by hand or camera. It is valid for half an hour. */
 export async function createDeviceInvitation(
   context: WorkerContext,
   whose?: WriteTarget,
@@ -69,7 +69,9 @@ export async function createDeviceInvitation(
   return { code: encodeEnrolmentCode(invited), expiresAtMs: invited.expiresAtMs };
 }
 
-/** Takes the device's answer in: it may write these categories from now on, and can neither open nor search. */
+/**
+ * Accepts the device's answer. The device may then write these categories, but can neither open nor search.
+ */
 export async function completeDeviceEnrolment(
   context: WorkerContext,
   input: WriteTarget & { answer: string; categories: string[]; monthsAhead: number },

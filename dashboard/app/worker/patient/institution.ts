@@ -13,16 +13,16 @@ interface Institution {
   name: string;
 }
 
-/** To whom a patient belongs, and to whom she wishes to belong. */
+/** A patient's institution, and any that she wants to move to. */
 export interface InstitutionView {
   home: Institution & { isMember: boolean };
-  /** Members that she could ask. */
+  /** The other members, to which she could move. */
   others: Institution[];
-  /** Null when she asks nobody. */
+  /** Null if she has not requested a move. */
   pendingMove: (Institution & { askedMs: number; receiveFromMs: number; isDue: boolean }) | null;
-  /** New keys for the account: neither can she ask meanwhile, nor be received. */
+  /** A recovery is in progress, during which a move can be neither requested nor accepted. */
   isRecovering: boolean;
-  /** What she said of herself to her present home, to begin with. */
+  /** The details that she gave her current institution, as the form's initial values. */
   profile: Profile;
 }
 
@@ -54,12 +54,12 @@ export async function getInstitution(context: WorkerContext): Promise<Institutio
             isDue: !isMember || head.time >= move.receiveFromMs,
           },
     isRecovering: readRecovery(proven.get, patient)?.status === 'open',
-    // Her number is one of the institution that she leaves.
+    // Her patient number belongs to the institution that she is leaving.
     profile: { ...(profile ?? emptyProfile), number: '', message: '' },
   };
 }
 
-/** Asks an institution to be her home; what she says of herself is sealed to its administrators. */
+/** Requests a move to an institution. Her details are encrypted to its administrators. */
 export const requestMove = transaction(({ client, options }, input: { home: string; profile: Profile }) =>
   client.people.move({ home: parseHexId(input.home), profile: input.profile }, options),
 );

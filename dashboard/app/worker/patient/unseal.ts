@@ -6,19 +6,19 @@ import { lookUpPeople } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 
-/** Whether a patient can open her own record, and who or what helps when she can not. Ids are hex. */
+/** Whether a patient can open her own record, and what can help if she cannot. Ids are hex. */
 export interface SealedView {
   isSealed: boolean;
   claim: ClaimStep;
-  /** When the recovery could be finished that gave the account its keys; null when there was none. */
+  /** The earliest finish time of the recovery that gave the account its keys; null if there was none. */
   recoveredMs: number | null;
   /** Doctors in charge or of her teams, guardians and cover who have her keys. */
   helpers: { id: string; name: string; home: string }[];
-  /** Parts of the former root lie with the institutions. */
+  /** Whether the institutions hold shares of the former root key. */
   hasDeposit: boolean;
   /** Nobody has her keys, and no team cares for her. */
   canStartAnew: boolean;
-  /** Shares that run: those who have them read on, whatever becomes of the keys. */
+  /** The number of active shares, whose recipients keep their access whatever happens to the keys. */
   shares: number;
 }
 
@@ -45,5 +45,5 @@ export async function getSealedStatus(context: WorkerContext): Promise<SealedVie
   };
 }
 
-/** An empty record in the place of one that nobody can open any more. @throws ClientError `contended` */
+/** Starts an empty record to replace one that nobody can open any more. @throws ClientError `contended` */
 export const startNewRecord = transaction(({ client, options }) => client.recoveries.startAnew(options));

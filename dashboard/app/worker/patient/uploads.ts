@@ -7,7 +7,10 @@ import { chartOf, ownChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import type { WriteResult } from '../record/write-records.ts';
 
-/** A node that is away for longer is left to the person: what is stored stays, and she goes on later. */
+/**
+ * How long an upload waits for the node. After that it stops, keeping its stored parts, and the user can
+ * resume it.
+ */
 const PATIENCE_MS = 15 * 60_000;
 
 export interface DocumentInput extends WriteTarget {
@@ -16,19 +19,19 @@ export interface DocumentInput extends WriteTarget {
   file: File;
   title: string;
   date: string;
-  /** Hex: the upload that goes on. Another file is refused. */
+  /** The hex id of the file whose upload is resumed. A different file is refused. */
   resumes?: string;
 }
 
 export interface UploadResult extends WriteResult {
-  /** Of a PDF: how much of its text can be searched. */
+  /** For a PDF: how much of its text is searchable. */
   text?: TextCoverage;
 }
 
-/** Uploads that wait until the person goes on, by the name that the page gave them. */
+/** The paused uploads, by the id that the page gave them. */
 const paused = new Map<string, PromiseWithResolvers<void>>();
 
-/** Nothing more is sent of an upload, or it goes on; what is on its way arrives. */
+/** Pauses or resumes an upload. Parts already in transit still arrive. */
 export function setUploadPaused(
   _context: WorkerContext,
   { upload, isPaused }: { upload: string; isPaused: boolean },

@@ -1,6 +1,6 @@
 import type { AuditEntryView } from './audit-entries.ts';
 
-/** Acts of one visit of one person: a doctor who reads a record opens it in many steps. */
+/** The time within which one person's acts form one visit, since reading a record takes many steps. */
 const VISIT_MS = 30 * 60_000;
 const IN_STEPS = /^access\.(request|search|report(open|search))$/;
 
@@ -55,7 +55,7 @@ export function automaticChecks(rows: readonly AuditEntryView[]): Set<number> {
   return new Set(rows.filter((row) => isTeamKeyRequest(row) && isAlone(row)).map(({ position }) => position));
 }
 
-/** Each once. */
+/** The records of a visit, without duplicates. */
 export const distinctRecords = (visit: readonly AuditEntryView[]): string[] => [
   ...new Set(visit.flatMap(({ records }) => records)),
 ];

@@ -44,7 +44,9 @@ export function ownChartAccess(context: WorkerContext): ChartAccess {
   return { client, patient: client.keys.id, options: callOptions(context) };
 }
 
-/** FHIR reference to the patient in what this browser writes: her id, which is no name. */
+/**
+ * The FHIR reference to the patient in the records that this browser writes. It uses her id, not her name.
+ */
 export const patientReference = ({ patient }: ChartAccess): string => `Patient/${toHex(patient)}`;
 
 /** A doctor's view of one patient whose seeds she holds. */

@@ -8,12 +8,12 @@ import { parseHexId } from '../directory.ts';
 export const openedRecordCache = (chart: ChartAccess): ReadonlyMap<string, OpenedRecord> =>
   chartOf(chart).records.opened;
 
-/** The last `count` months, this one included, and what has no month. */
+/** The last `count` months including the current one, plus the period for undated records. */
 export function recentMonths(count: number, nowMs: number): string[] {
   const month = (date: Date): string => date.toISOString().slice(0, 7);
   const now = new Date(nowMs);
   const first = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - count + 1, 1));
-  // A month ahead: it is already there east of Greenwich.
+  // Look ahead by 14 hours, since the next month starts earlier in the east.
   const last = new Date(nowMs + 14 * 3_600_000);
   return [...monthsBetween(month(first), month(last)), PERIOD_ALL];
 }

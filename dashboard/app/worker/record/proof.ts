@@ -2,12 +2,15 @@ import type { CallOptions, ChartGap, Hit, PhrClient, SearchResult } from '#clien
 import { currentInstitutions } from '../institutions.ts';
 import type { ChartAccess } from './chart-access.ts';
 
-/** That an answer is whole: the block against which every part of it was proven, and who signed that block. */
+/**
+ * The proof that a result is complete: the block against which it was proven, and how many members signed
+ * that block.
+ */
 export interface ProofView {
   height: number;
   signers: number;
   total: number;
-  /** Why the answer is not whole after all; absent when it is. */
+  /** Why the result is incomplete; absent if it is complete. */
   gap?: 'keys-missing' | 'share-outdated' | 'partial' | 'unavailable';
   /** The records that were found but that the node cannot get, newest month first. */
   unavailable?: { category: string; month: string; count: number }[];

@@ -23,7 +23,7 @@ import { repairKeysInBackground } from './key-helpers.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 
 const LATEST_MONTHS = 2;
-/** Under a share: some days of a wearable. */
+/** The number of device records opened under a share: a few days of a wearable. */
 const LATEST_OF_DEVICE = 12;
 /** A day of hourly observations. */
 const OBSERVATION_SETS_MAX = 24;
@@ -39,7 +39,10 @@ interface LatestView {
   proof: ProofView;
 }
 
-/** The newest value of every sign and test of the last months; of one's own record at first as they were last. */
+/**
+ * The newest value of every vital sign and test of the last months. For the user's own record, the cached
+ * values are shown first.
+ */
 export async function getLatestMeasurements(context: WorkerContext, chartRef: ChartRef): Promise<LatestView> {
   const chart = await requireReadAccess(context, chartRef);
   return cachedRecordView(
@@ -84,14 +87,14 @@ export async function listRecordsById(
     chart,
     hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
   );
-  // The access history must name every record that was read, so none stands behind its report.
+  // The access history must name every record that was read, so none is hidden behind its report.
   const entries = new Map(records.map((record) => [record, []]));
   return recordRows(chart, records, await loadDisplayContext(chart, records), entries);
 }
 
 /**
- * Who it is, and the key information; the emergency summary says the same from then on. Of one's own record the page gets at once
- * what it said last, or who she is.
+ * Loads the patient's identity and key information, and updates the emergency summary to match. For the
+ * user's own record, the page first gets the cached view, or the identity.
  */
 export async function getKeyInformation(
   context: WorkerContext,

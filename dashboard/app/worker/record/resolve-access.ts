@@ -15,7 +15,7 @@ import { sharedChartAccess } from '../sharing/share-reader.ts';
 /** Whose record it is, in hex; empty for the reader's own. */
 export interface ChartRef {
   patient: string;
-  /** The share under which it is read, which says whose it is. */
+  /** The share under which it is read, which also identifies the patient. */
   grant?: string;
 }
 
@@ -32,7 +32,7 @@ export interface RecordLocator extends ChartRef {
 export const isClinician = (context: WorkerContext): boolean =>
   ['doctor', 'staff'].includes(context.signedIn().person.role);
 
-/** As `requireWriteAccess`, to read alone: a colleague with a share may too. */
+/** Like `requireWriteAccess`, but for reading, which the recipient of a share may also do. */
 export async function requireReadAccess(
   context: WorkerContext,
   { patient, grant }: ChartRef,
@@ -54,7 +54,10 @@ export async function requireWriteAccess(
     : requireGuardian(context, patient, known);
 }
 
-/** @throws ClientError `no-access` unless two administrators made the reader her guardian, until later than now */
+/**
+ * @throws ClientError `no-access` unless the user is her guardian, confirmed by two administrators and not
+ * expired
+ */
 async function requireGuardian(
   context: WorkerContext,
   patient: string,

@@ -2,14 +2,14 @@
 
 import type { JsonObject } from '#client/clinical';
 
-/** A file out of a record, with a type from our own list. */
+/** An attachment of a record, with a type from our allowlist. */
 export interface AttachmentView {
   mediaType: string;
   title: string;
   bytes: Uint8Array;
 }
 
-/** Types that show themselves and run nothing: no HTML, no SVG, no XML. */
+/** Types that can be displayed without running anything, so no HTML, SVG or XML. */
 const SHOWN_TYPES = new Set([
   'application/pdf',
   'image/png',
@@ -18,12 +18,12 @@ const SHOWN_TYPES = new Set([
   'image/webp',
   'text/plain',
 ]);
-/** Longer rows of base64 are bytes for a machine, not something to read. */
+/** Longer base64 values are omitted as unreadable. */
 const DATA_SHOWN_MAX = 200;
 
 export const isDisplayableType = (mediaType: string): boolean => SHOWN_TYPES.has(mediaType);
 
-/** A resource as indented text, without narratives, whose markup somebody else made, and without long base64. */
+/** A resource as indented text, without its untrusted narratives and long base64 values. */
 export function resourceSourceText(resource: JsonObject): string {
   const replace = (member: string, value: unknown): unknown => {
     if (member === 'div') return undefined;
@@ -33,7 +33,9 @@ export function resourceSourceText(resource: JsonObject): string {
   return JSON.stringify(resource, replace, 2);
 }
 
-/** The file in base64, text in UTF-8; null when its type is none of ours or it is not base64. */
+/**
+ * Decodes a base64 attachment, converting text to UTF-8. Null if its type is not allowed or it is not base64.
+ */
 export function decodeAttachment(
   contentType: string | undefined,
   base64: string,

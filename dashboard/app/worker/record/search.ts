@@ -11,20 +11,24 @@ import { chartOf, type ChartAccess } from './chart-access.ts';
 import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import { keyInformationRecords } from './key-information.ts';
 
-/** Opened for their words, beside the key information: the others are found by these words as well. */
+/**
+ * Maximum records opened to collect their words, in addition to the key information. Those words also find
+ * the other records.
+ */
 const READ_MAX = 500;
 
-/** What was looked for in the place of words that stand nowhere. */
+/** The words that were searched for instead of typed words without a match. */
 export interface SpellingSuggestion {
-  /** Of the record; empty when none is like them. */
+  /** Similar words from the record; empty if there are none. */
   words: string[];
-  /** Not all of its words are known here. */
+  /** Whether only some of the record's words were available for comparison. */
   isPartly: boolean;
 }
 
 /**
- * Finds what has all that was typed. A word that no record has, unless it is an abbreviation or a known term, is completed or put right by the words of the record, on this
- * device: which records are opened for that does not depend on what was typed.
+ * Finds the records that match every keyword. A word without a match, unless it is an abbreviation or a known
+ * term, is completed or corrected on this device from the record's own words. Which records are opened for
+ * that does not depend on the query.
  */
 export async function searchChart(
   chart: ChartAccess,
@@ -54,7 +58,7 @@ async function findWithText(
   return await chartOf(chart).records.addTextMatches(await findHits(chart, query), query, chart.options);
 }
 
-/** Leaves out what a search for a range or a day found beside it. */
+/** Drops the near misses of a search for a range or a day. */
 export const filterExactMatches = (
   records: readonly OpenedRecord[],
   keywords: readonly string[],
@@ -71,7 +75,10 @@ async function unknownAmong(
   return words.filter((_, i) => alone[i]?.hits.length === 0);
 }
 
-/** Under a share nothing is opened for it: each opening takes all institutions, and tells the patient of it. */
+/**
+ * Under a share, no records are opened for this, since each opening involves all institutions and is reported
+ * to the patient.
+ */
 async function wordsIn(chart: ChartAccess): Promise<{ known: Set<string>; isPartly: boolean }> {
   const { hits } = await findHits(chart, { isByPeople: true });
   if (chart.share === undefined) {

@@ -5,7 +5,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 
 const PATIENCE_MS = 5 * 60_000;
 
-/** A file that a record names, and whose it is: of a patient, or under a grant. */
+/** A file that a record refers to, and the patient or grant through which it is opened. */
 export interface FileView {
   /** Hex. */
   file: string;
@@ -15,7 +15,7 @@ export interface FileView {
   category: string;
   month: string;
   patient: string;
-  /** Empty for who opens with own keys. */
+  /** Empty if the user opens it with her own keys. */
   grant: string;
 }
 
@@ -37,11 +37,17 @@ export function referencedFile(
 }
 
 export interface SaveFileInput extends FileView {
-  /** Where the person wants it; without one the bytes come back as a Blob, which the browser keeps on its disk. */
+  /**
+   * The file that the user chose. Without one the bytes are returned as a Blob, which the browser may keep on
+   * disk.
+   */
   target?: FileSystemFileHandle | undefined;
 }
 
-/** Opens a file part by part; each part is verified before it goes anywhere, and a target gets all of it or nothing. */
+/**
+ * Opens a file part by part, verifying each part before it is written. A target gets the whole file or
+ * nothing.
+ */
 export async function saveStoredFile(context: WorkerContext, input: SaveFileInput): Promise<Blob | null> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, patienceMs: PATIENCE_MS };
@@ -56,12 +62,12 @@ async function blobOf(stored: StoredFile, onPiece: (done: number) => void): Prom
   const parts: Blob[] = [];
   let done = 0;
   for await (const piece of stored.pieces()) {
-    // A Blob of its own at once: the bytes leave the memory of this worker.
+    // Wrap each part in a Blob at once, so that its bytes leave this worker's memory.
     parts.push(new Blob([piece as BlobPart]));
     done += piece.length;
     onPiece(done);
   }
-  // Never the type that the writer chose: what is saved is not shown.
+  // Never use the writer's media type, so that the browser does not display the file.
   return new Blob(parts, { type: 'application/octet-stream' });
 }
 

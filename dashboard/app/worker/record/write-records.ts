@@ -5,23 +5,24 @@ import type { ChartAccess } from './chart-access.ts';
 import { saveThroughOutbox, type PendingWrite } from './outbox.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
-/** What became of something that was written. */
+/** The result of a write. */
 export interface WriteResult {
   id: string;
   height: number;
-  /** Institutions that signed that they hold it, of how many; null when it was there before. */
+  /** The number of institutions that signed for holding it; null if it already existed. */
   holders: number | null;
   institutions: number;
 }
 
-/** Forms whose records nobody has acknowledged, as long as their keys are here. */
+/** The records of forms whose save was not acknowledged, kept while the user is signed in. */
 const openForms = mapPerClient<readonly UploadRecord[]>();
 const OPEN_FORMS_MAX = 8;
 
 /**
- * Saves what a form says. Saved again after a lost answer it is the same record, byte for byte, and so there once: made anew it
- * would have another id and time.
- * @param input everything that the person put in
+ * Saves a form's records. A retry after a lost response reuses the same bytes, so they are stored once;
+ * rebuilding them would give a new id and time.
+ *
+ * @param input everything that the user entered
  */
 export async function saveForm(
   chart: ChartAccess,
@@ -67,7 +68,10 @@ export async function saveOrQueue(
   };
 }
 
-/** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */
+/**
+ * Builds an upload record, deriving its category, month and keywords from the resource. `words` are
+ * additional keywords.
+ */
 export function toUploadRecord(
   chart: ChartAccess,
   init: { bytes: Uint8Array; resource: unknown; words?: readonly string[] },

@@ -3,7 +3,7 @@ import { currentInstitutions } from '../institutions.ts';
 import { listStudies } from './studies.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
-/** One line that this researcher left in a patient's list. */
+/** One of this researcher's entries in a patient's audit list. */
 export interface ResearcherAuditEntry {
   transaction: string;
   kind: string;
@@ -14,7 +14,10 @@ export interface ResearcherAuditEntry {
   height: number;
 }
 
-/** What the patients see of this researcher: read from the newest `limit` lines of their proven lists, newest first. */
+/**
+ * This researcher's accesses as the patients see them, read from the newest `limit` entries of their proven
+ * lists, newest first.
+ */
 export async function listResearcherAccesses(
   context: WorkerContext,
   { limit }: { limit: number },

@@ -3,7 +3,7 @@ import { exportStudy } from './export.ts';
 import { listSentRequests, sendStudyRequest } from './requests.ts';
 import { listStudies } from './studies.ts';
 
-/** What a researcher's pages ask of the worker. */
+/** The worker calls for a researcher's pages. */
 export const researcherCalls = {
   'researcher.studies': listStudies,
   'researcher.requests': listSentRequests,

@@ -15,7 +15,7 @@ export interface SentRequestRow {
   state: string;
   sentAtMs: number;
   height: number;
-  /** Why it was refused, when the person said so. */
+  /** The reason for a refusal, if one was given. */
   refusal: string;
 }
 
@@ -52,7 +52,7 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
   return rows.toSorted((a, b) => b.height - a.height);
 }
 
-/** The message begins with the study, so that whoever answers can name it in the grant. */
+/** The message starts with the study, so that the person who answers can name it in the grant. */
 export const sendStudyRequest = transaction(async ({ client, options }, input: AskInput) => {
   const { protocol, title } = input;
   if (!isProtocol(protocol)) throw new ClientError('input-invalid', { what: 'protocol' });

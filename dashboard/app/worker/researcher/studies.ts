@@ -8,14 +8,14 @@ export interface StudyShareRow {
   grant: string;
   patient: string;
   categories: string[];
-  /** `YYYY-MM`, and `all` for what has no month. */
+  /** `YYYY-MM`, and `all` for undated records. */
   months: string[];
   /** Those of the allergy, medication and problem lists whose current entries may be in other months. */
   incompleteLists: string[];
   grantedAtMs: number;
   grantedHeight: number;
   expiresAtMs: number;
-  /** `live`, or why it opens nothing any more. */
+  /** `live`, or the reason why it no longer gives access. */
   state: 'live' | 'revoked' | 'expired' | 'unreadable';
   /** How many institutions must take part in every opening. */
   threshold: number;

@@ -1,7 +1,7 @@
 import { hasTranslation, t } from '../../i18n/translate.ts';
 import type { ErrorDetails, SerializedError } from './protocol.ts';
 
-/** A call that failed, in words for a person: what happened, what is safe, what to do. */
+/** A failed call, with user-facing text: what happened, what is safe and what to do. */
 export class CallError extends Error {
   override readonly name = 'CallError';
   readonly code: string;
@@ -17,7 +17,7 @@ export class CallError extends Error {
     this.#api = serialized.api;
   }
 
-  /** The rule of the ledger that refused, when it was the ledger. */
+  /** The ledger's refusal code, if the ledger refused. */
   get refusal(): string | undefined {
     const refusal = this.facts['refusal'];
     return typeof refusal === 'string' ? refusal : undefined;
@@ -42,7 +42,7 @@ export class CallError extends Error {
     return this.#words('action');
   }
 
-  /** Our own words by code, in the language of the reader; else those of the node; else what always holds. */
+  /** Our translated text for the code, or else the node's text, or else a generic one. */
   #words(part: 'message' | 'safe' | 'action'): string {
     // In the HTTP API, the fact `what` is a fixed name for the service that refused, such as `mail`.
     const subject = this.#api === undefined ? this.reason : this.facts['what'];

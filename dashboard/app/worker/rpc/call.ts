@@ -3,14 +3,14 @@ import { trustedScriptUrl } from '../../trusted-types.ts';
 import { CallError } from './call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../calls.ts';
 import type { FromWorker, ProgressStep, ToWorker } from './protocol.ts';
-// The bundler makes the address of the built worker of it.
+// The bundler replaces this import with the URL of the built worker.
 // oxlint-disable-next-line import/default
 import workerUrl from '../worker.ts?worker&url';
 
 export interface CallInit<T = never> {
   signal?: AbortSignal;
   onProgress?: (step: ProgressStep) => void;
-  /** Gets what there is of a long answer, before all of it is there. */
+  /** Receives partial results before the call completes. */
   onPart?: (output: T) => void;
 }
 
@@ -26,9 +26,8 @@ let worker: Worker | undefined;
 let lastId = 0;
 
 /**
- * Asks the worker, where the keys are.
- *
- * @throws CallError with words for the person; `aborted` when `signal` ended it
+ * Calls the worker, which holds the keys. @throws CallError with user-facing text; `aborted` if `signal`
+ * ended it
  */
 export function call<N extends CallName>(
   name: N,

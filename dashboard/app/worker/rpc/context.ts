@@ -19,7 +19,7 @@ export interface WorkerContext {
   /** Aborted when the page does not want the answer any more. */
   readonly signal: AbortSignal;
   progress(step: ProgressStep): void;
-  /** Shows what there is of the answer so far, in its own shape. */
+  /** Sends a partial result, which has the same shape as the final one. */
   readonly part: (output: unknown) => void;
 }
 

@@ -1,8 +1,8 @@
 import type { ErrorDetails, SerializedError } from './protocol.ts';
 
 /**
- * What of an error may leave the worker: code and facts. A message of an unforeseen error stays here, because
- * nobody has looked what is in it.
+ * The parts of an error that may leave the worker: its code and facts. An unexpected error's message is
+ * withheld, since it could contain anything.
  */
 export function serializeError(error: unknown): SerializedError {
   if (!(error instanceof Error)) return { code: 'unforeseen', facts: {} };

@@ -9,7 +9,7 @@ export interface ShareRecipient extends Professional {
   role: string;
 }
 
-/** Doctors and researchers to whom something can be shared: active ones, by the names that they practise under. */
+/** The active doctors and researchers who can receive a share, by their professional names. */
 export async function listShareRecipients(context: WorkerContext): Promise<ShareRecipient[]> {
   const { client, patient, options } = ownChartAccess(context);
   const homes = allInstitutions(client).map(({ id }) => id);

@@ -17,7 +17,10 @@ import { mapPerTerm } from '../cache/per-client.ts';
 /** The shared charts of this sign-in, by grant. */
 const charts = mapPerTerm<Chart>();
 
-/** @throws ClientError `not-found`; `no-access` once the share is over: then what was opened is forgotten */
+/**
+ * @throws ClientError `not-found`; `no-access` once the share has ended, in which case its opened records are
+ * discarded
+ */
 export async function sharedChartAccess(
   context: WorkerContext,
   grant: string,
@@ -47,7 +50,7 @@ export class ShareReader {
     this.received = received;
   }
 
-  /** Now, or the last month that is shared where that lies before. */
+  /** The current time, or the last shared month if that is earlier. */
   get newestMs(): number {
     const starts = (this.received.terms?.compartments ?? []).map(
       ({ compartment }) => Date.parse(compartment.name.period) || 0,
@@ -55,7 +58,10 @@ export class ShareReader {
     return Math.min(Date.now(), Math.max(0, ...starts));
   }
 
-  /** Who it is about was said by whoever shares it, also where her personal details are not shared. */
+  /**
+   * Adds the patient's name as the issuer gave it, which is known even if her personal details are not
+   * shared.
+   */
   withPatientName(banner: BannerView): BannerView {
     if (banner.name !== '') return banner;
     const { patient: name, born } = this.received.letter;
@@ -63,8 +69,10 @@ export class ShareReader {
   }
 
   /**
-   * Of what a device wrote only the newest `count`: each record takes all institutions, and a wearable writes hundreds.
-   * @param hits the newest first
+   * Keeps only the newest `count` device records, since opening each involves all institutions and a wearable
+   * writes hundreds.
+   *
+   * @param hits newest first
    */
   async limitDeviceHits(hits: readonly Hit[], count: number, options: CallOptions): Promise<Hit[]> {
     const lanes = Map.groupBy(hits, ({ writer }) => toHex(writer));

@@ -20,7 +20,7 @@ import type { ChartAccess } from '../chart-access.ts';
 
 /** One result, in a number or in words. */
 export interface LabValueView {
-  /** Where it stands, in hex. */
+  /** The hex id of its record. */
   record: string;
   /** With its unit, as the laboratory wrote it. */
   value: Phrase;
@@ -64,9 +64,9 @@ export function labResultViews(
     .toSorted((a, b) => urgency(b) - urgency(a) || b.timeMs - a.timeMs || b.flags.length - a.flags.length);
 }
 
-/** What one measurement is part of. */
+/** The history of the measurements in one record. */
 export interface TrendView {
-  /** LOINC code under which the curve of a vital sign is; empty for what is none. */
+  /** The LOINC code of a vital sign's plot; empty for anything else. */
   sign: string;
   /** Plots of the tests that have more than one number, over the whole life. */
   found: SeriesView[];
@@ -75,7 +75,7 @@ export interface TrendView {
   isComplete: boolean;
 }
 
-/** Every result of the tests that stand in one record. */
+/** Every result of the tests in one record. */
 export async function getTrend(chart: ChartAccess, input: { record: string }): Promise<TrendView> {
   const opened = await recordById(chart, input.record);
   const [one, displayContext] = [[toSeriesRecord(opened)], await loadDisplayContext(chart, [opened])];

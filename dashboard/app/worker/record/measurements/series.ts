@@ -13,30 +13,30 @@ import type { ProofView } from '../proof.ts';
 import { loadVitalSeries, vitalRank } from './vitals.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
-/** What one plot shows: one sign, both parts of the blood pressure, or one test of a laboratory. */
+/** The data of one plot: a vital sign, both blood pressures, or a laboratory test. */
 export interface SeriesView {
-  /** LOINC; of the panel for a pressure. */
+  /** The LOINC code; the panel's for a blood pressure. */
   code: string;
-  /** What the laboratory calls its test; null for a sign, which has a name of ours. */
+  /** The laboratory's name for the test; null for a vital sign, which has our own name. */
   name: Phrase | null;
   unit: string;
-  /** What was looked at, from its start until now. */
+  /** The requested period, up to now. */
   spanMs: [number, number];
   timesMs: Float64Array;
   lines: {
     code: string;
-    /** Null where nothing is; a range may be open on one side, which is infinite then. */
+    /** The normal range, or null if there is none. An open side is infinite. */
     usual: [number, number] | null;
     /** For each time; NaN where this part was not measured. */
     values: Float64Array;
-    /** 1 where a value was typed in; null for a laboratory's. */
+    /** 1 for values that were entered by hand; null for laboratory results. */
     isEntered: Uint8Array | null;
-    /** -1 and 1 where what was measured lies below or above the value. */
+    /** -1 or 1 where the true value lies below or above the plotted one. */
     bounds: Int8Array;
     /** 1 where a value is out of range, 2 where it is urgent. */
     levels: Uint8Array;
   }[];
-  /** Readings that the gateway did not believe. */
+  /** The number of readings that the gateway flagged as doubtful. */
   doubted: number;
 }
 
@@ -52,7 +52,10 @@ const PRESSURES: readonly string[] = [SYSTOLIC.code, DIASTOLIC.code];
 
 const DAY_MS = 86_400_000;
 
-/** `code`: of a sign, of either pressure for both, or `all`; `days`: how far back, or 0 for a whole life. */
+/**
+ * `code` is a vital sign's code (either pressure selects both), or `all`. `days` is how far back to look, or
+ * 0 for all time.
+ */
 export async function loadSeriesPlots(
   chart: ChartAccess,
   { code, days }: { code: string; days: number },
@@ -146,7 +149,7 @@ export function labResultPlot(
   };
 }
 
-/** Readings of the same moment side by side, each in the column of its sign; nothing is left out. */
+/** Aligns readings with the same time into rows, with a column for each vital sign. No reading is dropped. */
 function rowsOf(columns: readonly (readonly SeriesReading[])[]): (SeriesReading | undefined)[][] {
   if (columns.length === 1) return (columns[0] ?? []).map((reading) => [reading]);
   const cursors = columns.map(() => 0);

@@ -18,7 +18,7 @@ import type { ChartAccess } from '../chart-access.ts';
 
 /** The newest value of one sign, or of both parts of one blood pressure. */
 export interface VitalView {
-  /** LOINC; of the panel for a pressure. */
+  /** The LOINC code; the panel's for a blood pressure. */
   code: string;
   /** With its unit. */
   value: Phrase;
@@ -27,11 +27,11 @@ export interface VitalView {
   origin: 'sensed' | 'entered';
   flags: readonly ResultFlag[];
   unchecked?: UncheckedReason;
-  /** Later readings that nobody believes. */
+  /** The number of later readings that were rejected as doubtful. */
   doubted: number;
-  /** At the patient's age; undefined where a number alone says nothing. */
+  /** The normal range at the patient's age; undefined if no fixed range applies. */
   usual: readonly [number, number] | undefined;
-  /** A few values before it, oldest first, for the small line. */
+  /** A few earlier values for the sparkline, oldest first. */
   recent: { timesMs: number[]; values: number[] };
 }
 
