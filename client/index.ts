@@ -139,6 +139,14 @@ export type { EmergencyOpening } from './sdk/emergency/compartment.ts';
 export type { SummaryStatus } from './sdk/emergency/summary-status.ts';
 
 // Rights
+export type {
+  AccessList,
+  AccessObstacle,
+  CaringTeam,
+  EndableAccess,
+  PersonAccess,
+} from './sdk/chart/access/access-list.ts';
+export type { WhoCanEnd } from './sdk/chart/access/ending-rights.ts';
 export type { Act as StandingAct, Ground, Standing } from '#consensus/ledger';
 
 // Devices

@@ -142,6 +142,8 @@ export { SealedTable } from './offline/offline-store.ts';
 export { blobSource, FILE_BYTES_MAX, fileInUrl, type FileSource } from './files/manifest.ts';
 export type { FileProgress, UploadedFile } from './files/upload.ts';
 export type { KeyChangeTask } from './key-rotation/key-change-tasks.ts';
+export type { AccessObstacle, PersonAccess } from './chart/access/access-list.ts';
+export type { WhoCanEnd } from './chart/access/ending-rights.ts';
 export { reviewAccess, type AccessReview } from './key-rotation/access-review.ts';
 export { keysUnderId } from './key-rotation/former-keys.ts';
 export { withFormerKeys } from './key-rotation/former-roots.ts';

@@ -74,6 +74,17 @@ export function positionsOf(get: Get, patient: Uint8Array, query: PositionQuery)
   ];
 }
 
+/** The members and receptionists of the team of one running period, each with the ground that the team gives. */
+export function positionsInTeam(
+  get: Get,
+  patient: Uint8Array,
+  period: CarePeriod,
+  timeMs: number,
+): Position[] {
+  const isHome = homePeriods(get, patient, timeMs).some(({ team }) => equalBytes(team, period.team));
+  return teamPositions(get, period, isHome, { timeMs });
+}
+
 function holdersOf(
   { person, isWanted }: PositionQuery,
   ground: Ground,

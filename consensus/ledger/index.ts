@@ -29,7 +29,7 @@ export {
   wasGivenKeys,
 } from './readers.ts';
 export { duplicatesErasedWith, survivorsOf } from './duplicates.ts';
-export { positionsOf, type Position } from './grounds.ts';
+export { positionsInTeam, positionsOf, type Position } from './grounds.ts';
 export { ACTS, GROUNDS, rightOf, type Act, type Ground, type Right } from './rights.ts';
 export { isInCharge, objectorsOf, peopleWith, standing, type Moment, type Standing } from './standing.ts';
 export { isPersonalBox, lockedRecipients, mayUnlockOwnBox, personalLockOf } from './suspended-readers.ts';

@@ -45,10 +45,10 @@ export async function followTutorial({ signIn, capture }: TutorialDriver): Promi
     .first()
     .waitFor();
   await capture(ove, 'audit');
-  await select(ove, 'What I share');
+  await select(ove, 'Who can read my record');
   await ove.getByRole('button', { name: /Stop sharing.*Petrova/i }).click();
   await ove.locator('dialog[open]').getByRole('button', { name: 'Stop sharing' }).click();
-  await ove.getByText('Sharing stopped').first().waitFor();
+  await ove.getByText('Access updated').first().waitFor();
   await elena.reload();
   await elena.getByText('This share has ended').first().waitFor();
 }

@@ -9,6 +9,7 @@ import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import type { FileInput } from '../files/file-input.ts';
+import type { AccessList } from './access/access-list.ts';
 import type { AddDocumentOptions, AddedDocument } from './add-document.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { checkShare, patientToChange, type ChartContext } from './context.ts';
@@ -194,6 +195,21 @@ export class Chart {
    */
   async share(init: ShareInit, options: CallOptions = {}): Promise<ShareResult> {
     return await shareChart(this.#context, init, options);
+  }
+
+  /**
+   * Lists everybody who can read or write this record, what each can read, and who can end that access: doctors in charge,
+   * cover, guardians, teams with their members, shares, emergencies and devices. It is computed from the table of rights and
+   * the proven state. People whose access has ended are not listed, and may keep what they read.
+   *
+   * @example
+   * const { doctors, teams } = await chart.accessList();
+   * const readers = [...doctors, ...teams.flatMap(({ members }) => members)].filter(({ reads }) => reads === 'full');
+   * @throws ClientError `no-access` for a delegate
+   */
+  async accessList(options: CallOptions = {}): Promise<AccessList> {
+    const { readAccessList } = await import('./access/access-list.ts').catch(throwUnreachable);
+    return await readAccessList(this.#context, options);
   }
 
   /** Lists the shares of this chart with their terms, newest first, including expired and revoked ones. */

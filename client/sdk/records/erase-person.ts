@@ -163,7 +163,7 @@ async function readDuplicates(
 }
 
 /** Predicts whether the ledger's rule lets the caller erase the account now. */
-function mayErase(get: Get, patient: Uint8Array, caller: Uint8Array, block: Moment): boolean {
+export function mayErase(get: Get, patient: Uint8Array, caller: Uint8Array, block: Moment): boolean {
   const { timeMs } = block;
   const hasAllKeys =
     equalBytes(patient, caller) &&

@@ -1,4 +1,5 @@
 import { staffTextsAr } from './catalogue-ar-staff.ts';
+import access from './ar/access.json' with { type: 'json' };
 import account from './ar/account.json' with { type: 'json' };
 import administrator from './ar/administrator.json' with { type: 'json' };
 import alerts from './ar/alerts.json' with { type: 'json' };
@@ -33,6 +34,7 @@ export { recordDisplayAr } from './ar/record-display.ts';
 /** All Arabic texts of the pages, by key. This module is loaded when Arabic is chosen. */
 export const arabicCatalogue: Catalogue = {
   ...staffTextsAr,
+  ...access,
   ...account,
   ...administrator,
   ...alerts,

@@ -1,4 +1,5 @@
 import { REJECT_TEXTS } from '#client/clinical';
+import access from './en/access.json' with { type: 'json' };
 import account from './en/account.json' with { type: 'json' };
 import administrator from './en/administrator.json' with { type: 'json' };
 import alerts from './en/alerts.json' with { type: 'json' };
@@ -33,6 +34,7 @@ const rejectReasons = Object.fromEntries(
 
 /** The English texts that any page may show, including the titles of all routes. */
 export const commonTexts = {
+  ...access,
   ...account,
   ...administrator,
   ...alerts,

@@ -1,6 +1,7 @@
 import type { PersonRole } from '#consensus/ledger';
 import type { IconName } from '../design/icon.tsx';
 import type { TranslationKey } from '../i18n/catalogue-en.ts';
+import { patientBase } from './profile-paths.ts';
 
 interface MenuPage {
   path: string;
@@ -26,8 +27,37 @@ const single = (path: string, label: TranslationKey, icon: IconName): MenuSectio
 
 const ACCOUNT: MenuSection = {
   ...single('/account', 'shell.account', 'account'),
-  owns: ['/patient/card', '/patient/number'],
+  owns: ['/patient/card', '/patient/number', '/patient/profiles'],
 };
+
+/** The same entries serve a patient and a guardian who acts for one. */
+const patientSections = (base: string): MenuSection[] => [
+  single(base, 'shell.menu.home', 'home'),
+  {
+    label: 'shell.menu.record',
+    icon: 'record',
+    pages: [
+      page(`${base}/records`, base === '/patient' ? 'patient.records.title' : 'ward.patient.records.title'),
+      page(`${base}/devices`, 'patient.devices.title'),
+      page(`${base}/download`, 'patient.download.title'),
+    ],
+    owns: [`${base}/series`, `${base}/sealed`],
+  },
+  single(`${base}/messages`, 'shell.menu.messages', 'message'),
+  {
+    label: 'shell.menu.sharing',
+    icon: 'share',
+    pages: [
+      page(`${base}/sharing`, base === '/patient' ? 'access.title' : 'ward.access.title'),
+      page(
+        `${base}/accesses`,
+        base === '/patient' ? 'patient.accesses.title' : 'ward.patient.accesses.title',
+      ),
+      page(`${base}/requests`, 'patient.requests.title'),
+    ],
+    owns: [`${base}/emergency`, `${base}/doctors`],
+  },
+];
 
 const TEAM_PAGES = [
   page('/doctor/ward', 'team.list.title'),
@@ -41,34 +71,7 @@ const TEAM_PAGES = [
 
 /** At most four for a role: with the account, that is what fits into the bottom bar of a phone. */
 const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
-  patient: [
-    single('/patient', 'shell.menu.home', 'home'),
-    {
-      label: 'shell.menu.record',
-      icon: 'record',
-      pages: [
-        page('/patient/records', 'patient.records.title'),
-        page('/patient/devices', 'patient.devices.title'),
-        page('/patient/download', 'patient.download.title'),
-      ],
-      owns: ['/patient/series', '/patient/sealed'],
-    },
-    single('/patient/messages', 'shell.menu.messages', 'message'),
-    {
-      label: 'shell.menu.sharing',
-      icon: 'share',
-      pages: [
-        page('/patient/sharing', 'patient.sharing.title'),
-        page('/patient/accesses', 'patient.accesses.title'),
-        page('/patient/requests', 'patient.requests.title'),
-        page('/patient/doctors', 'patient.doctors.title'),
-        page('/patient/teams', 'team.care.title'),
-        page('/patient/emergency', 'patient.emergency.title'),
-        page('/patient/guardians', 'patient.guardians.menu'),
-      ],
-      owns: ['/patient/wards'],
-    },
-  ],
+  patient: patientSections('/patient'),
   doctor: [
     single('/doctor', 'shell.menu.home', 'home'),
     {
@@ -146,11 +149,12 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
   ],
 };
 
-/** Somebody who waits for approval has an account, and nothing of the role yet. */
-export const menuOf = (role: PersonRole, isActive: boolean): readonly MenuSection[] => [
-  ...(isActive ? SECTIONS[role] : []),
-  ACCOUNT,
-];
+/** Somebody who waits for approval has an account, and nothing of the role yet. A guardian gets the menu of her `ward`. */
+export function menuOf(role: PersonRole, isActive: boolean, ward = ''): readonly MenuSection[] {
+  if (ward === '') return [...(isActive ? SECTIONS[role] : []), ACCOUNT];
+  const base = patientBase(ward);
+  return [...patientSections(base), single(`${base}/profiles`, 'profile.menu', 'people')];
+}
 
 /** The section with the longest path that `path` is at or below. */
 export function sectionOf(path: string, menu: readonly MenuSection[]): MenuSection | undefined {

@@ -4,8 +4,13 @@ import type { Redirect } from './route.ts';
 export const REDIRECTS: readonly Redirect[] = [
   { path: '/patient/add', to: '/patient/records?form=reading' },
   { path: '/patient/entries/:kind', to: '/patient/records?form=:kind' },
-  { path: '/patient/wards/:patient/entries/:kind', to: '/patient/wards/:patient?form=:kind' },
+  { path: '/patient/wards/:patient/entries/:kind', to: '/patient/wards/:patient/records?form=:kind' },
   { path: '/doctor/patients/:patient/entries/:kind', to: '/doctor/patients/:patient?form=:kind' },
   { path: '/doctor/patients/:patient/note', to: '/doctor/patients/:patient?form=note' },
   { path: '/doctor/patients/:patient/limits', to: '/doctor/patients/:patient?form=limits' },
+  { path: '/patient/doctors', to: '/patient/sharing' },
+  { path: '/patient/teams', to: '/patient/sharing' },
+  { path: '/patient/guardians', to: '/patient/sharing' },
+  { path: '/patient/wards/:patient/doctors', to: '/patient/wards/:patient/sharing' },
+  { path: '/patient/wards/:patient/teams', to: '/patient/wards/:patient/sharing' },
 ];

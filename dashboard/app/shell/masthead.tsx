@@ -1,6 +1,7 @@
 import icon from '../icon.svg';
 import { Button, Literal, MenuButton, Tag, type MenuItem } from '../design/index.ts';
 import type { MenuSection } from '../router/menu.ts';
+import { patientBase } from '../router/profile-paths.ts';
 import { endSession } from '../state/end-session.ts';
 import { networkStatus } from '../state/network.ts';
 import { homePath, session } from '../state/session.ts';
@@ -10,12 +11,15 @@ import { LanguageSwitcher } from './language-switcher.tsx';
 import { MainMenu } from './navigation.tsx';
 
 /** The top bar: the institution, the main menu, and who is signed in. */
-export function Masthead({ menu }: { menu: readonly MenuSection[] }) {
+export function Masthead({ menu, ward }: { menu: readonly MenuSection[]; ward: string }) {
   const node = networkStatus.value;
   const now = session.value;
   return (
     <header class="masthead">
-      <a class="brand" href={now.kind === 'signed-in' ? homePath(now.person) : '/'}>
+      <a
+        class="brand"
+        href={now.kind !== 'signed-in' ? '/' : ward === '' ? homePath(now.person) : patientBase(ward)}
+      >
         <img src={icon} alt="" width="32" height="32" />
         <span class="brand-text">
           <span class="brand-name">{t('shell.name')}</span>
@@ -29,16 +33,22 @@ export function Masthead({ menu }: { menu: readonly MenuSection[] }) {
       {node?.devnet === true ? <Tag tone="halt">{t('shell.devnet')}</Tag> : null}
       {menu.length === 0 ? null : <MainMenu menu={menu} />}
       <div class="masthead-end">
-        {now.kind === 'signed-in' ? <UserMenu person={now.person} /> : <LanguageSwitcher />}
+        {now.kind === 'signed-in' ? <UserMenu person={now.person} ward={ward} /> : <LanguageSwitcher />}
       </div>
     </header>
   );
 }
 
-function UserMenu({ person }: { person: SessionPerson }) {
+function UserMenu({ person, ward }: { person: SessionPerson; ward: string }) {
   const other = language.value === 'ar' ? 'en' : 'ar';
   const signOut = (): void => endSession('sign-out');
+  const profiles: MenuItem = {
+    label: t('profile.switch'),
+    icon: 'people',
+    to: `${patientBase(ward)}/profiles`,
+  };
   const items: MenuItem[] = [
+    ...(person.role === 'patient' && person.state === 'active' ? [profiles] : []),
     { label: t('shell.switch-user'), icon: 'switch', onSelect: () => endSession('switch') },
     {
       label: t(`shell.language.${other}`),

@@ -34,12 +34,21 @@ export function SectionMenu({ menu }: { menu: readonly MenuSection[] }) {
   const here = currentPath.value;
   const section = menu.find(({ pages }) => pages.length > 1 && pages.some(({ path }) => path === here));
   if (section === undefined) return null;
+  // What waits on a page without a link of its own is reached from the section's first page.
+  const pageOf = (path: string): string =>
+    section.pages.some((page) => page.path === path) ? path : section.pages[0].path;
+  const countOf = (page: string): number =>
+    Object.entries(taskCounts.value).reduce(
+      (sum, [path, count]) =>
+        sectionOf(path, menu) === section && pageOf(path) === page ? sum + count : sum,
+      0,
+    );
   return (
     <nav class="section-menu" aria-label={t(section.label)}>
       {section.pages.map(({ path, label }) => (
         <a key={path} href={path} aria-current={path === here ? 'page' : undefined}>
           {t(label)}
-          <Count count={taskCounts.value[path] ?? 0} />
+          <Count count={countOf(path)} />
         </a>
       ))}
     </nav>

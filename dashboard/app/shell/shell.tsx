@@ -2,6 +2,8 @@ import { useEffect, useRef } from 'preact/hooks';
 import { LinkDialog } from '../pages/openid/link-dialog.tsx';
 import { RouterView } from '../router/router-view.tsx';
 import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
+import { accountErasure } from '../state/account-erasure.ts';
+import { actingFor } from '../state/profile.ts';
 import { session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
@@ -15,6 +17,7 @@ import { SectionMenu } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
 import { OutboxNotice } from './outbox-notice.tsx';
 import { PendingAuditNotice } from './pending-audit-entries.tsx';
+import { ProfileBanner, ProfileGuard } from './profile-banner.tsx';
 import { RestartNotice } from './restart-notice.tsx';
 import { KeepDraftsDialog } from './keep-drafts-dialog.tsx';
 import { auditPrinting } from './print-audit.ts';
@@ -32,7 +35,8 @@ const QUIET_CHECKS = 3;
 /** The node says that the session is over: blurred at once, and the worker wipes the keys. */
 function onSessionEnded(isClosed: boolean): void {
   const now = session.value;
-  if (now.kind !== 'signed-in') return;
+  // A patient who is erasing her account signs out when that call returns.
+  if (now.kind !== 'signed-in' || accountErasure.value === 'running') return;
   const reason = isClosed ? 'closed' : 'ended';
   session.value = { kind: 'locked', name: now.person.name, reason };
   void call('account.ended', { reason });
@@ -77,8 +81,11 @@ export function Shell() {
   }, [person]);
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
+  const ward = role === 'patient' && isActive ? actingFor.value : '';
   const menu =
-    now.kind === 'signed-in' && now.person.state !== 'suspended' ? menuOf(now.person.role, isActive) : [];
+    now.kind === 'signed-in' && now.person.state !== 'suspended'
+      ? menuOf(now.person.role, isActive, ward)
+      : [];
   // A lock leaves the work where it was. A closed account, and a person who hands the computer over, leave nothing.
   const isCleared = isLocked && (now.reason === 'closed' || now.reason === 'switch');
   return (
@@ -87,7 +94,8 @@ export function Shell() {
         {t('shell.skip')}
       </a>
       <div class={isLocked ? 'app is-locked' : 'app'} inert={isLocked}>
-        <Masthead menu={menu} />
+        <Masthead menu={menu} ward={ward} />
+        {ward === '' ? null : <ProfileBanner key={`${person} ${ward}`} ward={ward} />}
         <NetworkBanner />
         {isActive ? <UrgentBanner /> : null}
         {isActive ? <AlertBanner /> : null}
@@ -101,7 +109,11 @@ export function Shell() {
               <PendingAuditNotice key={person} />
             ) : null}
             {role === undefined ? null : <RestartNotice key={`restart ${person}`} />}
-            {isCleared ? null : <RouterView key={personCount} />}
+            {isCleared ? null : (
+              <ProfileGuard>
+                <RouterView key={personCount} />
+              </ProfileGuard>
+            )}
           </main>
         </div>
         <Footer />

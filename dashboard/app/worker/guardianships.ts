@@ -25,27 +25,34 @@ export interface GuardianshipRow {
 export const isRenewalDue = ({ status, untilMs }: GuardianshipAt, nowMs: number): boolean =>
   status === 'active' && nowMs < untilMs && untilMs - nowMs < RENEWAL_REMINDER_MS;
 
-/** Newest change first; `nowMs` is block time. */
+/** `nowMs` is block time. */
+export function guardianshipRow(
+  patient: Uint8Array,
+  one: ListedGuardianship,
+  nowMs: number,
+): GuardianshipRow {
+  const { guardian, status, fromMs, untilMs, changedHeight, renewal } = one;
+  return {
+    patient: toHex(patient),
+    guardian: toHex(guardian),
+    state: status !== 'ended' && nowMs >= untilMs ? 'over' : status,
+    fromMs,
+    untilMs,
+    changedHeight,
+    isEnding: isRenewalDue(one, nowMs),
+    renewal: renewal
+      ? { state: renewal.confirmedHeight === null ? 'proposed' : 'confirmed', untilMs: renewal.untilMs }
+      : null,
+  };
+}
+
+/** Newest change first. */
 export function guardianshipRows(
   patient: Uint8Array,
   guardianships: readonly ListedGuardianship[],
   nowMs: number,
 ): GuardianshipRow[] {
   return guardianships
-    .map((one): GuardianshipRow => {
-      const { guardian, status, fromMs, untilMs, changedHeight, renewal } = one;
-      return {
-        patient: toHex(patient),
-        guardian: toHex(guardian),
-        state: status !== 'ended' && nowMs >= untilMs ? 'over' : status,
-        fromMs,
-        untilMs,
-        changedHeight,
-        isEnding: isRenewalDue(one, nowMs),
-        renewal: renewal
-          ? { state: renewal.confirmedHeight === null ? 'proposed' : 'confirmed', untilMs: renewal.untilMs }
-          : null,
-      };
-    })
+    .map((one) => guardianshipRow(patient, one, nowMs))
     .toSorted((a, b) => b.changedHeight - a.changedHeight);
 }

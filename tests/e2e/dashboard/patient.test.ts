@@ -72,7 +72,7 @@ describe('the patient’s home', () => {
   });
 
   it('lets nobody in charge before the patient has accepted', async () => {
-    await open('/patient/doctors', 'My doctors');
+    await open('/patient/doctors', 'Who can read my record');
     expect((await all.alice.care.patients(all.alice.keys.id))[0]?.hasKeys).toBe(false);
     await button('Accept: Alice Berg').click();
     const dialog = page.getByRole('dialog');
@@ -244,7 +244,7 @@ describe('sharing', () => {
   });
 
   it('takes it back, and says what that can not undo', async () => {
-    await open('/patient/sharing', 'What I share');
+    await open('/patient/sharing', 'Who can read my record');
     await page.getByText(uiText('clinical.category.vital-signs')).first().waitFor();
     await button('Stop sharing: Bob Whitfield').click();
     const dialog = page.getByRole('dialog');
@@ -254,7 +254,7 @@ describe('sharing', () => {
     expect(await page.evaluate(() => document.activeElement?.matches('dialog h2'))).toBe(true);
     await dialog.getByRole('button', { name: uiText('sharing.revoke') }).click();
     await page.getByText(uiText('design.commit.agreed')).waitFor();
-    expect(await page.getByRole('region', { name: uiText('patient.sharing.running') }).count()).toBe(0);
+    await page.getByText(uiText('access.shares.none')).waitFor();
     await page
       .getByText(/^Stopped$/)
       .first()

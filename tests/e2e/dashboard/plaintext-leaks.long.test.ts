@@ -111,7 +111,7 @@ describe('what people type into a browser', () => {
     await page.waitForURL((url) => url.pathname === '/patient');
     const administrator = await fixture.client(fixture.node().administrators[0]!);
     await administrator.care.assign(fromHex(patient), alice.keys.id);
-    await navigateInApp(page, '/patient/doctors');
+    await navigateInApp(page, '/patient/sharing');
     await page.getByRole('button', { name: 'Accept: Alice Berg' }).click();
     await page
       .getByRole('dialog')

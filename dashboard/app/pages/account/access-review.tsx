@@ -25,8 +25,8 @@ export function AccessReviewPanel() {
         }) => (
           <SummaryList
             rows={[
-              row('doctors', '/patient/doctors', doctors.map(nameOf)),
-              row('guardians', '/patient/guardians', guardians.map(nameOf)),
+              row('doctors', '/patient/sharing', doctors.map(nameOf)),
+              row('guardians', '/patient/sharing', guardians.map(nameOf)),
               row('shares', '/patient/sharing', shares.map(nameOf)),
               row('devices', '/patient/devices', devices === 0 ? [] : [String(devices)]),
               ...teams.map((team) => ({

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { ErrorMessage, Link, Loading } from '../../design/index.ts';
+import { actingFor } from '../../state/profile.ts';
 import { session } from '../../state/session.ts';
 import type { CallState } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
@@ -24,7 +25,8 @@ export function CallResult<T>({
   if (state.kind === 'ready') return <>{children(state.value)}</>;
   const { error, reload } = state;
   const now = session.value;
-  const isSealed = isLockedOut(state) && now.kind === 'signed-in' && now.person.role === 'patient';
+  const isOwnRecord = now.kind === 'signed-in' && now.person.role === 'patient' && actingFor.value === '';
+  const isSealed = isLockedOut(state) && isOwnRecord;
   return (
     <>
       <ErrorMessage error={error} onRetry={reload} />

@@ -5,7 +5,6 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
-import { WardBar } from '../patient/ward-bar.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 
@@ -22,12 +21,11 @@ export function ContactsPage({ chart }: { chart: ChartLocation }) {
       title={t('contact.title')}
       lead={chart.reader === 'guardian' ? undefined : t(`contact.lead.${role}`)}
     >
-      <WardBar chart={chart} />
       <CallResult state={state}>
         {(people) =>
           people.length === 0 ? (
             <EmptyState {...titleAndText(`contact.nobody.${role}`)}>
-              <Link to={role === 'doctor' ? '/doctor/patients' : `${base}/doctors`}>
+              <Link to={role === 'doctor' ? '/doctor/patients' : `${base}/sharing`}>
                 {t(`contact.nobody.${role}.link`)}
               </Link>
             </EmptyState>

@@ -7,7 +7,6 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
-import { WardBar } from '../patient/ward-bar.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { MessageForm } from './message-form.tsx';
@@ -34,7 +33,7 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
       title={conversation === undefined ? t('contact.title') : t('contact.with', { name })}
       lead={isDoctor ? undefined : t('contact.urgent.patient')}
     >
-      {isDoctor ? <RecordBanner patient={person} /> : <WardBar chart={chart} />}
+      {isDoctor ? <RecordBanner patient={person} /> : null}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
         <CallResult state={state}>
           {(ready) =>

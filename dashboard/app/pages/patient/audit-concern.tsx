@@ -6,22 +6,20 @@ import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { t } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
-import { patientBase } from '../record/chart-location.ts';
+import { patientBase } from '../../router/profile-paths.ts';
 import { textFor } from './ward-text.ts';
 
+/** Each is below the profile's base, except the reader's own account. */
 const REMEDY_PAGES = {
   account: '/account',
-  emergency: '/patient/emergency',
-  device: '/patient/devices',
-  guardian: '/patient/guardians',
-  request: '/patient/requests',
-  doctor: '/patient/doctors',
-  team: '/patient/teams',
-  message: '/patient/messages',
+  emergency: '/emergency',
+  device: '/devices',
+  guardian: '/sharing',
+  request: '/requests',
+  doctor: '/sharing',
+  team: '/sharing',
+  message: '/messages',
 };
-
-/** The remedies that a guardian has on her ward's pages. */
-const WARD_REMEDIES: ReadonlySet<string> = new Set(['emergency', 'request', 'doctor', 'team', 'message']);
 
 /** The page that ends the kind of access behind an entry, unless that access is a share. */
 function remedyFor({
@@ -46,7 +44,7 @@ function remedyFor({
 export function AuditConcern({ row }: { row: AuditEntryView }) {
   const { ward } = row;
   const remedies = [...remedyFor(row), 'message' as const].filter(
-    (remedy) => ward === '' || WARD_REMEDIES.has(remedy) || (remedy === 'account' && row.isOwn),
+    (remedy) => ward === '' || remedy !== 'account' || row.isOwn,
   );
   const grants = useCall('patient.grants', { patient: ward });
   const { asked, ask, height, changed, ...answer } = useConfirmation<GrantRow>(grants.reload);
@@ -71,7 +69,7 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
         {remedies.map((remedy) => (
           <ListRow
             key={remedy}
-            to={REMEDY_PAGES[remedy].replace('/patient', patientBase(ward))}
+            to={(remedy === 'account' ? '' : patientBase(ward)) + REMEDY_PAGES[remedy]}
             title={textFor(ward, `patient.line.unknown.${remedy}`)}
             action={<Icon name="next" />}
           />

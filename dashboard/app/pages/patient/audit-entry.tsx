@@ -11,9 +11,9 @@ import { actorText, auditEntryText, recipientFacts } from './audit-text.ts';
 import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { chartLocation, patientBase } from '../record/chart-location.ts';
+import { patientBase } from '../../router/profile-paths.ts';
+import { chartLocation } from '../record/chart-location.ts';
 import { teamText } from '../team/team-fields.tsx';
-import { WardBar } from './ward-bar.tsx';
 
 interface AuditEntryProof {
   row: AuditEntryView;
@@ -29,7 +29,6 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('patient.line', { patient, position: Number(parameters['position']) });
   return (
     <PageLayout title={t('patient.line.title')}>
-      <WardBar chart={chart} />
       <CallResult state={state}>{(view) => <AuditEntryDetails {...view} />}</CallResult>
       <p>
         <Link to={`${chart.base}/accesses`}>{t('design.back')}</Link>

@@ -27,8 +27,8 @@ import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import type { PageProps } from '../../router/route.ts';
-import { chartLocation, patientBase } from '../record/chart-location.ts';
-import { WardBar } from './ward-bar.tsx';
+import { patientBase } from '../../router/profile-paths.ts';
+import { chartLocation } from '../record/chart-location.ts';
 import { textFor } from './ward-text.ts';
 
 type Filter = 'seen' | 'others' | 'all' | 'keys' | 'card';
@@ -45,7 +45,6 @@ export function Page({ parameters }: PageProps) {
       lead={textFor(patient, 'patient.accesses.lead')}
       isWide
     >
-      <WardBar chart={chart} />
       <Chips<Filter>
         label={t('patient.accesses.filter')}
         value={filter}

@@ -22,7 +22,6 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { PageProps } from '../../router/route.ts';
 import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
-import { WardBar } from './ward-bar.tsx';
 import { textFor } from './ward-text.ts';
 
 /** A patient's wearables, for herself, her guardian or her doctor. */
@@ -38,7 +37,7 @@ export function Page({ parameters }: PageProps) {
       lead={textFor(patient, 'patient.devices.lead')}
       {...(isDoctor && { back: backToChart(chart) })}
     >
-      {isDoctor ? <RecordBanner patient={patient} /> : <WardBar chart={chart} />}
+      {isDoctor ? <RecordBanner patient={patient} /> : null}
       <CommitNotice height={height} />
       {patient !== '' && state.kind === 'failed' && state.error.code === 'no-access' ? (
         <Notice text={t('patient.devices.not-allowed')} />

@@ -11,18 +11,21 @@ import { useState } from 'preact/hooks';
 import { useAction } from '../../state/use-action.ts';
 import type { RecordDownload } from '../../worker/patient/download.ts';
 import { t } from '../../i18n/translate.ts';
+import type { PageProps } from '../../router/route.ts';
+import { textFor } from './ward-text.ts';
 
-export function Page() {
+export function Page({ parameters }: PageProps) {
+  const { patient = '' } = parameters;
   const download = useAction('patient.download');
   const [made, setMade] = useState<RecordDownload>();
-  const start = async (): Promise<void> => setMade(await download.run(undefined));
+  const start = async (): Promise<void> => setMade(await download.run({ patient }));
   const { step } = download;
   const label =
     step?.what === 'years'
       ? t('patient.download.years', { done: step.done, total: step.total })
-      : t('patient.download.running');
+      : textFor(patient, 'patient.download.running');
   return (
-    <PageLayout title={t('patient.download.title')} lead={t('patient.download.lead')}>
+    <PageLayout title={t('patient.download.title')} lead={textFor(patient, 'patient.download.lead')}>
       <Notice tone="halt" text={t('patient.download.warning')} />
       <Panel>
         {download.isRunning ? <ProgressBar step={undefined} label={label} /> : null}

@@ -23,7 +23,6 @@ import { ActionStatus } from '../common/action-status.tsx';
 import { useCommit } from '../../state/use-confirmation.ts';
 import type { PageProps } from '../../router/route.ts';
 import { chartLocation } from '../record/chart-location.ts';
-import { WardBar } from './ward-bar.tsx';
 import { textFor } from './ward-text.ts';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
@@ -41,8 +40,11 @@ export function Page({ parameters }: PageProps) {
   const { patient } = chart.chartRef;
   const state = useCall('patient.emergency', { patient });
   return (
-    <PageLayout title={t('patient.emergency.title')} lead={textFor(patient, 'patient.emergency.lead')}>
-      <WardBar chart={chart} />
+    <PageLayout
+      title={t('patient.emergency.title')}
+      lead={textFor(patient, 'patient.emergency.lead')}
+      back={{ to: `${chart.base}/sharing`, label: textFor(patient, 'access.title') }}
+    >
       <CallResult state={state}>
         {(view) => (
           <>

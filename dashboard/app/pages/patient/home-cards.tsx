@@ -2,6 +2,7 @@
 import '../record/record.css';
 import './home.css';
 import { GapNotice, Icon, Link, List, ListRow, Literal, Panel, Time } from '../../design/index.ts';
+import { patientBase } from '../../router/profile-paths.ts';
 import { recordsRevision } from '../../state/records-revision.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
@@ -22,19 +23,24 @@ function reloadRecord(): void {
   recordsRevision.value += 1;
 }
 
-export function HomeCards({ view }: { view: PatientHome }) {
-  const keyInformation = useCall('record.holds', { patient: '' });
-  const latest = useCall('record.latest', { patient: '' });
+export function HomeCards({ ward, view }: { ward: string; view: PatientHome }) {
+  const base = patientBase(ward);
+  const keyInformation = useCall('record.holds', { patient: ward });
+  const latest = useCall('record.latest', { patient: ward });
   const facts = keyInformation.kind === 'ready' ? keyInformation.value : undefined;
   const hasNoReadings = latest.kind === 'ready' && !latest.isReloading && latest.value.vitals.length === 0;
   const cards =
     latest.kind === 'failed' && isLockedOut(latest) ? { ...latest, reload: reloadRecord } : keyInformation;
   return (
     <>
-      <CardUses />
-      <GapNotice proof={facts?.proof ?? null} keyHelp={<KeyHelp patient="" />} />
-      <FirstSteps hasNoReadings={hasNoReadings} />
-      <Dependants />
+      {ward === '' ? <CardUses /> : null}
+      <GapNotice proof={facts?.proof ?? null} keyHelp={<KeyHelp patient={ward} />} />
+      {ward === '' ? (
+        <>
+          <FirstSteps hasNoReadings={hasNoReadings} hasProposal={view.assignments > 0} />
+          <Dependants />
+        </>
+      ) : null}
       {/* A record that does not open is reported once. */}
       <CallResult state={cards}>
         {({ banner: { gap }, sections }) => (
@@ -44,8 +50,8 @@ export function HomeCards({ view }: { view: PatientHome }) {
                 {({ vitals, results, proof }) => (
                   <>
                     {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
-                    <LatestReadings vitals={vitals} isComplete={proof.gap === undefined} />
-                    <LatestResults results={results} isComplete={proof.gap === undefined} />
+                    <LatestReadings base={base} vitals={vitals} isComplete={proof.gap === undefined} />
+                    <LatestResults base={base} results={results} isComplete={proof.gap === undefined} />
                   </>
                 )}
               </CallResult>
@@ -53,7 +59,8 @@ export function HomeCards({ view }: { view: PatientHome }) {
             <div class="stack">
               {gap === 'coming' ? null : (
                 <UpcomingAppointments
-                  base="/patient"
+                  patient={ward}
+                  base={base}
                   isAlone={latest.kind === 'ready'}
                   isComplete={gap === null}
                 />
@@ -63,29 +70,28 @@ export function HomeCards({ view }: { view: PatientHome }) {
                   ({ section }) => section === 'allergies' || section.startsWith('drugs'),
                 )}
                 gap={gap}
-                base="/patient"
+                base={base}
               />
             </div>
           </div>
         )}
       </CallResult>
-      <RecentActivity view={view} />
+      <RecentActivity base={base} view={view} />
     </>
   );
 }
 
 /** What a newcomer has not done yet. Somebody who turned emergency access off is not asked again. */
-function FirstSteps({ hasNoReadings }: { hasNoReadings: boolean }) {
+function FirstSteps({ hasNoReadings, hasProposal }: { hasNoReadings: boolean; hasProposal: boolean }) {
   const emergency = useCall('patient.emergency', undefined);
-  const doctors = useCall('patient.doctors', undefined);
-  const teams = useCall('team.of-patient', {});
-  const hasNoTeam = teams.kind === 'ready' && teams.value.periods.length === 0;
+  // It has `hasDoctor` from the table of rights, so a team's doctors count.
+  const care = useCall('alerts.emails', { patient: '' });
   const isUndecided = emergency.kind === 'ready' && emergency.value.setting.height === 0;
-  const hasNoDoctor = hasNoTeam && doctors.kind === 'ready' && doctors.value.length === 0;
+  const hasNoDoctor = care.kind === 'ready' && !care.value.hasDoctor && !hasProposal;
   const steps = (
     [
       ['emergency', 'emergency', '/patient/emergency', isUndecided],
-      ['doctor', 'condition', '/patient/doctors', hasNoDoctor],
+      ['doctor', 'condition', '/patient/sharing', hasNoDoctor],
       ['record', 'add', '/patient/records?form=reading', hasNoReadings && (isUndecided || hasNoDoctor)],
     ] as const
   ).filter(([, , , isOpen]) => isOpen);
@@ -120,7 +126,7 @@ function Dependants() {
           {wards.map(({ patient, patientName, hasKeys }) => (
             <ListRow
               key={patient}
-              to={hasKeys ? `/patient/wards/${patient}` : '/patient/guardians'}
+              to={hasKeys ? patientBase(patient) : '/patient/profiles'}
               title={<Literal>{personNameText(patientName, patient)}</Literal>}
               action={<Icon name="next" />}
             />
@@ -131,8 +137,8 @@ function Dependants() {
   );
 }
 
-function RecentActivity({ view }: { view: PatientHome }) {
-  const all = <Link to="/patient/accesses">{t('patient.home.accesses.all')}</Link>;
+function RecentActivity({ base, view }: { base: string; view: PatientHome }) {
+  const all = <Link to={`${base}/accesses`}>{t('patient.home.accesses.all')}</Link>;
   return (
     <Panel title={t('patient.home.accesses')} icon="view" actions={all}>
       {view.accesses.length === 0 ? (
@@ -141,7 +147,7 @@ function RecentActivity({ view }: { view: PatientHome }) {
         <ul class="lines small">
           {view.accesses.slice(0, ACTIVITY_SHOWN).map((row) => (
             <li key={row.position}>
-              <a href={`/patient/accesses/${row.position}`}>{auditEntryText(row)}</a>
+              <a href={`${base}/accesses/${row.position}`}>{auditEntryText(row)}</a>
               <span class="soft">
                 <Time atMs={row.timeMs} />
               </span>

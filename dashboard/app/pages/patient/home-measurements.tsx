@@ -11,14 +11,16 @@ import { t } from '../../i18n/translate.ts';
 const RESULTS_SHOWN = 4;
 
 export function LatestReadings({
+  base,
   vitals,
   isComplete,
 }: {
+  base: string;
   vitals: readonly VitalView[];
   isComplete: boolean;
 }) {
   const trends =
-    vitals.length === 0 ? null : <Link to="/patient/series/all">{t('patient.home.trends')}</Link>;
+    vitals.length === 0 ? null : <Link to={`${base}/series/all`}>{t('patient.home.trends')}</Link>;
   return (
     <Panel title={t('patient.home.readings')} icon="vital-signs" actions={trends}>
       {vitals.length === 0 ? (
@@ -29,7 +31,7 @@ export function LatestReadings({
             <ListRow
               key={code}
               title={measurementName(code)}
-              to={`/patient/series/${code === '85354-9' ? '8480-6' : code}`}
+              to={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}
               detail={
                 <>
                   <Time atMs={timeMs} />{' '}
@@ -45,7 +47,14 @@ export function LatestReadings({
   );
 }
 
-export function LatestResults(props: { results: readonly LabResultView[]; isComplete: boolean }) {
+export function LatestResults({
+  base,
+  ...props
+}: {
+  base: string;
+  results: readonly LabResultView[];
+  isComplete: boolean;
+}) {
   const { results, isComplete } = props;
   const shown = results.filter(({ flags }, i) => i < RESULTS_SHOWN || flags.length > 0);
   return (
@@ -58,7 +67,7 @@ export function LatestResults(props: { results: readonly LabResultView[]; isComp
             <ListRow
               key={i}
               title={<Literal>{formatPhrase(course.name ?? '') || t('clinical.untitled')}</Literal>}
-              to={`/patient/records/${record}`}
+              to={`${base}/records/${record}`}
               detail={`${formatPhrase(time)} ${formatPhrase(status)}`}
               action={<Value value={value} flags={flags} />}
             />
@@ -66,7 +75,7 @@ export function LatestResults(props: { results: readonly LabResultView[]; isComp
         </List>
       )}
       {shown.length === results.length ? null : (
-        <Link to="/patient/records">
+        <Link to={`${base}/records`}>
           {t('patient.home.results.more', { count: results.length - shown.length })}
         </Link>
       )}

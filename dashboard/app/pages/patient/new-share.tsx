@@ -6,7 +6,6 @@ import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import type { PageProps } from '../../router/route.ts';
 import { chartLocation } from '../record/chart-location.ts';
-import { WardBar } from './ward-bar.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { ShareForm } from '../sharing/share-form.tsx';
 import { textFor } from './ward-text.ts';
@@ -20,7 +19,6 @@ export function Page({ parameters }: PageProps) {
   const [done, setDone] = useState<{ height: number }>();
   return (
     <PageLayout title={t(patient ? 'ties.guardian.share' : 'patient.share.title')} isWide>
-      <WardBar chart={chart} />
       {done === undefined ? (
         <CallResult state={recipients}>
           {(people) =>
@@ -56,7 +54,7 @@ function Shared({ height, list, patient }: { patient: string; height: number; li
       <Notice tone="good" title={textFor(patient, 'patient.share.done')}>
         <CommitStatus height={height} isSaved={false} />
         <p>
-          <Link to={list}>{t('patient.share.done.list')}</Link>
+          <Link to={list}>{textFor(patient, 'access.link')}</Link>
         </p>
       </Notice>
     </FocusOnMount>

@@ -5,21 +5,20 @@ import { AddMenu } from '../entry/add-menu.tsx';
 import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
-import { WardBar } from './ward-bar.tsx';
+import { textFor } from './ward-text.ts';
+import { WhoCanReadLink } from './who-can-read-link.tsx';
 
 /** One's own record, or that of somebody for whom the reader acts: as their doctors see it. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
-  const isOwn = chart.reader === 'patient';
-  const words = isOwn ? 'patient.records' : 'ties.guardian.ward';
-  const action = isOwn ? undefined : (
-    <Link to="/patient/guardians" kind="secondary">
-      {t('ties.guardian.ward.all')}
-    </Link>
+  const ward = chart.chartRef.patient;
+  const lead = (
+    <>
+      {textFor(ward, 'patient.records.lead')} <WhoCanReadLink ward={ward} />
+    </>
   );
   return (
-    <PageLayout title={t(`${words}.title`)} lead={t(`${words}.lead`)} isWide actions={action}>
-      <WardBar chart={chart} />
+    <PageLayout title={textFor(ward, 'patient.records.title')} lead={lead} isWide>
       <PatientChart
         chart={chart}
         actions={

@@ -1,4 +1,5 @@
 import '../record/record.css';
+import { useLayoutEffect } from 'preact/hooks';
 import {
   CommitNotice,
   fieldErrorIf,
@@ -11,6 +12,7 @@ import {
   Time,
   type FieldError,
 } from '../../design/index.ts';
+import { navigate } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
@@ -22,8 +24,8 @@ import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
-import { chartLocation, patientBase } from '../record/chart-location.ts';
-import { WardBar } from './ward-bar.tsx';
+import { patientBase } from '../../router/profile-paths.ts';
+import { chartLocation } from '../record/chart-location.ts';
 import { textFor } from './ward-text.ts';
 
 type RequestView = OutputOf<'patient.request'>;
@@ -31,12 +33,15 @@ type RequestView = OutputOf<'patient.request'>;
 export function Page({ parameters }: PageProps) {
   const state = useCall('patient.request', { id: parameters['id'] ?? '' });
   const { height, onDone } = useCommit(state.reload);
-  // The request says whose record it is about.
-  const ward = state.kind === 'ready' ? state.value.ward : '';
-  const chart = chartLocation({ patient: ward });
+  const chart = chartLocation(parameters);
+  const ward = chart.chartRef.patient;
+  // The request says whose record it is about, and is shown only in that person's profile.
+  const owner = state.kind === 'ready' ? state.value.ward : ward;
+  useLayoutEffect(() => {
+    if (owner !== ward) navigate(`${patientBase(owner)}/requests/${parameters['id'] ?? ''}`, 'replace');
+  }, [owner]);
   return (
     <PageLayout title={textFor(ward, 'patient.request.title')}>
-      <WardBar chart={chart} />
       <CommitNotice height={height} what={t('patient.request.refused')} />
       <CallResult state={state}>
         {(request) => (

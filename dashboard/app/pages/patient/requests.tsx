@@ -10,8 +10,8 @@ import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText } from '../sharing/request-details.tsx';
 import { personNameText } from '../common/name-text.ts';
 import type { PageProps } from '../../router/route.ts';
+import { patientBase } from '../../router/profile-paths.ts';
 import { chartLocation } from '../record/chart-location.ts';
-import { WardBar } from './ward-bar.tsx';
 import { textFor } from './ward-text.ts';
 
 export function Page({ parameters }: PageProps) {
@@ -21,7 +21,6 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('patient.requests', { limit, patient });
   return (
     <PageLayout title={t('patient.requests.title')} lead={textFor(patient, 'patient.requests.lead')}>
-      <WardBar chart={chart} />
       <CallResult state={state}>
         {({ rows: requests, older }) =>
           requests.length === 0 ? (
@@ -62,7 +61,7 @@ function Group({ title, requests }: { title: string; requests: readonly RequestR
         {requests.map((request) => (
           <li key={request.id}>
             {request.asked === null ? (
-              <a class="line-title" href={`/patient/requests/${request.id}`}>
+              <a class="line-title" href={`${patientBase(request.ward)}/requests/${request.id}`}>
                 {personNameText(request.fromName, request.from)}
               </a>
             ) : (

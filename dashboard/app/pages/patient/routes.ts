@@ -1,44 +1,49 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
 import { loadEncryptedViewPage, loadMessagesPage, loadRecordPage, loadSeriesPage } from '../record/routes.ts';
 
+/** The pages of one profile: the patient's own, or below `under` those of somebody for whom she acts. */
+function profileRoutes(under: '' | '/wards/:patient'): PageRoute[] {
+  const page = routeFactory('patient', `/patient${under}`);
+  const isOwn = under === '';
+  return [
+    page('', 'patient.home.title', () => import('./home.tsx')),
+    page('/profiles', 'profile.switch', () => import('./profiles.tsx')),
+    page(
+      '/records',
+      isOwn ? 'patient.records.title' : 'ward.patient.records.title',
+      () => import('./record.tsx'),
+    ),
+    page('/records/:id', 'record.title', loadRecordPage),
+    page('/records/:id/node', 'record.node.title', loadEncryptedViewPage),
+    page('/series/:code', 'record.series.title', loadSeriesPage),
+    page('/devices', 'patient.devices.title', () => import('./devices.tsx')),
+    page('/download', 'patient.download.title', () => import('./download-record.tsx')),
+    page('/messages', 'patient.messages.title', loadMessagesPage),
+    page('/messages/:person', 'patient.messages.title', loadMessagesPage),
+    page('/sharing', isOwn ? 'access.title' : 'ward.access.title', () => import('./access/access-list.tsx')),
+    page('/sharing/new', 'patient.share.title', () => import('./new-share.tsx')),
+    page(
+      '/accesses',
+      isOwn ? 'patient.accesses.title' : 'ward.patient.accesses.title',
+      () => import('./audit-log.tsx'),
+    ),
+    page('/accesses/:position', 'patient.line.title', () => import('./audit-entry.tsx')),
+    page('/requests', 'patient.requests.title', () => import('./requests.tsx')),
+    page(
+      '/requests/:id',
+      isOwn ? 'patient.request.title' : 'ward.patient.request.title',
+      () => import('./request.tsx'),
+    ),
+    page('/emergency', 'patient.emergency.title', () => import('./emergency.tsx')),
+  ];
+}
+
 const page = routeFactory('patient');
 
 export const patientRoutes: PageRoute[] = [
-  page('', 'patient.home.title', () => import('./home.tsx')),
-  page('/records', 'patient.records.title', () => import('./record.tsx')),
-  page('/records/:id', 'record.title', loadRecordPage),
-  page('/records/:id/node', 'record.node.title', loadEncryptedViewPage),
+  ...profileRoutes(''),
+  ...profileRoutes('/wards/:patient'),
   page('/sealed', 'sealed.title', () => import('./unseal-record.tsx')),
-  page('/series/:code', 'record.series.title', loadSeriesPage),
-  page('/messages', 'patient.messages.title', loadMessagesPage),
-  page('/messages/:person', 'patient.messages.title', loadMessagesPage),
-  page('/accesses', 'patient.accesses.title', () => import('./audit-log.tsx')),
-  page('/accesses/:position', 'patient.line.title', () => import('./audit-entry.tsx')),
-  page('/sharing', 'patient.sharing.title', () => import('./shares.tsx')),
-  page('/sharing/new', 'patient.share.title', () => import('./new-share.tsx')),
-  page('/requests', 'patient.requests.title', () => import('./requests.tsx')),
-  page('/requests/:id', 'patient.request.title', () => import('./request.tsx')),
-  page('/doctors', 'patient.doctors.title', () => import('./doctors.tsx')),
-  page('/guardians', 'patient.guardians.menu', () => import('./guardians.tsx')),
-  page('/wards/:patient', 'record.title', () => import('./record.tsx')),
-  page('/wards/:patient/doctors', 'ties.guardian.section.doctors', () => import('./doctors.tsx')),
-  page('/wards/:patient/sharing', 'ties.guardian.section.sharing', () => import('./shares.tsx')),
-  page('/wards/:patient/sharing/new', 'ties.guardian.share', () => import('./new-share.tsx')),
-  page('/wards/:patient/requests', 'patient.requests.title', () => import('./requests.tsx')),
-  page('/wards/:patient/accesses', 'ward.patient.accesses.title', () => import('./audit-log.tsx')),
-  page('/wards/:patient/accesses/:position', 'patient.line.title', () => import('./audit-entry.tsx')),
-  page('/wards/:patient/emergency', 'patient.emergency.title', () => import('./emergency.tsx')),
-  page('/wards/:patient/messages', 'patient.messages.title', loadMessagesPage),
-  page('/wards/:patient/messages/:person', 'patient.messages.title', loadMessagesPage),
-  page('/wards/:patient/records/:id', 'record.title', loadRecordPage),
-  page('/wards/:patient/records/:id/node', 'record.node.title', loadEncryptedViewPage),
-  page('/wards/:patient/series/:code', 'record.series.title', loadSeriesPage),
-  page('/emergency', 'patient.emergency.title', () => import('./emergency.tsx')),
   page('/card', 'account.card', () => import('../team/patient-card.tsx')),
   page('/number', 'account.slip', () => import('./number-slip.tsx')),
-  page('/teams', 'team.care.title', () => import('../team/patient-teams.tsx')),
-  page('/wards/:patient/teams', 'team.care.title', () => import('../team/patient-teams.tsx')),
-  page('/devices', 'patient.devices.title', () => import('./devices.tsx')),
-  page('/wards/:patient/devices', 'patient.devices.title', () => import('./devices.tsx')),
-  page('/download', 'patient.download.title', () => import('./download-record.tsx')),
 ];

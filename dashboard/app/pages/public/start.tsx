@@ -1,8 +1,9 @@
 import './start.css';
 import { useEffect } from 'preact/hooks';
-import { Icon, Link, List, ListRow, Panel } from '../../design/index.ts';
+import { Icon, Link, List, ListRow, Notice, Panel } from '../../design/index.ts';
+import { accountErasure } from '../../state/account-erasure.ts';
 import { session } from '../../state/session.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
 import { UnlockForm } from './unlock-form.tsx';
 
@@ -25,6 +26,7 @@ export function Page() {
   useEffect(() => {
     if (now.kind === 'signed-in') redirectAfterSignIn({ kind: 'in', person: now.person });
   }, [now.kind]);
+  useEffect(() => () => (accountErasure.value = undefined), []);
   return (
     <div class="start">
       <header>
@@ -32,6 +34,9 @@ export function Page() {
         <p class="lead">{t('public.start.lead')}</p>
       </header>
       <div class="stack start-forms">
+        {accountErasure.value === 'done' ? (
+          <Notice tone="good" {...titleAndText('access.erase.done')} />
+        ) : null}
         <Panel title={t('public.sign-in.title')}>
           <UnlockForm />
           <div class="actions">

@@ -42,7 +42,7 @@ export function ShareEndedNotice() {
 function NotTheGuardian() {
   return (
     <Notice tone="halt" {...titleAndText('ties.guardian.ward.not')}>
-      <Link to="/patient/guardians">{t('ties.guardian.ward.all')}</Link>
+      <Link to="/patient">{t('profile.back')}</Link>
     </Notice>
   );
 }

@@ -1,5 +1,6 @@
 import { t } from '../../i18n/translate.ts';
 import { currentPath } from '../../router/location.ts';
+import { patientBase } from '../../router/profile-paths.ts';
 import type { PageProps } from '../../router/route.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
 import type { ChartRef } from '../../worker/record/resolve-access.ts';
@@ -17,17 +18,12 @@ export function chartLocation({ patient = '', grant }: PageProps['parameters']):
   const chartRef = { patient };
   if (currentPath.value.startsWith('/doctor/'))
     return { reader: 'doctor', chartRef, base: `/doctor/patients/${patient}` };
-  return patient === ''
-    ? { reader: 'patient', chartRef, base: '/patient' }
-    : { reader: 'guardian', chartRef, base: `/patient/wards/${patient}` };
+  return { reader: patient === '' ? 'patient' : 'guardian', chartRef, base: patientBase(patient) };
 }
-
-/** Where the pages of a patient are, for herself (an empty `ward`) or for her guardian. */
-export const patientBase = (ward: string): string => chartLocation({ patient: ward }).base;
 
 /** The chart's own page. */
 export const chartPath = ({ base }: Pick<ChartLocation, 'base'>): string =>
-  base === '/patient' ? '/patient/records' : base;
+  base.startsWith('/patient') ? `${base}/records` : base;
 
 /** The chart with a form open beside it. `record` is the hex id of the record that the form acts on. */
 export const formPath = (base: string, kind: ChartFormKind, record?: string): string =>

@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { auditEntryText } from '../patient/audit-text.ts';
 import { textFor } from '../patient/ward-text.ts';
-import { patientBase } from '../record/chart-location.ts';
+import { patientBase } from '../../router/profile-paths.ts';
 
 /** Reports uses of a card on the home page until the patient, or the guardian of `ward`, acknowledges them. */
 export function CardUses({ ward = '', name = '' }: { ward?: string; name?: string }) {
@@ -42,7 +42,7 @@ export function CardUses({ ward = '', name = '' }: { ward?: string; name?: strin
         >
           {t('team.card-use.seen')}
         </Button>
-        <Link to={`${base}/teams`}>{t('team.card-use.unknown')}</Link>
+        <Link to={`${base}/sharing`}>{t('team.card-use.unknown')}</Link>
       </div>
       <ActionStatus of={acknowledge} />
     </Panel>

@@ -16,7 +16,6 @@ const BUTTON_KINDS = {
   emergency: 'primary',
   consent: 'primary',
   withdraw: 'danger',
-  end: 'danger',
   bar: 'danger',
   unbar: 'primary',
   'give-full': 'primary',

@@ -13,11 +13,11 @@ export function Page() {
   return (
     <PageLayout title={t('account.card')} lead={t('account.card.text')}>
       <CallResult state={state}>
-        {({ isAvailable }) => (isAvailable ? null : <EmptyState title={t('team.off')} />)}
+        {({ hasTeams }) => (hasTeams ? null : <EmptyState title={t('team.off')} />)}
       </CallResult>
       <CardPanel ward="" state={state} />
       <p>
-        <Link to="/patient/teams">{t('team.card-use.manage')}</Link>
+        <Link to="/patient/sharing">{t('team.card-use.manage')}</Link>
       </p>
       <p>
         <Link to="/patient/number">{t('account.slip.show')}</Link>
@@ -35,11 +35,12 @@ export function CardPanel({ ward, state }: { ward: string; state: CallState<Outp
   };
   return (
     <>
-      {state.kind === 'ready' && state.value.isAvailable ? (
+      {state.kind === 'ready' && state.value.hasTeams ? (
         <Panel title={t('team.own.card')} icon="key">
           <p role="status">
             {textFor(ward, state.value.hasCard ? 'team.own.card.active' : 'team.own.card.none')}
           </p>
+          {state.value.hasCard ? <p class="soft">{t('access.card.text')}</p> : null}
           <div class="actions">
             <ConfirmButton action="new-card" call="team.new-card" input={{ patient: ward }} onDone={show} />
             {state.value.hasCard ? (

@@ -8,7 +8,7 @@ import * as auditLog from './audit-log.ts';
 import * as sharing from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import * as emergency from './emergency.ts';
-import * as doctors from './doctors.ts';
+import * as access from './access.ts';
 import * as guardians from './guardians.ts';
 import * as institution from './institution.ts';
 import * as unseal from './unseal.ts';
@@ -19,7 +19,7 @@ import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.t
 import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
 import { getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
-import { barTeam, blockCard, getPatientTeams, issueOwnCard } from '../team/patient-teams.ts';
+import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
 import { listAllTeams } from '../team/teams.ts';
 
 /** What a patient does with her own record, her teams and her card. */
@@ -49,9 +49,9 @@ export const patientCalls = {
   'patient.requests': sharing.listPatientRequests,
   'patient.request': sharing.getPatientRequest,
   'patient.refuse': refuseRequest,
-  'patient.doctors': doctors.listDoctors,
-  'patient.accept-doctor': doctors.acceptDoctor,
-  'patient.end-doctor': doctors.endDoctor,
+  'patient.access-list': access.getAccessList,
+  'patient.accept-doctor': access.acceptDoctor,
+  'patient.end-access': access.endAccess,
   'patient.guardians': guardians.listGuardians,
   'patient.renew-keys': guardians.renewKeys,
   'patient.end-ward': guardians.resignAsGuardian,
@@ -72,7 +72,7 @@ export const patientCalls = {
   'patient.enrol': devices.completeDeviceEnrolment,
   'patient.revoke-device': devices.revokeDevice,
   'team.all': listAllTeams,
-  'team.of-patient': getPatientTeams,
+  'team.of-patient': getCardStatus,
   'team.bar': barTeam,
   'team.block-card': blockCard,
   'team.new-card': issueOwnCard,

@@ -1,7 +1,8 @@
 import { shareConsents, type AttachedFiles } from '#client/sdk';
 import { INLINE_BYTES_MAX } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { chartOf, ownChartAccess } from '../record/chart-access.ts';
+import { chartOf } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 
 export interface RecordDownload {
   name: string;
@@ -16,8 +17,8 @@ export interface RecordDownload {
 }
 
 /** The patient's chart as one FHIR Bundle, with her shares and as many of its files as fit. */
-export async function downloadAll(context: WorkerContext): Promise<RecordDownload> {
-  const access = ownChartAccess(context);
+export async function downloadAll(context: WorkerContext, whose?: WriteTarget): Promise<RecordDownload> {
+  const access = await requireWriteAccess(context, whose?.patient);
   const exported = await chartOf(access).export({}, access.options);
   const attached = await exported.openFiles();
   const files = inlineOf(attached.found);

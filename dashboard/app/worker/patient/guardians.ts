@@ -1,45 +1,28 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
-import {
-  KEYRING_PLACES,
-  readKeyring,
-  readKitSerial,
-  RULES,
-  rulesAt,
-  standing,
-  stateKeys,
-  type GuardianshipAt,
-} from '#consensus/ledger';
+import { KEYRING_PLACES, readKeyring, readKitSerial, standing, type GuardianshipAt } from '#consensus/ledger';
 import { followState } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
-import { blockTimeAt } from '../block-times.ts';
 import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 
 /** Who may act for me. */
 export interface GuardianRow extends GuardianshipRow {
-  changedMs: number;
   guardianName: string;
   /** `none`: nothing was sealed to him; `newest`: he opens what is written now, `older`: what was written before. */
   keys: 'none' | 'newest' | 'older';
-  /** The patient can end it herself: no doctor vouched for it, and the rules in force let her. */
-  mayEnd: boolean;
 }
 
 /** For whom I may act. */
 export interface DependantRow extends GuardianshipRow {
-  changedMs: number;
   patientName: string;
   /** Her keys are there: without them nothing opens. */
   hasKeys: boolean;
-  isErasureRequested: boolean;
 }
 
 export interface GuardiansView {
   guardians: GuardianRow[];
   wards: DependantRow[];
-  /** The rules in force take objections and erasure requests. */
-  hasObjections: boolean;
 }
 
 /** The names of the patient's guardians by hex id: their applications are sealed to the office, which told her who they are. */
@@ -53,18 +36,11 @@ export async function guardianNames({ client, patient, options }: ChartAccess): 
 export async function listGuardians(context: WorkerContext): Promise<GuardiansView> {
   const chart = ownChartAccess(context);
   const { client, patient, options } = chart;
-  const [mine, wards, head, rules] = await Promise.all([
+  const [mine, wards, head] = await Promise.all([
     client.guardians.of(patient, options),
     client.guardians.wards(patient, options),
     client.head(options),
-    client.read([stateKeys.rules()], options),
   ]);
-  const hasObjections = rulesAt(rules.get, rules.height + 1) >= RULES.objections;
-  const isVouchedFor = (id: string): boolean =>
-    mine.some(
-      ({ guardian, agreedBy }) =>
-        toHex(guardian) === id && agreedBy !== null && !equalBytes(agreedBy, patient),
-    );
   const distinct = [...new Map(wards.map((id) => [toHex(id), id])).values()];
   const theirs = await Promise.all(
     distinct.map(async (ward) => ({ ward, all: await client.guardians.of(ward, options) })),
@@ -74,14 +50,11 @@ export async function listGuardians(context: WorkerContext): Promise<GuardiansVi
     return found === undefined ? '' : await client.guardians.otherName(found, options);
   };
   return {
-    hasObjections,
     guardians: await Promise.all(
       guardianshipRows(patient, mine, head.time).map(async (row) => ({
         ...row,
         guardianName: await nameIn(mine, row.guardian),
-        changedMs: await blockTimeAt(client, row.changedHeight, options),
         keys: await keysOf(chart, row),
-        mayEnd: row.state === 'proposed' || (hasObjections && isRunning(row) && !isVouchedFor(row.guardian)),
       })),
     ),
     wards: await Promise.all(
@@ -93,9 +66,7 @@ export async function listGuardians(context: WorkerContext): Promise<GuardiansVi
         ).map(async (row) => ({
           ...row,
           patientName: await nameIn(all, row.guardian),
-          changedMs: await blockTimeAt(client, row.changedHeight, options),
           hasKeys: (await keysOf(chart, row)) !== 'none',
-          isErasureRequested: (await client.erasure.requests(ward, options)).length > 0,
         })),
       ),
     ),

@@ -1,13 +1,14 @@
 import { toHex } from '#crypto';
-import { listCountKey, readCount } from '#consensus/ledger';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadAuditEntries, type AuditEntryView } from './audit-entries.ts';
 import { automaticChecks, distinctRecords, groupIntoVisits } from './visits.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { unreadMessages } from '../messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from '../messaging/consult.ts';
+import { countRunningEmergencies } from './emergency.ts';
 import { countWardTasks } from './ward-tasks.ts';
 
 export interface PatientHome {
@@ -33,8 +34,8 @@ const ROUTINE_KINDS: ReadonlySet<string> = new Set([
   'keyring.update',
 ]);
 
-export async function getPatientHome(context: WorkerContext): Promise<PatientHome> {
-  const chart = ownChartAccess(context);
+export async function getPatientHome(context: WorkerContext, whose?: WriteTarget): Promise<PatientHome> {
+  const chart = await requireWriteAccess(context, whose?.patient);
   const { client, options } = chart;
   const [found, audit] = await Promise.all([waitingFor(chart), loadAuditEntries(chart, AUDIT_SCAN_LIMIT)]);
   const others = audit.rows.filter(({ isOwn, kind }) => !isOwn && !ROUTINE_KINDS.has(kind));
@@ -62,7 +63,7 @@ async function waitingFor(
   const [requests, assignments, emergencies] = await Promise.all([
     countOpenRequests(client, options, patient),
     client.care.assignments(patient, options),
-    emergenciesNow(chart),
+    countRunningEmergencies(chart),
   ]);
   return {
     requests,
@@ -87,12 +88,4 @@ export async function countPatientTasks(context: WorkerContext): Promise<Record<
     '/patient/doctors': assignments,
     ...wards,
   };
-}
-
-async function emergenciesNow(chart: ChartAccess): Promise<number> {
-  // Most patients have none, and one read of the count settles that.
-  const { get } = await chart.client.read([listCountKey('emergencies-of', chart.patient)], chart.options);
-  if (readCount(get, 'emergencies-of', chart.patient) === 0) return 0;
-  const notices = await chart.client.emergencies.notices(chart.options);
-  return notices.filter(({ emergency: { phase } }) => phase === 'waiting' || phase === 'open').length;
 }

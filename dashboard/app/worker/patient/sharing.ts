@@ -37,8 +37,13 @@ export interface RequestRow {
 
 export async function listGrants(context: WorkerContext, whose?: WriteTarget): Promise<GrantRow[]> {
   const chart = await requireWriteAccess(context, whose?.patient);
-  const { client, options } = chart;
-  const all = await chartOf(chart).shares(options);
+  return await grantRows(chart, await chartOf(chart).shares(chart.options));
+}
+
+export async function grantRows(
+  { client, options }: ChartAccess,
+  all: readonly GivenShare[],
+): Promise<GrantRow[]> {
   const ids = all.flatMap(({ delegate, issuer }) => [delegate, issuer]);
   const who = await lookUpPeople(client, ids, options);
   const studyOf = async ({ terms, request, delegate, state }: GivenShare): Promise<Study | null> => {

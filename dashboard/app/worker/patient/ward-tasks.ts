@@ -1,10 +1,10 @@
 import { toHex } from '#crypto';
-import { ClientError, mapConcurrently } from '#client/sdk';
-import { EMERGENCY_SCAN_LIMIT } from '../emergencies.ts';
+import { ClientError } from '#client/sdk';
 import { countUnread } from '../messaging/unread.ts';
 import { requireWriteAccess } from '../record/resolve-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
+import { countRunningEmergencies } from './emergency.ts';
 
 /** A guardian's open tasks, grouped by the page that shows them. */
 export async function countWardTasks(context: WorkerContext): Promise<Record<string, number>> {
@@ -21,17 +21,11 @@ async function tasksOf(context: WorkerContext, ward: string): Promise<[path: str
       countOpenRequests(client, options, patient),
       client.care.assignments(patient, options),
       countUnread(context, patient),
-      client.emergencies.of(patient, options),
+      countRunningEmergencies({ client, patient, options }),
     ]);
-    const accesses = await mapConcurrently(emergencies.slice(-EMERGENCY_SCAN_LIMIT), (id) =>
-      client.emergencies.find(id, options),
-    );
     const base = `/patient/wards/${ward}`;
     return [
-      [
-        `${base}/emergency`,
-        accesses.filter((one) => one?.phase === 'waiting' || one?.phase === 'open').length,
-      ],
+      [`${base}/emergency`, emergencies],
       [`${base}/requests`, requests],
       [`${base}/doctors`, assignments.filter(({ status }) => status === 'proposed').length],
       [`${base}/messages`, conversations.reduce((sum, { unread }) => sum + unread, 0)],

@@ -1,32 +1,20 @@
 /** A patient's teams and card, as she or her guardian manages them. */
-import { equalBytes, toHex } from '#crypto';
+import { equalBytes } from '#crypto';
 import { writeOwnerOnce } from '#client/sdk';
 import { lookUpPerson, parseHexId } from '../directory.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { areTeamsAvailable, lookUpTeams } from './teams.ts';
+import { areTeamsAvailable } from './teams.ts';
 
-export async function getPatientTeams(context: WorkerContext, input: WriteTarget) {
+/** Whether the network has cards, and whether this patient has one. */
+export async function getCardStatus(context: WorkerContext, input: WriteTarget) {
   const { client, patient, options } = await requireWriteAccess(context, input.patient);
-  const [{ periods, barred, card }, isAvailable] = await Promise.all([
+  const [{ card }, hasTeams] = await Promise.all([
     client.carePeriods.of(patient, options),
     areTeamsAvailable(client, options),
   ]);
-  const teamOf = await lookUpTeams(client, [...periods.map(({ team }) => team), ...barred], options);
-  return {
-    patient: toHex(patient),
-    isAvailable,
-    hasCard: card !== null,
-    periods: periods.map(({ team, scope, ground, sinceMs, untilMs }) => ({
-      ...teamOf(team),
-      scope,
-      ground,
-      sinceMs,
-      untilMs,
-    })),
-    barred: barred.map(teamOf),
-  };
+  return { hasTeams, hasCard: card !== null };
 }
 
 export async function barTeam(context: WorkerContext, input: WriteTarget & { team: string }) {

@@ -1,7 +1,8 @@
-/** A guardian erases her ward's account, into which another person's record was merged by mistake. */
+/** A patient erases her own account. A guardian erases her ward's account, into which another person's record was merged by mistake. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ClockFixture } from '../support/clock-fixture.ts';
-import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
+import { inspect } from '../support/desk-steps.ts';
+import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { axeViolations } from '../support/page-checks.ts';
 import { uiText } from '../support/ui-text.ts';
 
@@ -12,6 +13,24 @@ beforeAll(async () => {
   time = await ClockFixture.open('journey erase account', 28_700);
 });
 afterAll(() => time?.close());
+
+it('erases a patient’s own account once she has confirmed who she is', async () => {
+  const una = await time.admit('una', { role: 'patient', family: 'Berg', given: 'Una', at: 'north' });
+  await una.createResource({ resourceType: 'Basic', code: { text: 'An entry' } });
+  const page = await time.window('north');
+  await signInToHome(page, 'una', 'patient');
+  await navigateAndWait(page, '/patient/sharing');
+  await press(page, uiText('access.erase'));
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel(uiText('account.confirm.passphrase')).fill(JOURNEY_PASSPHRASE);
+  await inspect(page, 'erase-account');
+  await dialog.getByRole('button', { name: uiText('account.confirm.action'), exact: true }).click();
+  await press(dialog, uiText('alerts.complete-erasure.action'));
+  await page.getByText(uiText('access.erase.done')).waitFor();
+  const [administrator] = time.nodes.administrators('north');
+  expect(await administrator.people.find(una.keys.id)).toMatchObject({ status: 'revoked' });
+  await page.context().close();
+});
 
 it('says that a duplicate must wait, and erases the account without it when asked', async () => {
   const admit = (name: string, role: 'patient' | 'doctor') =>

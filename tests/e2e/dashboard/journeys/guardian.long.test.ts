@@ -4,6 +4,7 @@ import { fromHex } from '#crypto';
 import { axeViolations } from '../support/page-checks.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { signInWithForm } from '../support/dashboard-fixture.ts';
+import { inspect } from '../support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, pickOption, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
@@ -34,6 +35,44 @@ async function addReading(): Promise<void> {
   await press(page, uiText('patient.reading.add'));
   await page.getByText(uiText('patient.reading.added')).waitFor();
   await page.context().close();
+}
+
+const systolic = (page: Page) => page.getByLabel(uiText('patient.reading.systolic'));
+
+/** What Gwen enters for Pia stays Pia's through the menu, a page of no profile, a reload, a second tab and Back. */
+async function staysInProfile(page: Page): Promise<void> {
+  const banner = page.getByText(uiText('ties.guardian.acting', { name: 'KELLER, Pia' }));
+  await navigateAndWait(page, '/account/alerts');
+  await page.reload();
+  await banner.waitFor();
+  const menu = page.getByRole('navigation', { name: uiText('shell.menu') });
+  await activate(menu.getByRole('link', { name: uiText('shell.menu.home') }));
+  await activate(page.getByRole('link', { name: uiText('entry.reading.title') }));
+  await typeInto(systolic(page), '141');
+  await typeInto(page.getByLabel(uiText('patient.reading.diastolic')), '91');
+  await inspect(page, 'acting-for');
+
+  const tab = await page.context().newPage();
+  await tab.goto('/patient/records?form=reading');
+  expect(await systolic(tab).inputValue()).toBe('');
+  expect(await tab.getByRole('region', { name: uiText('profile.current') }).count()).toBe(0);
+  await tab.close();
+
+  await activate(page.getByRole('link', { name: uiText('profile.back') }));
+  await banner.waitFor({ state: 'hidden' });
+  await page.goBack();
+  await banner.waitFor();
+  await expect.poll(() => systolic(page).inputValue()).toBe('141');
+  await press(page, uiText('patient.reading.add'));
+  await page.getByText(uiText('patient.reading.added')).waitFor();
+  const readings = async (name: string) =>
+    (await time.nodes.client(time.nodes.person(name), 'north').chart().search({ type: 'Observation' }))
+      .entries;
+  expect([(await readings('pia')).length, (await readings('gwen')).length]).toEqual([2, 0]);
+
+  await navigateAndWait(page, `/patient/wards/${ward}/sharing`);
+  await page.getByRole('button', { name: uiText('ward.access.erase') }).waitFor();
+  await inspect(page, 'ward-access');
 }
 
 async function officeOf(which: 0 | 1): Promise<Page> {
@@ -81,25 +120,27 @@ describe('a guardian', () => {
     await activate(page.getByRole('link', { name: uiText('shell.alerts.open') }));
     await page.getByText(uiText('alerts.guardianship.from')).waitFor();
     expect(await axeViolations(page)).toEqual([]);
-    await navigateAndWait(page, '/patient/guardians');
-    const mine = page.getByRole('region', { name: uiText('ties.guardian.mine') });
+    await navigateAndWait(page, '/patient/sharing');
+    const mine = page.getByRole('region', { name: uiText('ties.guardian.title') });
     await mine.getByText('ROTH, Gwen').waitFor();
     await mine.getByText(uiText('ties.guardian.keys.none')).waitFor();
     expect(await axeViolations(page)).toEqual([]);
 
     const hers = await time.window('north');
     await signInToHome(hers, 'gwen', 'patient');
-    await navigateAndWait(hers, '/patient/guardians');
+    await navigateAndWait(hers, '/patient/profiles');
     const wards = hers.getByRole('region', { name: uiText('ties.guardian.wards') });
     await wards.getByText(uiText('ties.guardian.ward.keys')).waitFor();
-    expect(await wards.getByRole('link', { name: uiText('ties.guardian.ward.open') }).count()).toBe(0);
+    expect(await wards.getByRole('link', { name: uiText('profile.open') }).count()).toBe(0);
 
     await press(page, `${uiText('alerts.accept-guardian')}: ROTH, Gwen`);
     await press(page.getByRole('dialog'), uiText('alerts.accept-guardian.action'));
     await page.getByText(AGREED).waitFor();
     await navigateAndWait(hers, '/patient');
-    await navigateAndWait(hers, '/patient/guardians');
-    await activate(wards.getByRole('link', { name: uiText('ties.guardian.ward.open') }));
+    await navigateAndWait(hers, '/patient/profiles');
+    await activate(wards.getByRole('link', { name: uiText('profile.open') }));
+    await activate(hers.getByRole('link', { name: uiText('patient.home.records') }));
+    await hers.getByRole('heading', { level: 1, name: uiText('ward.patient.records.title') }).waitFor();
     await hers
       .getByRole('link', { name: /blood pressure/i })
       .first()
@@ -117,12 +158,16 @@ describe('a guardian', () => {
       .waitFor();
     await page.context().close();
 
-    await navigateAndWait(hers, '/patient/guardians');
+    await staysInProfile(hers);
+    await navigateAndWait(hers, '/patient/profiles');
     await press(hers, 'Stop being guardian: KELLER, Pia');
     await press(hers.getByRole('dialog'), uiText('ties.guardian.lay-down.action'));
     await hers.getByText(AGREED).waitFor();
     await navigateAndWait(hers, `/patient/wards/${ward}`);
     await hers.getByText(uiText('ties.guardian.ward.not')).waitFor();
+    await navigateAndWait(hers, `/patient/wards/${ward}/records?form=reading`);
+    await hers.getByText(uiText('ties.guardian.ward.not')).waitFor();
+    expect(await systolic(hers).count()).toBe(0);
     expect(time.complaints).toEqual([]);
   });
 

@@ -80,7 +80,7 @@ describe('a lost phone', () => {
     await page.getByText(uiText('patient.reading.added')).waitFor();
     // A doctor in charge has her keys too.
     await time.nodes.administrators('north')[0].care.assign(fromHex(id), alice.keys.id);
-    await navigateAndWait(page, '/patient/doctors');
+    await navigateAndWait(page, '/patient/sharing');
     await press(page, 'Accept: Alice Brunner');
     await press(page.getByRole('dialog'), 'Accept');
     await page.getByText(uiText('design.commit.agreed')).waitFor();

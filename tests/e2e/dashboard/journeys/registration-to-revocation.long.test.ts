@@ -78,7 +78,7 @@ describe('from registration to the end of a delegation', () => {
     await of(alice).locator('.failure').waitFor();
     expect(await of(alice).locator('main').innerText()).not.toContain('Keller');
 
-    await navigateAndWait(of(maria), '/patient/doctors');
+    await navigateAndWait(of(maria), '/patient/sharing');
     await activate(of(maria).getByRole('button', { name: 'Accept: Alice Berg' }));
     await activate(
       of(maria)

@@ -104,7 +104,7 @@ it('the guardian sees the value, answers a request and finds that in the access 
   await signIn('gwen', 'patient');
   await page.getByText(uiText('ward.tasks', WARD)).waitFor();
   await expectShown(uiText('ward.urgent.patient.unwell'));
-  await follow(uiText('patient.requests.title'));
+  await follow(/1 request to see/);
   await follow('Cora Novak');
   await expectShown(uiText('ward.request.sealed'));
   const approve = page.getByRole('main').getByRole('link', { name: uiText('sharing.request.approve') });
@@ -112,12 +112,14 @@ it('the guardian sees the value, answers a request and finds that in the access 
   await typeInto(page.getByLabel(uiText('sharing.request.reason')), 'Please ask me');
   await press(page, uiText('sharing.request.refuse'));
   await page.getByText(uiText('patient.request.refused')).waitFor();
-  await follow(uiText('ward.patient.accesses.title'));
+  await activate(page.getByRole('navigation').getByRole('link', { name: uiText('shell.menu.sharing') }));
+  await activate(page.getByRole('link', { name: uiText('ward.patient.accesses.title') }));
   const asked = uiText('ward.patient.act.grant.request', { name: 'Cora Novak' });
   await expectShown(asked);
   await follow(asked);
   await expectShown(uiText('ward.patient.line.unknown.message'));
-  await follow(uiText('patient.emergency.title'));
+  await activate(page.getByRole('navigation').getByRole('link', { name: uiText('shell.menu.sharing') }));
+  await follow(uiText('access.emergency.more'));
   await expectShown('She has collapsed');
 });
 

@@ -170,8 +170,9 @@ describe('the patient’s side', () => {
 
   it('lets a patient choose a home team and print a card, and tells her when it is used', async () => {
     const page = (mariaPage = await signIn('maria', 'patient'));
-    await navigateAndWait(page, '/patient/teams');
+    await navigateAndWait(page, '/patient/sharing');
     await see(page, uiText('team.own.none'));
+    await page.getByText(uiText('team.own.choose')).click();
     await page.locator('#team').selectOption(toHex(practice));
     await confirm(page, uiText('team.give-home'));
     await see(page, uiText('team.own.no-end'));
@@ -200,7 +201,7 @@ describe('the patient’s side', () => {
 
   it('lets her bar a team, lift the bar and end its access', async () => {
     await confirm(mariaPage, uiText('team.bar'), 'Ward 4');
-    await see(mariaPage, uiText('team.own.barred'));
+    await see(mariaPage, uiText('access.team.barred'));
     await switchLanguage(mariaPage, 'ar');
     await inspect(mariaPage, 'barred-arabic');
     await switchLanguage(mariaPage, 'en');

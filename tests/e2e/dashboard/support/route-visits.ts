@@ -77,13 +77,14 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ),
     ...by(PATIENT, '/patient/card', '/account/sessions', '/account/application', '/account/institution'),
     ...by(PATIENT, '/patient', '/patient/records', '/patient/accesses', '/patient/sharing'),
-    ...by(PATIENT, '/patient/sharing/new', '/patient/doctors', '/patient/emergency', '/patient/devices'),
-    ...by(PATIENT, '/patient/download', '/patient/sealed', '/patient/guardians', '/patient/messages'),
+    ...by(PATIENT, '/patient/sharing/new', '/patient/emergency', '/patient/devices'),
+    ...by(PATIENT, '/patient/download', '/patient/sealed', '/patient/messages'),
     ['/patient/messages/:person', { who: PATIENT, path: `/patient/messages/${id(DOCTOR)}` }],
     ['/patient/wards/:patient', { who: GUARDIAN, path: inCare }],
     ...[
-      'doctors',
-      'teams',
+      'records',
+      'download',
+      'profiles',
       'sharing',
       'sharing/new',
       'messages',
@@ -99,6 +100,9 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       '/patient/wards/:patient/messages/:person',
       { who: GUARDIAN, path: `${inCare}/messages/${id('elena-petrova')}` },
     ],
+    ...by(GUARDIAN, '/patient/profiles'),
+    // Her ward has no request, so this shows the error for an unknown one.
+    ['/patient/wards/:patient/requests/:id', { who: GUARDIAN, path: `${inCare}/requests/${'0'.repeat(64)}` }],
     ['/patient/wards/:patient/accesses/:position', { who: GUARDIAN, path: `${inCare}/accesses/0` }],
     ['/patient/wards/:patient/records/:id', { who: GUARDIAN, path: found.wardRecord }],
     ['/patient/wards/:patient/records/:id/node', { who: GUARDIAN, path: `${found.wardRecord}/node` }],
@@ -107,7 +111,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/patient/records/:id/node', { who: PATIENT, path: `/patient/records/${found.record}/node` }],
     ['/patient/series/:code', { who: PATIENT, path: '/patient/series/8867-4' }],
     ['/patient/accesses/:position', { who: PATIENT, path: found.access }],
-    ...by(PATIENT, '/patient/teams', '/patient/number'),
+    ...by(PATIENT, '/patient/number'),
     ...by(null, '/claim'),
     ...by(DOCTOR, '/doctor/enrol', '/doctor/lost-card', '/doctor/confirm'),
     ...by(ASKED, '/patient/requests', '/account/alerts'),
@@ -168,14 +172,14 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
   );
   if (patient === undefined || asked === undefined || delegate === undefined || guardian === undefined)
     throw new Error('no window');
-  const ward = await firstLink(guardian, '/patient/guardians', '/patient/wards/');
+  const ward = await firstLink(guardian, '/patient/profiles', '/patient/wards/');
   const record = await firstLink(patient, '/patient/records', '/patient/records/', OWN_TIMELINE_TAB);
   const grant = await firstLink(delegate, '/doctor/shared', '/doctor/shared/');
   return {
     record: record.split('/').at(-1) ?? '',
     access: await firstLink(patient, '/patient/accesses', '/patient/accesses/'),
     request: await firstLink(asked, '/patient/requests', '/patient/requests/'),
-    wardRecord: await firstLink(guardian, ward, `${ward}/records/`),
+    wardRecord: await firstLink(guardian, `${ward}/records`, `${ward}/records/`),
     team: await firstLink(
       await windowOf(TEAM_ADMINISTRATOR),
       '/administrator/teams',

@@ -6,6 +6,7 @@ import { NETWORK_START_MS } from '../../../unit/sdk/support/fake-network.ts';
 import { CATEGORY_OF, monthOf, tokensIn } from '../entries.ts';
 import type { Entry, Model, Scope, Share } from '../model.ts';
 import { DAY_MS, unlessRefused, type World } from '../world.ts';
+import { checkAccessList } from './access-list.ts';
 import { must, mustWork } from './failure.ts';
 
 interface Reader {
@@ -36,6 +37,8 @@ export async function checkPerson(world: World, model: Model, name: string, devi
   const share = model.shares.get(name);
   if (share) await checkShare(reader, share);
   if (model.emergencyDoctor === name && model.isActive(name) && model.isLiving) await checkEmergency(reader);
+  const standsIn = model.patient === 'card-only' && model.isHomeDoctor(name);
+  if (model.isLiving && (model.isHerSide(name) || standsIn)) await checkAccessList(world, model, client);
 }
 
 /** `found` has all of `promised` and nothing beyond `allowed`. If it says "complete", it has all of `allowed`. */

@@ -14,7 +14,7 @@ describe('a page that is printed', () => {
     expect(shown.length).toBeGreaterThan(4);
     for (const path of shown.filter((each) => !each.endsWith('/node'))) {
       const real = path.replace(':patient', PATIENT).replace(':id', RECORD).replace(':code', '8867-4');
-      const records = path.includes(':id') ? [RECORD] : [];
+      const records = path.includes('/records/:id') ? [RECORD] : [];
       expect([path, printedRecord(real)]).toEqual([path, { patient: PATIENT, records }]);
     }
   });

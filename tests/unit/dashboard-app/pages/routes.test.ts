@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../../../dashboard/app/router/all-routes.ts';
 import { matchRoute, redirectTarget } from '../../../../dashboard/app/router/match.ts';
 import { menuOf, sectionOf } from '../../../../dashboard/app/router/menu.ts';
+import { profileIn } from '../../../../dashboard/app/router/profile-paths.ts';
 import { REDIRECTS } from '../../../../dashboard/app/router/redirects.ts';
+
+const WARD_BASE = '/patient/wards/:patient';
+const isOfWard = ({ path }: { path: string }): boolean => path.startsWith(WARD_BASE);
 
 describe.each(['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const)(
   'the menu of a %s',
@@ -16,7 +20,7 @@ describe.each(['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as
     });
 
     it('marks an entry on every page, and "Home" only at home', () => {
-      for (const { path } of ALL_ROUTES.filter((route) => route.role === role)) {
+      for (const { path } of ALL_ROUTES.filter((route) => route.role === role && !isOfWard(route))) {
         const label = sectionOf(path, menu)?.label;
         expect(label, path).toBeDefined();
         if (label === 'shell.menu.home') expect(path).toBe(`/${role}`);
@@ -24,6 +28,31 @@ describe.each(['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as
     });
   },
 );
+
+describe('the frame of a guardian who acts for somebody', () => {
+  const menu = menuOf('patient', true, ':patient');
+
+  it('leads only to that person’s pages, and marks an entry on each of them', () => {
+    for (const { path } of menu.flatMap(({ pages }) => pages))
+      expect(matchRoute(path, ALL_ROUTES)?.parameters, path).toEqual({ patient: ':patient' });
+    for (const { path } of ALL_ROUTES.filter(isOfWard)) {
+      expect(profileIn(path), path).toBe(':patient');
+      expect(sectionOf(path, menu)?.label === 'shell.menu.home', path).toBe(path === WARD_BASE);
+    }
+  });
+
+  it('has every page of her own menu', () => {
+    const own = menuOf('patient', true).flatMap(({ pages }) => pages.map(({ path }) => path));
+    const theirs = menu.flatMap(({ pages }) => pages.map(({ path }) => path.replace(WARD_BASE, '/patient')));
+    expect(own.filter((path) => !theirs.includes(path))).toEqual(['/account']);
+    expect(['/patient', '/patient/records', '/account', '/patients'].map(profileIn)).toEqual([
+      '',
+      '',
+      undefined,
+      undefined,
+    ]);
+  });
+});
 
 describe('the routes', () => {
   it('are each found by their own path, and none hides another', () => {

@@ -51,6 +51,13 @@ describe('the words', () => {
     ).toEqual([]);
   });
 
+  it('make no promise about readers that a care team would break', () => {
+    const promise =
+      /only (you|the patient),? (and )?(your|their) doctors|nobody else can\.|(don’t|do not) have a doctor/i;
+    expect(promise.test('Only the patient and their doctors can read it')).toBe(true);
+    expect(Object.keys(english).filter((key) => promise.test(JSON.stringify(english[key])))).toEqual([]);
+  });
+
   it('are all there in Arabic', () => {
     expect(Object.keys(english).filter((key) => arabic[key] === undefined)).toEqual([]);
   });

@@ -129,9 +129,9 @@ it('a guardian accepts a doctor, who can then read, and ends the care', async ()
   await patientCalls['patient.accept-doctor'](contextOf(gwen), input);
   const { hits } = await bob.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
   expect((await bob.records.openAll(hits)).length).toBeGreaterThanOrEqual(2);
-  await patientCalls['patient.end-doctor'](contextOf(gwen), input);
-  const doctors = await patientCalls['patient.doctors'](contextOf(gwen), { patient });
-  expect(doctors.find(({ id }) => id === input.doctor)?.status).toBe('ended');
+  await patientCalls['patient.end-access'](contextOf(gwen), { patient, kind: 'doctor', id: input.doctor });
+  const { doctors } = await patientCalls['patient.access-list'](contextOf(gwen), { patient });
+  expect(doctors.map(({ id }) => id)).toEqual([idOf(clinic.alice)]);
 });
 
 it('a guardian’s message counts as unread for the doctor, and is never shown as the patient’s', async () => {
@@ -188,7 +188,9 @@ it('somebody who is not the guardian gets none of these pages', async () => {
   const stranger = contextOf(await registerAndApprove(clinic.network, 'zoe', 'patient'));
   const input = { patient, limit: 9 };
   for (const call of [
-    patientCalls['patient.doctors'],
+    patientCalls['patient.access-list'],
+    patientCalls['patient.home'],
+    patientCalls['patient.download'],
     patientCalls['patient.grants'],
     patientCalls['patient.requests'],
     patientCalls['patient.audit'],

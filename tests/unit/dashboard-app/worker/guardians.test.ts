@@ -43,6 +43,8 @@ const propose = async () =>
     ...pair(),
     untilMs: clinic.network.timeMs + 90 * DAY_MS,
   });
+const whoCanEnd = async () =>
+  (await patientCalls['patient.access-list'](of(maria))).guardians.map((row) => row.whoCanEnd);
 const viewOf = async (who: WorkerContext | undefined) => await patientCalls['patient.guardians'](of(who));
 const decide = async (who: WorkerContext | undefined, what: `${'accept' | 'vouch' | 'end'}-guardian`) =>
   await alertCalls['account.decide'](of(who), { act: what, person: patient, guardian });
@@ -80,14 +82,14 @@ describe('a guardian on the pages', () => {
       state: 'waiting',
       fromMs: expect.closeTo(clinic.network.timeMs + 7 * DAY_MS, -5) as number,
     };
-    expect((await viewOf(maria)).guardians).toMatchObject([{ ...waiting, keys: 'none', mayEnd: true }]);
+    expect((await viewOf(maria)).guardians).toMatchObject([{ ...waiting, keys: 'none' }]);
+    expect(await whoCanEnd()).toEqual(['caller']);
     expect((await office()).rows).toMatchObject([waiting]);
     expect(await failureCode(open())).toBe('no-access');
     // A patient who cannot decide cannot give keys either, so her doctor vouches for the guardian.
     await decide(contextOf(clinic.alice), 'vouch-guardian');
-    expect((await viewOf(maria)).guardians).toMatchObject([
-      { state: 'active', keys: 'newest', mayEnd: false },
-    ]);
+    expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'active', keys: 'newest' }]);
+    expect(await whoCanEnd()).toEqual(['doctor']);
     expect(await failureCode(decide(maria, 'end-guardian'))).toBe('not-permitted');
     expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'active', hasKeys: true }]);
     const { rows, isComplete } = await open();

@@ -50,7 +50,11 @@ it('a practice’s patient and her doctor exchange messages, which stay when he 
   const [patient, doctor] = [toHex(world.patient), await hexOf(world, 'gp')];
   await pat('team.refer', { patient, team: toHex(await world.team('practice')), kind: 'home' });
   await world.refer('pat', 'ward');
-  expect(await pat('patient.doctors')).toMatchObject([{ status: 'other' }, { status: 'other' }]);
+  expect((await pat('patient.access-list')).teams[0].members).toMatchObject([
+    { job: 'doctor' },
+    { job: 'doctor' },
+  ]);
+  expect(await pat('alerts.emails', { patient: '' })).toMatchObject({ hasDoctor: true });
   expect(await pat('contact.people')).toMatchObject([{ isOpen: true }, { isOpen: true }]);
   await pat('contact.send', { person: doctor, text: 'May I double the dose?', answers: '' });
   expect(await gp('doctor.waiting')).toMatchObject({ '/doctor/messages': 1 });

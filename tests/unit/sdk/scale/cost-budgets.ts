@@ -60,7 +60,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'record.holds', OWN, 70, 4_400],
   ['olga', 'patient.recipients', NONE, 20, 90],
   ['olga', 'patient.requests', PAGE, 20, 180],
-  ['olga', 'patient.doctors', NONE, 20, 90],
+  ['olga', 'patient.access-list', NONE, 30, 200],
   ['olga', 'patient.guardians', NONE, 20, 70],
   ['olga', 'contact.unread-advice', NONE, 10, 70],
   ['dora', 'doctor.waiting', NONE, 40, 5_500],
@@ -173,7 +173,7 @@ export const WRITE_BUDGETS: readonly Page[] = [
     70,
   ],
   ['administrator 0 0', 'administrator.assign', { ...HERS, doctor: '$bob' }, 10, 70],
-  ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 90],
+  ['olga', 'patient.end-access', { kind: 'doctor', id: '$dora' }, 30, 90],
 ];
 
 const TEAM = { team: '$team' };

@@ -16,7 +16,7 @@ import { t } from '../../../i18n/translate.ts';
 import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
 import { MeasurementPlots } from './measurement-plots.tsx';
 import { ShareReceipts } from '../receipts.tsx';
-import { backToChart, chartLocation } from '../chart-location.ts';
+import { backToChart, chartLocation, formPath } from '../chart-location.ts';
 import { RecordAccessGuard } from '../access-guard.tsx';
 
 /** Days back from now; 0 for a whole life. */
@@ -50,7 +50,9 @@ export function Page({ parameters }: PageProps) {
           // An empty month widens to a year, unless the reader asked for the month.
           <Results
             page={page}
-            canAdd={chart.reader === 'patient'}
+            addTo={
+              chart.reader === 'patient' || chart.reader === 'guardian' ? formPath(chart.base, 'reading') : undefined
+            }
             onEmpty={() => setChosen(chosen ?? 'year')}
           />
         )}
@@ -60,7 +62,15 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function Results({ page, canAdd, onEmpty }: { page: SeriesPage; canAdd: boolean; onEmpty: () => void }) {
+function Results({
+  page,
+  addTo,
+  onEmpty,
+}: {
+  page: SeriesPage;
+  addTo: string | undefined;
+  onEmpty: () => void;
+}) {
   const { banner, found, proof, isComplete } = page;
   useEffect(() => {
     if (found.length === 0) onEmpty();
@@ -73,10 +83,10 @@ function Results({ page, canAdd, onEmpty }: { page: SeriesPage; canAdd: boolean;
       <GapNotice proof={proof} />
       {found.length > 0 ? null : (
         <EmptyState title={t(isComplete ? none : 'record.list.unknown')}>
-          {canAdd ? (
+          {addTo !== undefined ? (
             <>
               <p>{t('record.series.empty.text')}</p>
-              <Link to="/patient/records?form=reading">{t('entry.reading.title')}</Link>
+              <Link to={addTo}>{t('entry.reading.title')}</Link>
             </>
           ) : null}
         </EmptyState>

@@ -1,0 +1,145 @@
+/** The parts that every section of the access list shares. */
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { AccessObstacle, WhoCanEnd } from '#client/sdk';
+import { Button, Literal, Tag, type ButtonKind } from '../../../design/index.ts';
+import { listText } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+import type { OnCommitted } from '../../../state/use-confirmation.ts';
+import type { CallName, InputOf, OutputOf } from '../../../worker/calls.ts';
+import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
+
+export type AccessView = OutputOf<'patient.access-list'>;
+
+export interface SectionProps {
+  /** Empty for the reader's own record. */
+  ward: string;
+  list: AccessView;
+  onDone: OnCommitted;
+}
+
+interface AccessRowProps {
+  name: string;
+  facts: ComponentChildren;
+  /** Anybody but `caller` replaces the actions with a sentence that says who can end it. */
+  whoCanEnd: WhoCanEnd;
+  /** The buttons that end it. */
+  end: ComponentChildren;
+  /** Other buttons, which stand before those. */
+  actions?: ComponentChildren;
+  children?: ComponentChildren;
+}
+
+export function AccessRow({ name, facts, whoCanEnd, end, actions, children }: AccessRowProps) {
+  const canEnd = whoCanEnd === 'caller';
+  return (
+    <li class="access-row">
+      <span class="line-title">
+        <Literal>{name}</Literal>
+      </span>
+      <span class="line-facts">{facts}</span>
+      {children}
+      {canEnd ? null : <p class="soft small">{t(`access.ask.${whoCanEnd}`)}</p>}
+      {canEnd || actions ? (
+        <span class="actions">
+          {actions}
+          {canEnd ? end : null}
+        </span>
+      ) : null}
+    </li>
+  );
+}
+
+/** What somebody can read now, or why she cannot. */
+export function ReadsTag(props: { reads: 'full' | 'summary' | null; obstacle: AccessObstacle | null }) {
+  const { reads, obstacle } = props;
+  if (obstacle !== null) return <Tag tone="wait">{t(`access.obstacle.${obstacle}`)}</Tag>;
+  return reads === null ? null : <Tag>{t(`team.scope.${reads}`)}</Tag>;
+}
+
+interface AskFirstProps<N extends CallName> {
+  action: string;
+  /** Who or what it concerns. */
+  name: string;
+  /** By default the action and the name. */
+  title?: string;
+  kind?: ButtonKind;
+  call: N;
+  input: InputOf<N>;
+  onDone: (output: OutputOf<N>) => void;
+  /** The consequences. */
+  children: ComponentChildren;
+}
+
+/** A button that says what will follow before it makes its call. */
+export function AskFirst<N extends CallName>({ name, title, kind = 'danger', ...dialog }: AskFirstProps<N>) {
+  const [isOpen, setOpen] = useState(false);
+  const label = `${dialog.action}: ${name}`;
+  return (
+    <>
+      <Button kind={kind === 'danger' ? 'secondary' : kind} label={label} onClick={() => setOpen(true)}>
+        {dialog.action}
+      </Button>
+      {isOpen ? (
+        <ConfirmDialog {...dialog} title={title ?? label} kind={kind} onClose={() => setOpen(false)} />
+      ) : null}
+    </>
+  );
+}
+
+/** Each way in which somebody can read now, with the row of the list that gives it. */
+function readingGrounds({ doctors, covers, guardians, teams, shares, emergencies }: AccessView) {
+  const personal = (
+    rows: readonly AccessView['doctors' | 'covers' | 'guardians' | 'emergencies'][number][],
+    kind: 'doctor' | 'cover' | 'guardian' | 'emergency',
+  ) =>
+    rows.flatMap((row) =>
+      row.reads ? { row, id: row.id, name: row.name, text: t(`access.ground.${kind}`) } : [],
+    );
+  return [
+    ...personal(doctors, 'doctor'),
+    ...personal(covers, 'cover'),
+    ...personal(guardians, 'guardian'),
+    ...personal(emergencies, 'emergency'),
+    ...teams.flatMap((row) =>
+      row.members.flatMap(({ id, name, reads }) => (reads ? { row, id, name, text: row.name } : [])),
+    ),
+    ...shares.flatMap((row) =>
+      row.obstacle ? [] : { row, id: row.delegate, name: row.delegateName, text: t('access.ground.share') },
+    ),
+  ];
+}
+
+/** Warns that ending `row` leaves some of its people another way to read. */
+export function RemainingAccess({ list, row }: { list: AccessView; row: object }) {
+  const grounds = readingGrounds(list);
+  const people = new Set(grounds.filter((one) => one.row === row).map(({ id }) => id));
+  const others = grounds.filter((one) => one.row !== row && people.has(one.id));
+  const names = new Set(others.map(({ name, text }) => `${name} (${text})`));
+  return names.size === 0 ? null : (
+    <p>
+      <strong>{t('access.end.remains', { names: listText([...names]) })}</strong>
+    </p>
+  );
+}
+
+interface EndAccessProps extends SectionProps {
+  kind: InputOf<'patient.end-access'>['kind'];
+  row: { id: string };
+  name: string;
+  action: string;
+  /** What else follows. */
+  children?: ComponentChildren;
+}
+
+/** Ends the access of somebody who holds the keys. */
+export function EndAccess({ ward, list, kind, row, children, ...button }: EndAccessProps) {
+  return (
+    <AskFirst {...button} call="patient.end-access" input={{ patient: ward, kind, id: row.id }}>
+      <p>{t('access.end.does', { name: button.name })}</p>
+      <p>{t('access.end.not')}</p>
+      {children}
+      <RemainingAccess list={list} row={row} />
+    </AskFirst>
+  );
+}

@@ -1,0 +1,41 @@
+import { Link, Panel } from '../../../design/index.ts';
+import { t } from '../../../i18n/translate.ts';
+import { patientBase } from '../../../router/profile-paths.ts';
+import { textFor } from '../ward-text.ts';
+import { AccessRow, AskFirst, type SectionProps } from './access-row.tsx';
+
+/** The devices that can add to the record. Programs are members of a team, and are listed there. */
+export function Devices({ ward, list: { devices }, onDone }: SectionProps) {
+  if (devices.length === 0) return null;
+  const manage = <Link to={`${patientBase(ward)}/devices`}>{t('access.devices.manage')}</Link>;
+  return (
+    <Panel title={t('patient.devices.title')} icon="device" actions={manage}>
+      <ul class="lines">
+        {devices.map(({ id, whoCanEnd }) => {
+          const name = `${t('patient.devices.one')} ${id.slice(0, 4)} ${id.slice(4, 8)}`;
+          const end = (
+            <AskFirst
+              action={t('patient.devices.revoke')}
+              name={name}
+              title={t('patient.devices.revoke.title')}
+              call="patient.revoke-device"
+              input={{ device: id }}
+              onDone={onDone}
+            >
+              <p>{textFor(ward, 'patient.devices.revoke.does')}</p>
+            </AskFirst>
+          );
+          return (
+            <AccessRow
+              key={id}
+              name={name}
+              facts={textFor(ward, 'patient.devices.lead')}
+              whoCanEnd={whoCanEnd}
+              end={end}
+            />
+          );
+        })}
+      </ul>
+    </Panel>
+  );
+}

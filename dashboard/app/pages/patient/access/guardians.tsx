@@ -1,0 +1,121 @@
+import { useState } from 'preact/hooks';
+import { Button, Notice, Panel } from '../../../design/index.ts';
+import { listText } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+import { navigate } from '../../../router/location.ts';
+import { useAction } from '../../../state/use-action.ts';
+import { useCall } from '../../../state/use-call.ts';
+import type { GuardianRow } from '../../../worker/patient/guardians.ts';
+import { ActionStatus } from '../../common/action-status.tsx';
+import { DecisionButton, DecisionQuestion, type Proposal } from '../../common/decision.tsx';
+import { guardianshipEndText, GuardianshipTag, RenewalTag } from '../../common/guardianship-tag.tsx';
+import { personNameText } from '../../common/name-text.ts';
+import { textFor } from '../ward-text.ts';
+import {
+  AccessRow,
+  AskFirst,
+  EndAccess,
+  ReadsTag,
+  type AccessView,
+  type SectionProps,
+} from './access-row.tsx';
+
+export function Guardians(section: SectionProps) {
+  const { ward, list } = section;
+  return (
+    <>
+      {list.guardians.length === 0 ? null : (
+        <Panel title={t('ties.guardian.title')} icon="account">
+          <p class="soft">{textFor(ward, 'access.guardians.text')}</p>
+          <ul class="lines">
+            {list.guardians.map((row) => (
+              <Guardian key={row.id} {...section} row={row} />
+            ))}
+          </ul>
+        </Panel>
+      )}
+      {ward === '' ? <OutdatedKeys key={list.guardians.length} /> : null}
+    </>
+  );
+}
+
+function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardians'][number] }) {
+  const { ward, onDone } = section;
+  const [proposal, setProposal] = useState<Proposal>();
+  const { state, obstacle, isReader } = row;
+  const name = personNameText(row.name, row.id);
+  const lacksKeys = state === 'waiting' || obstacle === 'no-keys';
+  const decide = (act: 'accept-guardian' | 'accept-renewal' | 'end-guardian') => (
+    <DecisionButton
+      decision={{ act, person: row.patient, guardian: row.id }}
+      name={name}
+      onAsk={setProposal}
+    />
+  );
+  const isRenewed = row.renewal?.state === 'confirmed';
+  const actions =
+    ward === '' && (lacksKeys || isRenewed) && decide(lacksKeys ? 'accept-guardian' : 'accept-renewal');
+  const end = isReader ? (
+    <AskFirst
+      action={t('ties.guardian.lay-down')}
+      name={name}
+      title={t('ties.guardian.lay-down.title')}
+      call="patient.end-ward"
+      input={{ patient: ward }}
+      onDone={() => navigate('/patient/profiles', 'replace')}
+    >
+      <p>{t('ties.guardian.lay-down.text')}</p>
+    </AskFirst>
+  ) : state === 'active' ? (
+    <EndAccess {...section} kind="guardian" row={row} name={name} action={t('alerts.end-guardian.action')} />
+  ) : (
+    decide('end-guardian')
+  );
+  const facts = (
+    <>
+      {state === 'active' ? <ReadsTag {...row} /> : <GuardianshipTag state={state} fromMs={row.fromMs} />}
+      <span>{guardianshipEndText(row.untilMs)}</span>
+      <RenewalTag {...row} />
+    </>
+  );
+  return (
+    <AccessRow name={name} facts={facts} whoCanEnd={row.whoCanEnd} actions={actions} end={end}>
+      {lacksKeys && ward === '' ? <p>{t('ties.guardian.keys.none')}</p> : null}
+      {proposal === undefined ? null : (
+        <DecisionQuestion proposal={proposal} onClose={() => setProposal(undefined)} onDone={onDone} />
+      )}
+    </AccessRow>
+  );
+}
+
+/** A guardian who was given the keys lacks the newest, or a former one still has them. */
+const needsRenewal = ({ state, keys }: GuardianRow): boolean =>
+  state === 'active' ? keys === 'older' : (state === 'ended' || state === 'over') && keys === 'newest';
+
+function OutdatedKeys() {
+  const state = useCall('patient.guardians', undefined);
+  const renew = useAction('patient.renew-keys');
+  const rows = state.kind === 'ready' ? state.value.guardians.filter(needsRenewal) : [];
+  return rows.length === 0 ? null : (
+    <Notice tone="wait" title={t('ties.guardian.seal')}>
+      {rows.map(({ guardian, guardianName, state: phase }) => (
+        <p key={guardian}>
+          {listText(
+            [
+              personNameText(guardianName, guardian),
+              t(`ties.guardian.keys.${phase === 'active' ? 'older' : 'left'}`),
+            ],
+            ': ',
+          )}
+        </p>
+      ))}
+      <p>{t('ties.guardian.seal.text')}</p>
+      <ActionStatus of={renew} working={t('design.commit.waiting')} />
+      <div class="actions">
+        <Button isBusy={renew.isRunning} onClick={() => void renew.run(undefined).then(state.reload)}>
+          {t('ties.guardian.seal')}
+        </Button>
+      </div>
+    </Notice>
+  );
+}

@@ -1,0 +1,139 @@
+import { Panel, SummaryList, Tag } from '../../../design/index.ts';
+import { categoryNames, purposeName } from '../../../i18n/clinical-names.ts';
+import { dateText } from '../../../i18n/format.ts';
+import { t } from '../../../i18n/translate.ts';
+import { useCall } from '../../../state/use-call.ts';
+import type { GrantRow } from '../../../worker/patient/sharing.ts';
+import { CallResult } from '../../common/call-result.tsx';
+import { personNameText } from '../../common/name-text.ts';
+import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../../messaging/consult.tsx';
+import { studyRow } from '../../sharing/request-details.tsx';
+import { ShareAgainNotice } from '../../sharing/share-again-notice.tsx';
+import { recordedPeriodLines } from '../../sharing/share-period.ts';
+import { AccessRow, AskFirst, ReadsTag, RemainingAccess, type SectionProps } from './access-row.tsx';
+
+/** What is shared with doctors and studies. `height` is the block of the last change on the page. */
+export function Shares({ ward, list, onDone, height }: SectionProps & { height: number | undefined }) {
+  const unread = useUnreadConsults();
+  return (
+    <>
+      <Panel title={t('access.shares')} icon="share">
+        {list.shares.length === 0 ? <p class="soft">{t('access.shares.none')}</p> : null}
+        <ul class="lines">
+          {list.shares.map((row) => (
+            <AccessRow
+              key={row.id}
+              name={nameOf(row)}
+              facts={
+                <>
+                  <ReadsTag reads={null} obstacle={row.obstacle} />
+                  <Facts row={row} />
+                </>
+              }
+              whoCanEnd={row.whoCanEnd}
+              end={
+                <AskFirst
+                  action={t('sharing.revoke')}
+                  name={nameOf(row)}
+                  title={t('sharing.revoke.title', { name: nameOf(row) })}
+                  call="patient.revoke"
+                  input={{ grant: row.id, patient: ward }}
+                  onDone={onDone}
+                >
+                  <p>{t('sharing.revoke.does')}</p>
+                  <p>{t('sharing.revoke.not')}</p>
+                  <RemainingAccess list={list} row={row} />
+                </AskFirst>
+              }
+            >
+              <Terms row={row} unread={unread} />
+            </AccessRow>
+          ))}
+        </ul>
+      </Panel>
+      <EndedShares key={height} ward={ward} unread={unread} isOpen={height !== undefined} />
+    </>
+  );
+}
+
+const nameOf = ({ delegateName, delegate }: GrantRow): string => personNameText(delegateName, delegate);
+
+function Facts({ row }: { row: GrantRow }) {
+  const { delegateRole: role } = row;
+  return (
+    <>
+      {role === 'doctor' || role === 'researcher' ? <Tag>{t(`shell.role.${role}`)}</Tag> : null}
+      <span>{t('patient.sharing.since', { date: dateText(row.createdMs) })}</span>
+      {row.state === 'revoked' ? null : (
+        <span>{t('patient.sharing.until', { date: dateText(row.expiresAtMs) })}</span>
+      )}
+      <span>
+        {row.isOwn
+          ? t('access.shares.by-you')
+          : t('patient.sharing.by', { name: personNameText(row.issuerName, row.issuer) })}
+      </span>
+    </>
+  );
+}
+
+function Terms({ row, unread }: { row: GrantRow; unread: UnreadByShare }) {
+  const isRunning = row.state === 'running';
+  const what = row.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(row.categories);
+  return (
+    <>
+      <SummaryList
+        rows={[
+          ...studyRow(row.study),
+          { label: t('patient.sharing.what'), value: what },
+          row.scope.length > 0 && {
+            label: t('sharing.new.months'),
+            value: recordedPeriodLines(row).map((line) => <div key={line}>{line}</div>),
+          },
+          isRunning && {
+            label: t('sharing.new.later.label'),
+            value: t(row.includesNew ? 'sharing.later.yes' : 'sharing.later.no'),
+          },
+          row.purpose !== '' && { label: t('patient.sharing.why'), value: purposeName(row.purpose) },
+        ]}
+      />
+      <ConsultReplies grant={row.id} name={nameOf(row)} isRunning={isRunning} unread={unread[row.id]} />
+    </>
+  );
+}
+
+function EndedShares({ ward, unread, isOpen }: { ward: string; unread: UnreadByShare; isOpen: boolean }) {
+  const state = useCall('patient.grants', { patient: ward });
+  return (
+    <CallResult state={state}>
+      {(all) => {
+        const ended = all.filter((row) => row.state === 'over' || row.state === 'revoked');
+        return (
+          <>
+            <ShareAgainNotice shares={all} />
+            {ended.length === 0 ? null : (
+              <details open={isOpen || ended.some(({ id }) => (unread[id] ?? 0) > 0)}>
+                <summary>{t('patient.sharing.former')}</summary>
+                <Panel>
+                  <ul class="lines">
+                    {ended.map((row) => (
+                      <li key={row.id} class="access-row">
+                        <span class="line-title">{nameOf(row)}</span>
+                        <span class="line-facts">
+                          <Tag>
+                            {t(row.state === 'over' ? 'sharing.state.over' : 'sharing.state.revoked')}
+                          </Tag>
+                          <Facts row={row} />
+                        </span>
+                        <Terms row={row} unread={unread} />
+                      </li>
+                    ))}
+                  </ul>
+                </Panel>
+              </details>
+            )}
+          </>
+        );
+      }}
+    </CallResult>
+  );
+}

@@ -1,0 +1,174 @@
+import { useState } from 'preact/hooks';
+import { Literal, Panel, SummaryList, Tag } from '../../../design/index.ts';
+import { dateText } from '../../../i18n/format.ts';
+import { listText } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+import { useCall } from '../../../state/use-call.ts';
+import { CallResult } from '../../common/call-result.tsx';
+import { personNameText } from '../../common/name-text.ts';
+import { ConfirmButton } from '../../team/confirm-button.tsx';
+import { TeamField, teamText } from '../../team/team-fields.tsx';
+import { textFor } from '../ward-text.ts';
+import { AccessRow, EndAccess, type AccessView, type SectionProps } from './access-row.tsx';
+
+type Team = AccessView['teams'][number];
+
+const JOBS = ['doctor', 'staff', 'program', 'receptionist'] as const;
+
+/** The wards and practices that care for the patient. */
+export function Teams(section: SectionProps) {
+  const { list, onDone } = section;
+  const { teams, dormantTeam, barredTeams, patient } = list;
+  const [isChoosing, setChoosing] = useState(false);
+  if (!list.hasTeams) return null;
+  return (
+    <Panel title={t('team.care.title')} icon="people">
+      {teams.length === 0 ? (
+        <p class="soft">
+          <strong>{t('team.own.none')}</strong> {t('team.own.none.text')}
+        </p>
+      ) : null}
+      <ul class="lines">
+        {teams.map((team) => (
+          <CaringTeam key={team.id} {...section} team={team} />
+        ))}
+        {dormantTeam === null ? null : (
+          <AccessRow
+            name={teamText(dormantTeam)}
+            facts={t('access.team.dormant')}
+            whoCanEnd={dormantTeam.canBar ? 'caller' : 'key-holder'}
+            end={<Bar {...section} team={dormantTeam} />}
+          />
+        )}
+        {barredTeams.map((team) => (
+          <AccessRow
+            key={`barred ${team.id}`}
+            name={teamText(team)}
+            facts={<Tag tone="halt">{t('access.team.barred')}</Tag>}
+            whoCanEnd="caller"
+            end={
+              <ConfirmButton
+                action="unbar"
+                subject={team}
+                call="team.refer"
+                input={{ patient, team: team.id }}
+                onDone={onDone}
+              />
+            }
+          />
+        ))}
+        <li class="access-row">
+          <details onToggle={(event) => setChoosing(event.currentTarget.open)}>
+            <summary>{t('team.own.choose')}</summary>
+            {isChoosing ? <ChooseTeam key={teams.length + barredTeams.length} {...section} /> : null}
+          </details>
+        </li>
+      </ul>
+    </Panel>
+  );
+}
+
+function Bar({ ward, onDone, team }: SectionProps & { team: { id: string; name: string } }) {
+  return (
+    <ConfirmButton
+      action="bar"
+      subject={team}
+      call="team.bar"
+      input={{ patient: ward, team: team.id }}
+      onDone={onDone}
+    />
+  );
+}
+
+function CaringTeam({ team, ...section }: SectionProps & { team: Team }) {
+  const { scope, ground, sinceMs, untilMs } = team;
+  const facts = (
+    <>
+      <Tag>{t(`team.scope.${scope}`)}</Tag>
+      <span>{textFor(section.ward, `team.ground.${ground}`)}</span>
+      <span>{t('patient.sharing.since', { date: dateText(sinceMs) })}</span>
+      <span>
+        {untilMs === null ? t('team.own.no-end') : t('patient.sharing.until', { date: dateText(untilMs) })}
+      </span>
+    </>
+  );
+  const end = (
+    <>
+      <EndAccess {...section} kind="team" row={team} name={team.name} action={t('team.end')}>
+        <p>{t('access.end.team')}</p>
+      </EndAccess>
+      {team.canBar ? <Bar {...section} team={team} /> : null}
+    </>
+  );
+  return (
+    <AccessRow name={teamText(team)} facts={facts} whoCanEnd={team.whoCanEnd} end={end}>
+      <Members team={team} />
+    </AccessRow>
+  );
+}
+
+/** Each kind of member, with their names and what they see. */
+function Members({ team: { members, scope } }: { team: Team }) {
+  const rows = JOBS.map((job) => {
+    const names = members
+      .filter((member) => member.job === job)
+      .map(({ id, name, obstacle }) =>
+        listText(
+          [personNameText(name, id), ...(obstacle ? [`(${t(`access.obstacle.${obstacle}`)})`] : [])],
+          ' ',
+        ),
+      );
+    const value = (
+      <>
+        <Literal>{listText(names)}</Literal>
+        <div class="soft small">{t(`access.sees.${job === 'receptionist' ? 'reception' : scope}`)}</div>
+      </>
+    );
+    return names.length > 0 && { label: t(`access.job.${job}`), value };
+  });
+  return <SummaryList rows={rows} />;
+}
+
+function ChooseTeam(section: SectionProps) {
+  const { patient, teams: caring, barredTeams } = section.list;
+  const state = useCall('team.all', undefined);
+  const [chosen, setChosen] = useState('');
+  const settled = new Set(
+    [...barredTeams, ...caring.filter(({ untilMs }) => untilMs === null)].map(({ id }) => id),
+  );
+  const hasFullAccess = caring.some(({ id, scope }) => id === chosen && scope === 'full');
+  return (
+    <CallResult state={state}>
+      {(all) => {
+        const teams = all.filter(({ id }) => !settled.has(id));
+        const team = teams.find(({ id }) => id === chosen);
+        // Opening care again cannot narrow it.
+        const kinds = (['full', 'summary', 'home'] as const).filter((kind) =>
+          kind === 'summary' ? !hasFullAccess : team?.scope === 'full',
+        );
+        return teams.length === 0 ? (
+          <p class="soft">{t('access.team.no-others')}</p>
+        ) : (
+          <div class="stack">
+            <TeamField teams={teams} value={chosen} onChange={setChosen} />
+            {team === undefined ? null : (
+              <div class="actions">
+                {kinds.map((kind) => (
+                  <ConfirmButton
+                    key={kind}
+                    action={`give-${kind}`}
+                    subject={team}
+                    call="team.refer"
+                    input={{ patient, team: chosen, kind }}
+                    onDone={section.onDone}
+                  />
+                ))}
+                <Bar {...section} team={team} />
+              </div>
+            )}
+          </div>
+        );
+      }}
+    </CallResult>
+  );
+}

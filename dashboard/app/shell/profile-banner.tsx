@@ -1,0 +1,49 @@
+import { useEffect } from 'preact/hooks';
+import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { Icon, Link, Notice, PageLayout } from '../design/index.ts';
+import { t } from '../i18n/translate.ts';
+import { personNameText } from '../pages/common/name-text.ts';
+import { currentPath } from '../router/location.ts';
+import { profileIn } from '../router/profile-paths.ts';
+import { useCall } from '../state/use-call.ts';
+
+/** Why the reader cannot open the profile that the banner names. */
+const refusal = signal<'not-guardian' | 'no-keys' | undefined>(undefined);
+
+/** Says on every page for whom a guardian is acting, with the way back to her own profile. */
+export function ProfileBanner({ ward }: { ward: string }) {
+  const state = useCall('patient.guardians', undefined);
+  const row = state.kind === 'ready' ? state.value.wards.find(({ patient }) => patient === ward) : undefined;
+  const isGuardian = state.kind !== 'ready' || row?.state === 'active';
+  const found = !isGuardian ? 'not-guardian' : row?.hasKeys === false ? 'no-keys' : undefined;
+  useEffect(() => {
+    refusal.value = found;
+    return () => (refusal.value = undefined);
+  }, [found]);
+  const name = personNameText(row?.patientName ?? '', ward);
+  return (
+    <section class="banner profile-banner no-print" aria-label={t('profile.current')}>
+      <Icon name="people" />
+      <div>
+        <strong>{t(isGuardian ? 'ties.guardian.acting' : 'profile.not-acting', { name })}</strong>
+        {currentPath.value.startsWith('/account') ? <span>{t('profile.own-account')}</span> : null}
+        <Link to="/patient">{t('profile.back')}</Link>
+      </div>
+    </section>
+  );
+}
+
+/** Shows why a ward's profile does not open, in place of its pages. The worker refuses their calls anyway. */
+export function ProfileGuard({ children }: { children: ComponentChildren }) {
+  const why = profileIn(currentPath.value) ? refusal.value : undefined;
+  // These two pages open no record, so they work without the keys.
+  const needsKeys = !/\/(sharing|profiles)$/.test(currentPath.value);
+  if (why === undefined || (why === 'no-keys' && !needsKeys)) return <>{children}</>;
+  const isGuardian = why === 'no-keys';
+  return (
+    <PageLayout title={t(isGuardian ? 'profile.locked' : 'ties.guardian.ward.not')}>
+      <Notice tone="wait" text={t(isGuardian ? 'ties.guardian.ward.keys' : 'ties.guardian.ward.not.text')} />
+    </PageLayout>
+  );
+}

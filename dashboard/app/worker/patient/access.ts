@@ -1,0 +1,115 @@
+/** The page "Who can read my record": the SDK's access list with names, and the acts that change it. Ids are hex. */
+import { toHex } from '#crypto';
+import { mapConcurrently, type PersonAccess } from '#client/sdk';
+import { lookUpPeople, parseHexId } from '../directory.ts';
+import { guardianshipRow } from '../guardianships.ts';
+import { chartOf } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
+import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
+import { areTeamsAvailable, byName, lookUpTeams } from '../team/teams.ts';
+import { grantRows } from './sharing.ts';
+
+export async function getAccessList(context: WorkerContext, whose?: WriteTarget) {
+  const chart = await requireWriteAccess(context, whose?.patient);
+  const { client, patient, options } = chart;
+  const list = await chartOf(chart).accessList(options);
+  const { doctors, covers, guardians, teams, emergencies, dormantTeam, barredTeams } = list;
+  const people = [...doctors, ...covers, ...emergencies, ...teams.flatMap(({ members }) => members)];
+  const ids = [...people.map(({ person }) => person), ...covers.flatMap(({ namedBy }) => namedBy)];
+  const teamIds = [...teams, ...(dormantTeam ? [dormantTeam] : [])].map(({ team }) => team);
+  const [who, teamOf, shares, hasTeams, head, erasures] = await Promise.all([
+    lookUpPeople(client, ids, options),
+    lookUpTeams(client, [...teamIds, ...barredTeams], options),
+    grantRows(chart, list.shares),
+    areTeamsAvailable(client, options),
+    client.head(options),
+    client.erasure.requests(patient, options),
+  ]);
+  const named = ({ person, reads, obstacle }: PersonAccess) => {
+    const { id, name, home } = who(person);
+    return { id, name, home, reads, obstacle };
+  };
+  const reader = context.signedIn().person;
+  return {
+    patient: toHex(patient),
+    doctors: doctors.map((one) => ({ ...named(one), status: one.status, whoCanEnd: one.whoCanEnd })),
+    covers: covers.map((one) => ({
+      ...named(one),
+      namedBy: one.namedBy.map(who).filter(({ role }) => role === 'doctor'),
+      untilMs: one.untilMs,
+      whoCanEnd: one.whoCanEnd,
+    })),
+    guardians: await mapConcurrently(guardians, async (one) => {
+      const isReader = toHex(one.guardian) === reader.id;
+      // Each side of a guardianship is told only the other's name, so a guardian cannot name the other guardians.
+      const name = whose?.patient ? '' : await client.guardians.otherName(one, options).catch(() => '');
+      return {
+        ...guardianshipRow(patient, one, head.time),
+        ...named(one),
+        name: isReader ? reader.name : name,
+        isReader,
+        whoCanEnd: one.whoCanEnd,
+      };
+    }),
+    /** Whether the network has teams and cards. */
+    hasTeams,
+    teams: teams.map(({ team, scope, ground, sinceMs, untilMs, members, whoCanEnd, canBar }) => ({
+      ...teamOf(team),
+      scope,
+      ground,
+      sinceMs,
+      untilMs,
+      members: members.map((one) => ({ ...named(one), job: one.job })).toSorted(byName),
+      whoCanEnd,
+      canBar,
+    })),
+    dormantTeam: dormantTeam && { ...teamOf(dormantTeam.team), canBar: dormantTeam.canBar },
+    barredTeams: barredTeams.map(teamOf),
+    shares: list.shares.flatMap(({ obstacle, whoCanEnd }, i) => {
+      const row = shares[i];
+      return row ? { ...row, obstacle, whoCanEnd } : [];
+    }),
+    emergencies: emergencies.map((one) => ({
+      ...named(one),
+      emergency: toHex(one.id),
+      untilMs: one.untilMs,
+      whoCanEnd: one.whoCanEnd,
+    })),
+    emergencyAccess: list.emergencyAccess,
+    devices: list.devices.map(({ id, whoCanEnd }) => ({ id: toHex(id), whoCanEnd })),
+    hasCard: list.hasCard,
+    erasure: erasures.some(({ records }) => records === null) ? ('requested' as const) : list.erasure,
+  };
+}
+
+/** Gives the keys to a doctor. The patient's name is written into the record first, so that the doctor sees it. */
+export const acceptDoctor = transaction(
+  ({ client, options }, { doctor, patient }: WriteTarget & { doctor: string }) =>
+    client.care.acceptAssignment(parseHexId(doctor), {
+      ...options,
+      writeName: true,
+      patient: patient ? parseHexId(patient) : client.keys.id,
+    }),
+);
+
+interface EndAccessInput extends WriteTarget {
+  kind: 'doctor' | 'cover' | 'guardian' | 'team';
+  id: string;
+}
+
+/** Ends a key holder's access and replaces the keys at once, so that not even a device's next reading opens with the old ones. */
+export const endAccess = departure(async ({ client, options }, input: EndAccessInput) => {
+  const [id, patient] = [parseHexId(input.id), input.patient ? parseHexId(input.patient) : client.keys.id];
+  const { care, guardians, carePeriods } = client;
+  const ended = await {
+    doctor: () => care.endAssignment(patient, id, options),
+    cover: () => guardians.endCover(patient, id, options),
+    guardian: () => guardians.end(patient, id, options),
+    team: () => carePeriods.end(patient, id, options),
+  }[input.kind]();
+  // The SDK has replaced the keys already when a patient removes her own doctor.
+  if (input.kind === 'doctor' && !input.patient) return ended;
+  const { hasKeys } = await care.standing(patient, options);
+  const canRenew = hasKeys && (await care.fetchKeys(patient, options)).categories.length > 0;
+  return canRenew ? await care.startGeneration(patient, undefined, options) : ended;
+});
