@@ -128,6 +128,7 @@ export type { ConsultNote } from './sdk/sharing/consults.ts';
 export { parseCoveringLetter, type CoveringLetter } from './sdk/sharing/covering-letter.ts';
 export type { FaultyProxy, SharedOpening } from './sdk/sharing/open-shared.ts';
 export type { ReceivedGrant } from './sdk/sharing/received-grant.ts';
+export type { SharePreview, ShareScope } from './sdk/chart/share-scope.ts';
 export type { ShareInit, ShareResult } from './sdk/chart/share.ts';
 export type { GivenShare, ShareState, ShareTerms } from './sdk/sharing/given-shares.ts';
 export type { GrantInit } from './sdk/sharing/sharing.ts';

@@ -30,7 +30,8 @@ import { undoImport, type UndoImportOptions, type UndoneImport } from './import/
 import { readKeyInformation, type KeyInformation, type KeyInformationOptions } from './key-information.ts';
 import { openChartFile } from './open-file.ts';
 import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
-import { revokeShare, shareChart, type ShareInit, type ShareResult } from './share.ts';
+import type { SharePreview, ShareScope } from './share-scope.ts';
+import { previewShare, revokeShare, shareChart, type ShareInit, type ShareResult } from './share.ts';
 
 /** Entries of a chart, with what may be missing from them. */
 export interface ChartEntries extends Completeness {
@@ -195,6 +196,17 @@ export class Chart {
    */
   async share(init: ShareInit, options: CallOptions = {}): Promise<ShareResult> {
     return await shareChart(this.#context, init, options);
+  }
+
+  /**
+   * Says what a share of these categories and months would miss, without sharing anything.
+   *
+   * @example
+   * const { emptyCategories } = await chart.previewShare({ categories: ['medication'], months: ['2026-11'] });
+   * @throws ClientError `input-invalid`, `no-access`
+   */
+  async previewShare(scope: ShareScope, options: CallOptions = {}): Promise<SharePreview> {
+    return await previewShare(this.#context, scope, options);
   }
 
   /**

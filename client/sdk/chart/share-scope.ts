@@ -25,11 +25,39 @@ const LASTING_CATEGORIES = [...LIST_CATEGORIES, 'immunization'];
 interface PlannedScope extends Pick<GrantInit, 'months' | 'further'> {
   readonly completeLists: readonly string[];
   readonly incompleteLists: readonly string[];
+  /** The categories that have records outside the scope. */
+  readonly reduced: readonly string[];
+}
+
+/** The fields of `ShareInit` that decide which of today's records a share covers. */
+export type ShareScope = Pick<ShareInit, 'categories' | 'months' | 'includeEarlier' | 'includeCurrent'>;
+
+/** The result of `chart.previewShare`. */
+export interface SharePreview {
+  /** The chosen categories that have records, but none in the share's months. */
+  readonly emptyCategories: readonly string[];
+  /** Those of `allergy`, `medication` and `condition` that may lack a current entry. */
+  readonly incompleteLists: readonly string[];
+}
+
+/** See `Chart.previewShare`. */
+export async function previewScope(
+  context: ChartContext,
+  scope: ShareScope,
+  options: CallOptions,
+): Promise<SharePreview> {
+  const plan = await planScope(context, { ...scope, expiresAtMs: context.now() }, options);
+  const { months, further = [], reduced, incompleteLists } = plan;
+  const doubtful = reduced.filter((name) => !further.some(({ categories }) => categories.includes(name)));
+  if (doubtful.length === 0) return { emptyCategories: [], incompleteLists };
+  const { hits } = await context.records.source.search({ categories: doubtful, months }, options);
+  const filled = new Set(hits.map(({ compartment }) => compartment.category));
+  return { emptyCategories: doubtful.filter((name) => !filled.has(name)), incompleteLists };
 }
 
 export async function planScope(
   context: ChartContext,
-  init: ShareInit,
+  init: ShareScope & Pick<ShareInit, 'includeNew' | 'expiresAtMs'>,
   options: CallOptions,
 ): Promise<PlannedScope> {
   const { source } = context.records;
@@ -71,7 +99,8 @@ export async function planScope(
     (name) => (isSure && !lacking.has(name) ? 'completeLists' : 'incompleteLists'),
   );
   const further = scopeOf(added.map(({ compartment }) => compartment));
-  return { months, further, completeLists, incompleteLists };
+  const reduced = [...new Set(left.map(({ compartment }) => compartment.category))];
+  return { months, further, completeLists, incompleteLists, reduced };
 }
 
 /** Where a new record may be filed even if there is none yet. A result can arrive in the month after its sample. */

@@ -14,7 +14,7 @@ import type { GrantInit } from '../sharing/sharing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { patientToChange, type ChartContext } from './context.ts';
 import { checkQuery } from './read-current.ts';
-import { planScope } from './share-scope.ts';
+import { planScope, previewScope, type SharePreview, type ShareScope } from './share-scope.ts';
 import { buildDisplayContext, isReplaced, parseRecordResource } from './versions.ts';
 
 /** The argument of `chart.share`. */
@@ -67,9 +67,21 @@ export async function shareChart(
   const includeNew = init.includeNew ?? (months === undefined && purpose === TREATMENT ? true : undefined);
   const wanted = { ...init, patient, purpose, ...(includeNew !== undefined && { includeNew }) };
   const letter = { ...(await patientInLetter(context, wanted, options)), ...init.letter };
-  const { incompleteLists, ...scope } = await planScope(context, wanted, options);
+  const { incompleteLists, reduced: _reduced, ...scope } = await planScope(context, wanted, options);
   const granted = await context.client.sharing.grantInParts({ ...wanted, ...scope, letter }, options);
   return { ...granted, incompleteLists };
+}
+
+/** See `Chart.previewShare`. */
+export async function previewShare(
+  context: ChartContext,
+  scope: ShareScope,
+  options: CallOptions,
+): Promise<SharePreview> {
+  checkCategories(scope.categories);
+  if (scope.months !== undefined) checkQuery({ months: scope.months });
+  await patientToChange(context, options);
+  return await previewScope(context, scope, options);
 }
 
 function checkInit(init: ShareInit, nowMs: number): void {

@@ -23,6 +23,8 @@ interface StatTile {
 /** What waits for the administrator, and who belongs to the institution. */
 export function Page() {
   const home = useCall('administrator.home', undefined);
+  const tasks = useCall('administrator.home-tasks', undefined);
+  const tiles = tasks.kind === 'ready' ? peopleTiles(tasks.value) : undefined;
   return (
     <PageLayout isWide title={t('administrator.home.title')} lead={t('administrator.home.lead')}>
       <CallResult state={home} what={t('administrator.reading')}>
@@ -46,7 +48,7 @@ export function Page() {
                   <Link to="/administrator/people/duplicate-checks">{t('administrator.untagged.open')}</Link>
                 </Notice>
               )}
-              {isQuiet && now.refusedLogins + now.untagged === 0 ? (
+              {isQuiet && now.refusedLogins + now.untagged === 0 && tiles?.length === 0 ? (
                 <Notice tone="good" {...titleAndText('administrator.home.quiet')} />
               ) : null}
               <StatTiles
@@ -87,8 +89,10 @@ export function Page() {
                     isWaiting: now.proposalsToReview > 0,
                     to: '/administrator/proposals',
                   },
+                  ...(tiles ?? []),
                 ]}
               />
+              <CallResult state={tasks}>{() => null}</CallResult>
               <People now={now} />
               <p>
                 <Link to="/network">{t('administrator.home.network')}</Link>
@@ -99,6 +103,21 @@ export function Page() {
       </CallResult>
     </PageLayout>
   );
+}
+
+/** A tile for each rarer kind of task, while there is one. */
+function peopleTiles(tasks: OutputOf<'administrator.home-tasks'>): StatTile[] {
+  return (['moves', 'guardians', 'recovery', 'reinstatements', 'assignments'] as const).flatMap((kind) => {
+    const { due, later, person } = tasks[kind];
+    if (due + later === 0) return [];
+    return {
+      label: t(`administrator.home.${kind}`),
+      value: due + later,
+      isWaiting: due > 0,
+      to: person === undefined ? `/administrator/${kind}` : `/administrator/people/${person}`,
+      ...(later > 0 && { note: t('administrator.home.later', { number: numberText(later) }) }),
+    };
+  });
 }
 
 /** Who belongs to the institution. */

@@ -13,6 +13,7 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { categoryName } from '../../i18n/clinical-names.ts';
 import { numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
@@ -80,6 +81,19 @@ function ExportResult({ made }: { made: Exported }) {
         <p>{t(`researcher.k.${judgement}.text`, { count: persons, others: Math.max(0, k - 1) })}</p>
         <p>{t('researcher.k.limit')}</p>
       </Notice>
+      {made.emptyCategories.length === 0 ? null : (
+        <Notice tone="wait" {...titleAndText('researcher.made.empty')}>
+          {made.emptyCategories.map(({ category, patients }) => (
+            <p key={category}>
+              {t('researcher.made.empty.line', {
+                name: categoryName(category),
+                patients: numberText(patients),
+                total: numberText(made.patients),
+              })}
+            </p>
+          ))}
+        </Notice>
+      )}
       <div class="actions">
         {made.rows.length === 0 ? null : (
           <DownloadButton

@@ -35,6 +35,7 @@ import {
   withRecipient,
   type ShareValues,
 } from './share-values.ts';
+import { StudyWarning } from './study-warning.tsx';
 
 /** Twelve grants' worth; more would take minutes. */
 const COMPARTMENTS_MAX = 12 * 64;
@@ -76,6 +77,10 @@ export function ShareForm(props: ShareFormProps) {
   const { values, set, bind } = form;
   const recipient = recipients.find(({ id }) => id === values.delegate);
   const isStudy = recipient?.role === 'researcher';
+  const canPreview =
+    (sharer === 'patient' || props.patient !== '') &&
+    values.categories.length > 0 &&
+    values.from <= values.to;
   const submit = async (): Promise<void> => {
     const found = [
       ...(props.patientErrors ?? []),
@@ -134,6 +139,9 @@ export function ShareForm(props: ShareFormProps) {
             </p>
           )}
           <ShareSummary values={values} nowMs={nowMs} isNamed={!isStudy && values.purpose !== 'HRESCH'} />
+          {isStudy && canPreview ? (
+            <StudyWarning patient={props.patient} input={toShareInput(values, request, nowMs)} />
+          ) : null}
           <p class="soft small">{t(`sharing.new.note.${sharer}`)}</p>
           {props.status}
           <SubmitRow label={t('sharing.new.submit')} isBusy={props.isBusy}>

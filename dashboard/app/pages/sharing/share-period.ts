@@ -3,7 +3,6 @@ import { categoryNames } from '../../i18n/clinical-names.ts';
 import { monthText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { includesCurrentEntries } from './share-values.ts';
 
 /** Beyond this many separate periods, a list of shares gives only their range. */
 const PERIODS_NAMED_MAX = 6;
@@ -32,12 +31,12 @@ export function sharePeriodText(
   share: {
     months: readonly string[];
     categories: readonly string[];
-    purpose: string;
+    includeCurrent: boolean;
   },
   range = monthRangeText(share.months),
 ): string {
   const { months, categories } = share;
-  const whole = includesCurrentEntries(share) ? categories.filter((category) => WHOLE.has(category)) : [];
+  const whole = share.includeCurrent ? categories.filter((category) => WHOLE.has(category)) : [];
   const parts = [
     range,
     ...(months.includes('all') ? [t('clinical.period.all')] : []),
@@ -53,7 +52,9 @@ export function recordedPeriodLines(terms: ShareTerms): string[] {
   const common = (scope[0]?.months ?? []).filter((month) =>
     scope.every(({ months }) => months.includes(month)),
   );
-  if (!terms.isExact) return [sharePeriodText({ ...terms, months: common })];
+  // Earlier releases included current entries in every share but a study's.
+  const includeCurrent = terms.purpose !== 'HRESCH';
+  if (!terms.isExact) return [sharePeriodText({ ...terms, months: common, includeCurrent })];
   const further = scope.flatMap(({ categories, months }) => {
     const own = months.filter((month) => !common.includes(month));
     return own.length === 0

@@ -68,12 +68,17 @@ export function ShareScopeFields(props: {
         <CheckboxesField
           name="extras"
           label={t('sharing.new.extras')}
-          values={(['withUndated', 'includeNew'] as const).filter((name) => values[name])}
+          values={(['withUndated', 'includeCurrent', 'includeNew'] as const).filter((name) => values[name])}
           onChange={(on) =>
-            set({ withUndated: on.includes('withUndated'), includeNew: on.includes('includeNew') })
+            set({
+              withUndated: on.includes('withUndated'),
+              includeCurrent: on.includes('includeCurrent'),
+              includeNew: on.includes('includeNew'),
+            })
           }
           choices={[
             { value: 'withUndated', label: t('sharing.new.undated') },
+            { value: 'includeCurrent', label: t('sharing.new.current'), hint: t('sharing.new.current.hint') },
             {
               value: 'includeNew',
               label: t('sharing.new.later'),

@@ -9,6 +9,8 @@ export interface ShareValues {
   from: string;
   to: string;
   withUndated: boolean;
+  /** Whether the other months with an entry that still applies are included. */
+  includeCurrent: boolean;
   purpose: string;
   /** The last day of access, such as `2026-12-22`. */
   until: string;
@@ -70,6 +72,7 @@ export function presetScope(name: PresetName | 'research', nowMs: number): Share
     from: months === undefined ? FIRST_RECORD : (recentMonthOptions(nowMs, months).at(-1) ?? monthOf(nowMs)),
     to: monthOf(nowMs),
     withUndated: true,
+    includeCurrent: true,
     until: dayAfter(nowMs, days),
     ...withPurpose(name === 'research' ? 'HRESCH' : 'TREAT'),
   };
@@ -77,8 +80,16 @@ export function presetScope(name: PresetName | 'research', nowMs: number): Share
 
 /** The preset that shares exactly these records, if there is one. The end date is free. */
 export function matchingPreset(values: ShareValues, nowMs: number): PresetName | undefined {
-  const keyOf = ({ categories, from, to, withUndated, purpose, includeNew }: ShareScope): string =>
-    JSON.stringify([categories, from, to, withUndated, purpose, includeNew]);
+  const keyOf = ({
+    categories,
+    from,
+    to,
+    withUndated,
+    includeCurrent,
+    purpose,
+    includeNew,
+  }: ShareScope): string =>
+    JSON.stringify([categories, from, to, withUndated, includeCurrent, purpose, includeNew]);
   return PRESET_NAMES.find((name) => keyOf(presetScope(name, nowMs)) === keyOf(values));
 }
 
@@ -110,9 +121,6 @@ export const withPurpose = (purpose: string): Pick<ShareValues, 'purpose' | 'inc
   purpose,
   includeNew: purpose === 'TREAT',
 });
-
-/** A study gets only the chosen months. Every other share also gets those with current entries, and its summary says so. */
-export const includesCurrentEntries = ({ purpose }: { purpose: string }): boolean => purpose !== 'HRESCH';
 
 /** Whether the months go up to the present one. A share of an earlier period has no new records to include. */
 export const includesCurrentMonth = ({ to }: ShareValues, nowMs: number): boolean => to >= monthOf(nowMs);
@@ -148,7 +156,7 @@ export function toShareInput(values: ShareValues, request: string | undefined, n
     categories: values.categories,
     months: shareMonths(values),
     includeEarlier: values.from === FIRST_RECORD,
-    includeCurrent: includesCurrentEntries(values),
+    includeCurrent: values.includeCurrent,
     purpose: values.purpose,
     includeNew: values.includeNew && includesCurrentMonth(values, nowMs),
     message: values.message,

@@ -6,6 +6,7 @@ import * as guardians from './guardians.ts';
 import * as home from './home.ts';
 import * as moves from './moves.ts';
 import * as people from './people.ts';
+import { countPeopleTasks } from './people-tasks.ts';
 import * as proposals from './proposals.ts';
 import * as recovery from './recovery.ts';
 import * as untagged from './untagged.ts';
@@ -18,6 +19,7 @@ export const administratorCalls = {
   'administrator.waiting': countProfessionalTasks,
 
   'administrator.home': home.getAdministratorHome,
+  'administrator.home-tasks': countPeopleTasks,
   'administrator.queue': people.listApplications,
   'administrator.people': people.listPeople,
   'administrator.person': people.getPerson,

@@ -16,7 +16,7 @@ import * as devices from './devices.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
+import { giveShare, previewShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
 import { getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
@@ -41,6 +41,7 @@ export const patientCalls = {
   'patient.audit-file': auditLog.exportAuditLog,
   'patient.line': auditLog.getAuditEntryProof,
   'patient.grants': sharing.listGrants,
+  'share.preview': previewShare,
   'patient.recipients': listShareRecipients,
   'patient.share': async (context: WorkerContext, { patient, ...input }: ShareInput & WriteTarget) =>
     giveShare(await requireWriteAccess(context, patient), input),

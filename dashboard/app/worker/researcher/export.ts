@@ -18,7 +18,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { allInstitutions } from '../institutions.ts';
-import { listStudies } from './studies.ts';
+import { listStudies, type StudyShareRow } from './studies.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 const FHIR = 'application/fhir+json';
@@ -55,6 +55,8 @@ export interface StudyExportResult {
   withoutNodes: string[];
   /** Shares that do not reach all records in their categories and months. */
   incomplete: number;
+  /** The shared categories from which some participants gave no record, with the number of those participants. */
+  emptyCategories: { category: string; patients: number }[];
 }
 
 /**
@@ -99,8 +101,23 @@ export async function exportStudy(
     k: report.k,
     accesses: openings.flatMap(({ accesses }) => accesses).length,
     incomplete,
+    emptyCategories: emptyCategories(live, records),
     withoutNodes: allInstitutions(client).flatMap(({ id, name }) => (refusals.has(toHex(id)) ? [name] : [])),
   };
+}
+
+function emptyCategories(
+  shares: readonly StudyShareRow[],
+  records: readonly RecordContent[],
+): StudyExportResult['emptyCategories'] {
+  const filled = new Set(records.map(({ hit }) => `${toHex(hit.patient)} ${hit.compartment.category}`));
+  const empty = shares
+    .flatMap(({ patient, categories }) => categories.map((category) => ({ patient, category })))
+    .filter(({ patient, category }) => !filled.has(`${patient} ${category}`));
+  return [...Map.groupBy(empty, ({ category }) => category)].map(([category, pairs]) => ({
+    category,
+    patients: new Set(pairs.map(({ patient }) => patient)).size,
+  }));
 }
 
 /** Exports the shares that these grants belong to. Where a patient's shares overlap, each entry is opened and counted once. */

@@ -4,6 +4,8 @@ import type { GivenShare, ShareState, ShareTerms } from '#client/sdk';
 import { purposeOf, studyPurpose } from '#client/clinical';
 import { parseHexId, type Directory } from '../directory.ts';
 import { chartOf, type ChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
+import type { WorkerContext } from '../rpc/context.ts';
 import { requestedStudy } from './study-request.ts';
 
 /** What the share form submits; see `ShareInit`. */
@@ -51,6 +53,17 @@ export async function giveShare(
   };
   const { grant, height } = await chartOf(chart).share(init, options);
   return { grant: toHex(grant), height };
+}
+
+export async function previewShare(
+  context: WorkerContext,
+  {
+    patient,
+    ...scope
+  }: WriteTarget & Pick<ShareInput, 'categories' | 'months' | 'includeEarlier' | 'includeCurrent'>,
+) {
+  const chart = await requireWriteAccess(context, patient);
+  return await chartOf(chart).previewShare(scope, chart.options);
 }
 
 export function shareRow(share: GivenShare, who: Directory): ShareRow {

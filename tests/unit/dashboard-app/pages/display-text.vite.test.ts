@@ -14,7 +14,7 @@ describe('what a share covers', () => {
   const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };
 
   it('names the months, and what goes along from before them', () => {
-    const text = sharePeriodText({ ...share, purpose: 'TREAT' });
+    const text = sharePeriodText({ ...share, includeCurrent: true });
     expect(text).toContain(t('sharing.months', { first: 'November 2026', last: 'December 2026' }));
     expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
   });
@@ -35,8 +35,10 @@ describe('what a share covers', () => {
     expect(exactMonthsText(['2027-01', '2021-03', '2026-12'])).toBe(`March 2021, ${run}`);
   });
 
-  it('has nothing from before when it is for research', () => {
-    const [text, whole] = ['HRESCH', 'TREAT'].map((purpose) => sharePeriodText({ ...share, purpose }));
+  it('names the current entries from before only if they are included', () => {
+    const [text, whole] = [false, true].map((includeCurrent) =>
+      sharePeriodText({ ...share, includeCurrent }),
+    );
     expect(whole).toMatch(text!);
     expect(whole!.length).toBeGreaterThan(text!.length);
   });

@@ -95,6 +95,7 @@ describe('the share form', () => {
       categories: [],
       from: '2026-10',
       purpose: 'HRESCH',
+      includeCurrent: true,
       includeNew: false,
     });
   });

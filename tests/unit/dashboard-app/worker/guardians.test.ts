@@ -67,6 +67,9 @@ describe('a guardian on the pages', () => {
     await propose();
     expect((await office()).rows).toMatchObject([{ ...pair(), state: 'proposed', isProposedByMe: true }]);
     expect((await office(second)).rows).toMatchObject([{ isProposedByMe: false }]);
+    const tasksOf = (who: typeof first) => administratorCalls['administrator.home-tasks'](of(who));
+    expect((await tasksOf(first)).guardians).toEqual({ due: 0, later: 1 });
+    expect((await tasksOf(second)).guardians).toEqual({ due: 1, later: 0 });
     expect(await failureCode(act(first, 'confirm'))).toBe('already-decided-by-sender');
     expect((await viewOf(gwen)).wards).toMatchObject([{ patient, state: 'proposed', hasKeys: false }]);
     await decide(maria, 'end-guardian');

@@ -91,6 +91,7 @@ describe("a patient's move on the pages", () => {
     const { coming, leaving } = await administratorCalls['administrator.moves'](south);
     expect(coming).toMatchObject([{ id, name: 'SØRENSEN, Pia', institution: 'institution 0', isDue: false }]);
     expect(leaving).toEqual([]);
+    expect((await administratorCalls['administrator.home-tasks'](south)).moves).toEqual({ due: 0, later: 1 });
     expect(await administratorCalls['administrator.move'](south, { id })).toMatchObject({
       profile: PROFILE,
       isStopped: false,

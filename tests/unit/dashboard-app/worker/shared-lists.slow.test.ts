@@ -1,9 +1,17 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import {
+  defaultShare,
+  toShareInput,
+  withRecipient,
+} from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { exportStudy } from '../../../../dashboard/app/worker/researcher/export.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { listStudies } from '../../../../dashboard/app/worker/researcher/studies.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { NOVEMBER, openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
+import { fakeWorkerContext } from './helpers.ts';
 
 afterEach(() => vi.useRealTimers());
 
@@ -38,3 +46,44 @@ it.each([
     expect(study?.shared).toMatchObject([{ incompleteLists: isPartial ? ['medication'] : [] }]);
   },
 );
+
+it('a study gets a medicine that began years ago, and both sides are warned of a category that the months leave empty', async () => {
+  const { network, maria } = await openClinic();
+  const rita = await registerAndApprove(network, 'rita', 'researcher');
+  vi.setSystemTime(network.timeMs);
+  const old = { month: '2022-03' };
+  const drug = {
+    resourceType: 'MedicationStatement',
+    status: 'active',
+    medicationCodeableConcept: { text: 'Ramipril' },
+  };
+  await maria.chart().create({ ...drug, effectivePeriod: { start: '2022-03-01' } }, old);
+  await maria
+    .chart()
+    .create({ resourceType: 'Procedure', status: 'completed', performedDateTime: '2022-03-01' }, old);
+  const delegate = toHex(rita.keys.id);
+  const preset = withRecipient(
+    defaultShare(network.timeMs),
+    [{ id: delegate, role: 'researcher' }],
+    delegate,
+    network.timeMs,
+  );
+  const input = toShareInput(
+    { ...preset, categories: ['medication', 'procedure'] },
+    undefined,
+    network.timeMs,
+  );
+  const her = fakeWorkerContext(maria, 'patient');
+  const { categories, months } = input;
+  const emptyWith = async (includeCurrent: boolean) =>
+    (
+      await patientCalls['share.preview'](her, { categories, months, includeCurrent })
+    ).emptyCategories.toSorted();
+  expect(await emptyWith(false)).toEqual(['medication', 'procedure']);
+  expect(await emptyWith(true)).toEqual(['procedure']);
+
+  await patientCalls['patient.share'](her, input);
+  const exported = await exportStudy(benchWorkerContext(rita), { protocol: '' });
+  expect(new TextDecoder().decode(exported.bytes)).toContain('MedicationStatement');
+  expect(exported.emptyCategories).toEqual([{ category: 'procedure', patients: 1 }]);
+});

@@ -99,6 +99,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['administrator 0 0', 'administrator.person', { id: '$olga' }, 30, 120],
   ['administrator 0 0', 'administrator.doctors', NONE, 20, 80],
   ['administrator 0 0', 'login.list', NONE, 20, 100],
+  ['administrator 0 0', 'administrator.home-tasks', NONE, 40, 200],
   ['administrator 0 0', 'administrator.recoveries', NONE, 20, 70],
   ['administrator 0 0', 'administrator.guardianships', NONE, 20, 80],
   ['administrator 0 0', 'administrator.proposals', NONE, 20, 80],
@@ -256,6 +257,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer team.name-cover team.end-cover
     team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
     desk.admit-arrival desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
+  'plans a share as patient.share does, and writes nothing': 'share.preview',
   'copies a whole record, which is what it is for': 'desk.copy',
   'opens the details of every patient who is missing from a roster': 'team.fill-roster',
   'makes the calls of team.mine, team.add-member and team.roster': 'team',
