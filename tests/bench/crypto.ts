@@ -1,8 +1,10 @@
 /**
- * The scheme's operations on both backends against two libraries for proxy re-encryption, search against PEKS, bodies
- * against the raw cipher, and the sizes of artefacts: medians of one run, in milliseconds, with ratios and targets.
- * Run: `npm run bench:crypto -- [rounds]` (default 60), or with `bodies` for the bodies alone. The peers go into a
- * temporary folder; without a registry their columns stay empty.
+ * Benchmarks the scheme's operations on both backends against two proxy re-encryption libraries, search
+ * against PEKS, and bodies against the raw cipher, and reports artefact sizes. Results are medians of one run
+ * in milliseconds, with ratios and targets.
+ *
+ * Run: `npm run bench:crypto -- [rounds]` (default 60), or with `bodies` for the bodies alone. The reference
+ * libraries are installed into a temporary folder; without a registry their columns stay empty.
  */
 import {
   canOpen,
@@ -142,7 +144,7 @@ async function benchOf(backend: Backend): Promise<Bench> {
 const prefixed = (prefix: string, operations: Operations): Operations =>
   Object.fromEntries(Object.entries(operations).map(([name, run]) => [`${prefix} ${name}`, run]));
 
-/** Ours, the peer's operation of the same purpose, and the ratio that the project set itself. */
+/** Each of our operations, the reference library's equivalent, and the project's target ratio. */
 const TARGETS = [
   { ours: SEAL, peer: 'umbral encrypt and sign', most: 1 },
   { ours: CONVERT, peer: 'umbral re-encrypt', most: 0.6 },

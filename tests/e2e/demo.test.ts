@@ -35,13 +35,13 @@ beforeAll(async () => {
 afterAll(async () => {
   await demo.endActors();
   if (readDevnetState(dataDir) !== undefined) await stopNodes(dataDir);
-  // What failed is left for whoever looks into it; its place stands in the failure.
+  // Keep the files of a failed run for debugging; the failure names their location.
   if (outcomes.length === DEMO_STEPS.length && outcomes.every(({ kind }) => kind === 'passed')) {
     rmSync(scratch, { recursive: true, force: true });
   }
 });
 
-describe('the mission on four node processes', () => {
+describe('the demo on four node processes', () => {
   it.each(DEMO_STEPS.map((step) => [step.number, step.title, step] as const))(
     '%i. %s',
     async (_number, _title, step) => {

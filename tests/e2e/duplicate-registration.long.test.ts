@@ -15,7 +15,10 @@ import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 
-/** One person at two institutions, over four real nodes: what is asked travels between them, and nobody learns it. */
+/**
+ * One person applies at two institutions, on four real nodes. The duplicate check crosses the network without
+ * revealing her identity.
+ */
 const dataDir = mkdtempSync(join(tmpdir(), 'phr-e2e-identity-'));
 const signal = new AbortController().signal;
 const plan = planDevnet({ seed: 'identity', nodes: 4, basePort: await findFreeBasePort(4, 28_000) });
@@ -50,7 +53,7 @@ async function apply(name: string, home: string): Promise<Uint8Array> {
   return client.keys.id;
 }
 
-/** A block may be on its way to another institution: then it says so, and is asked again. */
+/** Retry if another institution reports that it has not received the block yet. */
 async function check(home: string, applicant: Uint8Array, missing: number): Promise<IdentityCheck> {
   const found = await poll(
     async () => {
@@ -63,7 +66,7 @@ async function check(home: string, applicant: Uint8Array, missing: number): Prom
   return found;
 }
 
-it('finds a second registration over the nodes, names who is away, and counts through a restart', async () => {
+it('finds a duplicate across nodes, names unavailable institutions, and keeps its count across a restart', async () => {
   for (const { name } of plan.nodes) await administrator(name).identities.publishKey();
   const pia = await apply('pia', 'north');
   const first = await check('north', pia, 0);
@@ -84,7 +87,7 @@ it('finds a second registration over the nodes, names who is away, and counts th
     toHex(administrator('south').nodeId),
   ]);
 
-  // West itself has its say: after six evaluations for one application it gives no more, a restart or not.
+  // West enforces its own limit of six evaluations per application, even after a restart.
   const spent = await poll(
     async () => {
       try {

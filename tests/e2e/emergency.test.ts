@@ -26,7 +26,7 @@ const must = <T>(value: T | undefined): T => {
   return value;
 };
 
-/** Bob's try: the texts that it opens, or the reasons why not. */
+/** Bob's attempt: the texts that it opens, or the reasons for failure. */
 async function attempt(client: PhrClient, emergency: Uint8Array): Promise<string[] | string> {
   try {
     return textsOf((await client.emergencies.open(emergency)).records);
@@ -88,7 +88,7 @@ describe('an emergency over four nodes', () => {
     }
   });
 
-  it('gives one institution nothing alone: its own node has one share of three', async () => {
+  it('cannot be opened by one institution, whose node holds only one of three shares', async () => {
     const sharing = must(await must(maria).emergencies.deposit(must(maria).keys.id));
     expect(sharing.threshold).toBe(3);
     const others = nodes.genesis.institutions.map(({ id }) => toHex(id));
@@ -97,7 +97,7 @@ describe('an emergency over four nodes', () => {
     const json = { ground: 'emergency', id: toHex(emergency), items: [], without };
     const { answers } = await askReleases(must(bob), json);
     expect(answers).toHaveLength(1);
-    // What a node of one institution can get for a doctor who does not help it: boxes that it can not open.
+    // Without the doctor's help, one institution's node gets only boxes that it cannot open.
     expect(await attempt(must(first), emergency)).toBe('not-found');
   });
 
@@ -135,7 +135,7 @@ describe('an emergency over four nodes', () => {
       return typeof came === 'string' ? undefined : came;
     }, 'opens with all back');
     expect(await again).toEqual(CARD.toSorted());
-    // What west refused before it was stopped it still tells the patient, and nobody whom it does not concern.
+    // West still reports its earlier refusals to the patient, and to nobody uninvolved.
     const refusalsFor = async (person: PhrClient) =>
       (await nodes.client(person.keys, 'west').audit.refusals()).map(
         ({ code, access }) => `${code} ${access}`,
@@ -144,12 +144,12 @@ describe('an emergency over four nodes', () => {
     expect(await refusalsFor(must(tom))).toEqual([]);
   });
 
-  it('is over by block time, and then no node releases', async () => {
+  it('expires by block time, after which no node releases a share', async () => {
     expect((await must(maria).emergencies.notices()).map(({ emergency: { phase } }) => phase)).toEqual([
       'open',
     ]);
     nodes.pass(HOUR_MS);
-    // Nodes make a block when the newest is old: nobody has to send anything.
+    // Nodes make a block when the newest is old, so no transaction is needed.
     await pollUntilDefined(
       async () => (await attempt(must(bob), emergency)) === 'emergency-over' || undefined,
       'over',
@@ -160,7 +160,7 @@ describe('an emergency over four nodes', () => {
     failed = false;
   });
 
-  it('ends with the opt-in, and a new deposit does not bring it back', async () => {
+  it('ends when the patient opts out, and a new deposit does not revive it', async () => {
     failed = true;
     const [bobs, patient] = [must(bob), must(maria).keys.id];
     const id = await requested();
@@ -181,7 +181,10 @@ describe('an emergency over four nodes', () => {
 const askReleases = async (client: PhrClient, json: object) =>
   await nodes.askReleases(client.keys, 'east', json);
 
-/** Bob, to whom the answer of one node comes as that node would lie: signed, sealed and false. */
+/**
+ * A client for Bob in which one node's response is replaced with a false but properly signed and encrypted
+ * one.
+ */
 function lying(name: 'south'): PhrClient {
   const liar = nodes.keysOf(name);
   const [doctor, issuer] = [must(bob), must(maria)];
@@ -226,7 +229,7 @@ function lying(name: 'south'): PhrClient {
       return response;
     const { answers, refusals } = conversionsSchema.parse(await response.json());
     const forged = await Promise.all(answers.map(forge));
-    // The liar comes first: an honest threshold before it would never look at its answer.
+    // Put the liar first, or a threshold of honest responses would be reached without checking it.
     const isLie = (text: string, i: number): boolean => text !== answers[i];
     const ordered = [...forged.filter(isLie), ...forged.filter((text, i) => !isLie(text, i))];
     return Response.json({ answers: ordered, refusals });

@@ -14,7 +14,7 @@ const canaries = generateCanaries('er');
 let nodes: FourNodes;
 let [maria, alice, bob]: PhrClient[] = [];
 let failed = false;
-/** Hex SHA-256 of all blocks that lay on any node before Maria came. */
+/** Hex SHA-256 of all blocks on any node before Maria registered. */
 let before: Set<string>;
 
 const must = <T>(value: T | undefined): T => {
@@ -37,7 +37,7 @@ function copyCounts(digests: readonly string[], among: readonly NodeName[] = NOD
 const waitUntilDeleted = (digests: readonly string[], what: string, among?: readonly NodeName[]) =>
   pollUntilDefined(() => copyCounts(digests, among).every((count) => count === 0) || undefined, what);
 
-/** Something out of the middle of a block, as it would stand in a page, a log, a free list. */
+/** A slice from the middle of a block, as it could appear in a page, a log or a free list. */
 function sliceOf(digest: string): Needle {
   const [name] = holdersOf(digest);
   const { bytes } = must(storeOf(must(name)).get(digest));
@@ -65,7 +65,7 @@ async function codeOf(run: Promise<unknown>): Promise<string> {
   }
 }
 
-/** Everything of one record: header, and what its header says of its body. */
+/** All blocks of one record: its header and the body blocks that the header links to. */
 async function blocksOf(client: PhrClient, header: CID): Promise<string[]> {
   const { bodyCid } = decodeRecordHeader(await client.get(header));
   const root = await client.get(bodyCid);
@@ -120,7 +120,7 @@ afterAll(async () => {
 });
 
 describe('erasure over four nodes', () => {
-  it('deletes a record everywhere, also on a node that was away, and nothing else', async () => {
+  it('deletes a record everywhere, including on a node that was down, and nothing else', async () => {
     failed = true;
     const [patient, doctor] = [must(maria), must(alice)];
     await doctor.care.fetchKeys(patient.keys.id);
@@ -136,7 +136,7 @@ describe('erasure over four nodes', () => {
     const stored = must(await storedBlock(long.header));
     // The control: it is there, on more than one node.
     for (const digest of digests) expect(holdersOf(digest).length, digest).toBeGreaterThan(1);
-    // Alice reads it at west, so that a whole copy lies there when west goes away.
+    // Alice reads it at west, so that west has a full copy when it goes down.
     const atWest = nodes.client(nodes.person('alice'), 'west');
     await atWest.care.fetchKeys(patient.keys.id);
     await atWest.records.open(long);
@@ -157,7 +157,7 @@ describe('erasure over four nodes', () => {
     for (const name of NODE_NAMES) {
       const client = nodes.client(nodes.person('alice'), name);
       expect(await codeOf(client.get(long.header)), name).toBe('block-unavailable');
-      // Whoever kept a copy does not bring it back.
+      // Somebody who kept a copy cannot store it again.
       expect(await codeOf(client.put([{ codec: 'dag-cbor', bytes: stored }])), name).toBe('forbidden');
     }
     expect(digests.flatMap((digest) => holdersOf(digest))).toEqual([]);
@@ -194,7 +194,7 @@ describe('erasure over four nodes', () => {
     // The control: the very same search finds every one of them now, profile, keyrings and shares included.
     const control = await scan(slices);
     expect(new Set(control.hits.map(({ encoding }) => encoding))).toEqual(new Set(hers));
-    // Nor was there ever a word of hers in the clear.
+    // None of her plaintext was ever stored.
     expect((await scan(encodedNeedles(canaries.stem))).hits).toEqual([]);
 
     await patient.erasure.erasePerson(patient.keys.id);
@@ -210,13 +210,13 @@ describe('erasure over four nodes', () => {
     }, 'nothing matches');
     expect(after.parts).toBeGreaterThan(20);
     expect(after.bytes).toBeGreaterThan(100_000);
-    // The ledger goes on, and the others have lost nothing.
+    // The ledger keeps working, and other people have lost nothing.
     expect(await codeOf(patient.people.myself())).toBe('forbidden');
     for (const digest of before) expect(holdersOf(digest).length, digest).toBeGreaterThan(0);
     expect((await must(bob).people.myself())?.status).toBe('active');
   });
 
-  it('keeps it so over a restart of every node', async () => {
+  it('keeps the data erased after every node restarts', async () => {
     const digests = [...new Set(NODE_NAMES.flatMap(blocksOn))];
     for (const name of NODE_NAMES) {
       await nodes.stop(name);

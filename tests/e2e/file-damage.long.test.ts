@@ -147,7 +147,7 @@ beforeAll(async () => {
 afterAll(() => nodes.close(false));
 
 describe('a node with a backup', { timeout: 20 * WAIT_MS }, () => {
-  it('takes a damaged passkey back from the other members', async () => {
+  it('restores a damaged passkey from the other members', async () => {
     await expect.poll(() => isKeptAt('east') && isKeptAt('north') && isKeptAt('south'), WAIT).toBe(true);
     await nodes.stop('west');
     flipBytesIn(join(dataDir, 'accounts', 'accounts.sqlite'), utf8('passkey'));

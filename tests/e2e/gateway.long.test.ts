@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 describe('a gateway process on four node processes', () => {
-  it('loses no reading and sends none twice, killed itself in the middle, and then its node', async () => {
+  it('loses and duplicates no reading when it is killed midway, and then its node is', async () => {
     const secrets = await devnet.secrets();
     await startGateway();
     const startMs = Date.now();
@@ -61,7 +61,7 @@ describe('a gateway process on four node processes', () => {
       startMs,
       signal: new AbortController().signal,
     });
-    // Killed when something of it is in the ledger and something is not.
+    // Kill it when only some readings are on the ledger.
     await until(async () => expect((await devnet.status(secrets)).anchored).toBeGreaterThan(0));
     await devnet.killGateway('SIGKILL');
     await startGateway();
@@ -93,7 +93,7 @@ describe('a gateway process on four node processes', () => {
     expect(seen.toSorted()).toEqual(expected.toSorted());
   });
 
-  it('ends within seconds when it is told to, and keeps what examples/device.ts has sent', async () => {
+  it('stops within seconds on request, and keeps what examples/device.ts has sent', async () => {
     const home = ['--data', devnet.home, '--passphrase-file', devnet.passphraseFile];
     const file = join(devnet.scratch, 'watch.json');
     writeFileSync(file, await devnet.phr(['gateway', 'source', ...home, '--name', 'watch-1']));

@@ -29,12 +29,12 @@ import {
 } from './dashboard/support/journey-steps.ts';
 import { uiText } from './dashboard/support/ui-text.ts';
 
-/** Runs docs/GENESIS.md: every command of it as it stands there, on the machine of the hospital that it names. */
+/** Runs every command of docs/GENESIS.md as written, on the machine of the hospital that it names. */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TEXT = readFileSync(join(ROOT, 'docs', 'GENESIS.md'), 'utf8');
 const HOSPITALS = ['north', 'east', 'south', 'west', 'harbour'];
 const WAIT_MS = 150_000;
-/** From the first key to the first patient it takes less than a quarter of an hour. */
+/** The whole procedure, from the first key to the first patient, takes under 15 minutes. */
 const HALF_MS = 450_000;
 /** Enough blocks for every vote, at one vote per block. */
 const BLOCKS_AHEAD = 14;
@@ -66,18 +66,18 @@ const blocks = blocksOf(TEXT);
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-genesis-'));
 /** More than 30 days ago, so commands need `--members` after the join. */
 const genesisTime = /--time (\S+)/.exec(TEXT)?.[1] ?? '';
-/** What earlier commands said, for the places in capitals. */
+/** Output of earlier commands, for the upper-case placeholders. */
 const said = {
   FINGERPRINT: '',
   PROPOSAL: '',
   MEMBERS: '',
-  /** Of north's first administrator. */
+  /** The recovery code of north's first administrator. */
   RECOVERY: '',
   fingerprints: new Map<string, string[]>(),
   chains: new Set<string>(),
 };
 let machines: NetworkNamespaces;
-/** Nodes and whatever asks them run the package as it is installed; the other commands run here, from the sources. */
+/** Nodes and their clients run from the installed package; the other commands run here, from the sources. */
 let installed: string;
 let passed = 0;
 
@@ -103,7 +103,7 @@ async function until(what: string, holds: () => Promise<boolean>): Promise<void>
     throw new Error(`${what}: not in time`);
 }
 
-/** One line of the document at one institution. Gives what it printed. */
+/** Runs one line of the document at one institution, and returns its output. */
 async function run(line: string, name: string): Promise<string> {
   const cwd = join(scratch, name);
   const [program, ...words] = machines
@@ -121,7 +121,7 @@ async function run(line: string, name: string): Promise<string> {
     machines.spawn(name, [...installedPhr(), ...words], { cwd });
     return '';
   }
-  // Idle, a network takes a minute for a block: the change of a test is nearer.
+  // An idle network makes one block a minute, so the test schedules the change sooner.
   if (words[1] === 'admit' || words[1] === 'remove')
     words.push('--from-height', String(((await statusAt('north'))?.height ?? 0) + BLOCKS_AHEAD));
   if (words[0] === 'status')
@@ -134,7 +134,7 @@ async function run(line: string, name: string): Promise<string> {
 
 const installedPhr = (): string[] => [process.execPath, join(installed, 'node_modules/.bin/phr')];
 
-/** What asks a node runs on the machine of that hospital. */
+/** Commands that contact a node run on that hospital's machine. */
 async function phrAt(name: string, words: string[]) {
   const cwd = join(scratch, name);
   if (!machines.areApart || !['status', 'member'].includes(words[0] ?? '')) return await phr(words, { cwd });
@@ -162,7 +162,7 @@ async function play(
 
 const after = (out: string, label: string): string => new RegExp(`${label}\\s+(\\S+)`).exec(out)?.[1] ?? '';
 
-/** Votes are refused once a change is decided: the document names as many as are needed, and no more. */
+/** Votes are refused once a change is decided, so the document lists exactly as many as are needed. */
 function note(line: string, out: string): void {
   if (line.startsWith('phr member apply')) said.FINGERPRINT = after(out, 'fingerprint');
   if (line.startsWith('phr member admit') || line.startsWith('phr member remove'))
@@ -190,7 +190,7 @@ it(
     expect(said.chains.size).toBe(1);
     for (const [name, heard] of said.fingerprints)
       expect(heard).toEqual(Array.from({ length: 4 }, () => own.get(name)));
-    // The last node has only just been started: its connections come in the seconds after.
+    // The last node has only just started, and connects within the next few seconds.
     await until('everybody sees everybody', async () => {
       const statuses = await Promise.all(['north', 'east', 'south', 'west'].map(statusAt));
       return statuses.every((status) => status?.validators.every(({ connected }) => connected));
@@ -200,12 +200,12 @@ it(
 );
 
 it(
-  'the first patient registers and is approved, by the words of the page',
+  "the first patient registers and is approved, following the document's instructions",
   { timeout: HALF_MS },
   async () => {
     const { browser, baseURL } = await machines.browserAt('north');
     const window = async () => (await browser.newContext({ baseURL })).newPage();
-    /** Goes where the document says. */
+    /** Follows a link that the document names. */
     const follow = async (page: Page, name: string): Promise<void> => {
       expect(TEXT).toContain(`**${name}**`);
       await page.getByRole('link', { name }).first().click();
@@ -243,15 +243,15 @@ it(
   },
 );
 
-it('the package says the same with --help as the program, which it does not load for that', async () => {
+it("the package's prebuilt --help matches the program's, without loading the program", async () => {
   const folder = join(installed, 'node_modules/phr-mesh/lib/node');
   const said = async (file: string, words: readonly string[]): Promise<string> =>
     (await promisify(execFile)(process.execPath, [join(folder, file), ...words])).stdout;
   expect(await said('phr.cjs', ['--help'])).toBe(await said('main.js', ['--help']));
 });
 
-it('a program that has only the package writes into the record of that patient, and reads it', async () => {
-  // Nothing in it is typed, so it runs on the Node that the machine has, which may be 20.
+it("an app with only the package writes to that patient's record and reads it back", async () => {
+  // The example has no type annotations, so it runs on the machine's own Node, which may be 20.
   copyFileSync(join(installed, 'node_modules/phr-mesh/examples/records.ts'), join(installed, 'records.mjs'));
   writeFileSync(join(scratch, 'passphrase'), JOURNEY_PASSPHRASE);
   const node = machines.commandAt('north', 'http://127.0.0.1:7401');
@@ -265,7 +265,7 @@ it('a program that has only the package writes into the record of that patient, 
   passed += 1;
 });
 
-it('a lie in the ceremony: an altered entry, or another time, gives another fingerprint or chain id', async () => {
+it('an altered entry or a different time in the ceremony changes the fingerprint or chain id', async () => {
   const cwd = join(scratch, 'west');
   const entry = JSON.parse(readFileSync(join(cwd, 'east.json'), 'utf8')) as { addresses: string[] };
   writeFileSync(join(cwd, 'lied.json'), JSON.stringify({ ...entry, addresses: ['/ip4/10.6.6.6/tcp/1'] }));
@@ -283,7 +283,7 @@ it('a lie in the ceremony: an altered entry, or another time, gives another fing
   passed += 1;
 });
 
-it('a fifth institution joins; an application with another fingerprint than was heard is not proposed', async () => {
+it('a fifth institution joins, and an application with a mismatched fingerprint is not proposed', async () => {
   await play('An institution joins', async (line, name, out) => {
     note(line, out);
     if (line.startsWith('cp ../harbour/application.json')) {

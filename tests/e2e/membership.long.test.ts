@@ -31,7 +31,10 @@ import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { heartRateRecords, openRaceFixture, type RaceFixture } from './support/revocation-race-fixture.ts';
 import { holdsBlock } from '../support/packs.ts';
 
-/** Real processes: a fifth institution joins a running network, a first one leaves, and work goes on. */
+/**
+ * With real processes, a fifth institution joins a running network and a founding one leaves, while work
+ * continues.
+ */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-members-'));
 const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
@@ -39,7 +42,7 @@ const plan = planDevnet({ seed: 'members', nodes: 4, basePort: await findFreeBas
 const quiet = { out: () => undefined, signal };
 let fixture: RaceFixture;
 let passed = 0;
-/** Tina, of west, has made deposits, and her client is away from then on. Bob’s emergency runs the whole time. */
+/** Tina, of west, makes deposits and then stays offline. Bob's emergency stays open throughout. */
 const tina = derivePersonKeys(nobleBackend, seededPersonRoot(plan.seed, 'tina'));
 const CARD = 'penicillin: anaphylaxis';
 let emergency: Uint8Array = new Uint8Array();
@@ -61,7 +64,7 @@ const wait = async (what: string, holds: () => Promise<boolean>): Promise<void> 
   if (held === undefined) throw new Error(`${what}: not within two minutes`);
 };
 
-/** Addresses that clients of `clientAt` have asked. */
+/** The URLs that clients from `clientAt` have requested. */
 const asked: string[] = [];
 
 /** A client at any node of the network, the fifth included. */
@@ -85,7 +88,7 @@ async function clientAt(name: string, keys: PersonKeys, members?: string): Promi
 const administrator = (name: string): PersonKeys =>
   derivePersonKeys(fixture.backend, seededPersonRoot(plan.seed, name));
 
-/** The grant as its shares are held now, as a node proves it. */
+/** The grant with its current share holders, as proven by a node. */
 async function held(name: string, id: Uint8Array): Promise<Grant> {
   const grants = await fixture.maria.at(name).sharing.grantsOf(fixture.maria.keys.id);
   const grant = grants.find((one) => toHex(one.id) === toHex(id));
@@ -128,7 +131,7 @@ async function deposits(): Promise<EmergencySharing[]> {
   return [readSharing(get, tina.id), readRecoverySharing(get, tina.id)].flatMap((one) => one ?? []);
 }
 
-/** What Bob reads of Tina's, and how many institutions released it. */
+/** What Bob can read of Tina's record, and how many institutions released shares. */
 async function readInEmergency(): Promise<{ texts: string[]; nodes: number; liars: number }> {
   const { records, receipts, liars } = await fixture.bob.at('east').emergencies.open(emergency);
   const counts = receipts.map(
@@ -152,7 +155,7 @@ async function opened(client: PhrClient, grant: Uint8Array): Promise<Uint8Array[
 }
 
 describe('institutions that join and leave a running network', () => {
-  it('a fifth node joins, catches up, and decides: without one of the first four, with five as a set', async () => {
+  it('a fifth node joins, catches up, and votes in a set of five while a founding node is down', async () => {
     for (const name of ['north', 'east', 'south', 'west']) await fixture.maria.at(name).head();
     const before = await held('north', fixture.grant);
     expect(before.threshold).toBe(3);
@@ -171,7 +174,7 @@ describe('institutions that join and leave a running network', () => {
       expect(status.validators).toHaveLength(5);
       expect(status.quorum).toBe(4);
     }
-    // the grant of before is shared again among five, by themselves; what it was held by is gone from every disk
+    // The old grant is reshared among five automatically, and its old shares are deleted from every disk.
     await wait(
       'five hold the old grant',
       async () => (await held('east', fixture.grant)).shares.length === 5,
@@ -189,19 +192,20 @@ describe('institutions that join and leave a running network', () => {
     );
     for (const { sealed } of depositsBefore)
       for (const name of first) expect(isOnDisk(name, sealed)).toBe(true);
-    // 4 of 5 is the quorum: with south away nothing is agreed without the fifth's own vote
+    // The quorum is 4 of 5, so with south down nothing commits without the fifth node's vote.
     await signalNode(dataDir, 'south', 'SIGKILL');
     const { height } = await fixture.maria
       .at('east')
       .records.upload({ patient: fixture.maria.keys.id, records: heartRateRecords(4) })
       .then(() => fixture.maria.at('east').head());
     expect(height).toBeGreaterThanOrEqual(fromHeight);
-    // and so is the threshold: the delegate opens with the fifth's conversions, under a grant older than the fifth
+    // The threshold is the same, so the delegate needs the fifth node's conversions for a grant that predates
+    // it.
     for (const receipt of await opened(fixture.bob.at('east'), fixture.grant)) {
       const { proxies } = verifyReceipt(nobleBackend, fixture.genesis, receipt);
       expect(proxies.map(toHex)).toContain(all.find(({ node: { name } }) => name === 'n5')!.status.node);
     }
-    // nor do those who are left release too little: four of five, the fifth among them
+    // The emergency is also released by four of five, including the fifth.
     expect(await readInEmergency()).toEqual({ texts: [CARD], nodes: 4, liars: 0 });
     startDevnetNode(dataDir, 'south');
     await wait('south is back', async () => {
@@ -211,7 +215,7 @@ describe('institutions that join and leave a running network', () => {
     passed += 1;
   });
 
-  it('new grants name the fifth, which converts; people register there', async () => {
+  it('new grants include the fifth node as a proxy, and people can register there', async () => {
     const { maria, bob } = fixture;
     const { grant } = await maria.at('west').sharing.grant({
       patient: maria.keys.id,
@@ -232,7 +236,7 @@ describe('institutions that join and leave a running network', () => {
     const approver = await clientAt('n5', administrator('n5-admin-1'), fingerprint);
     const { remaining } = await approver.people.approve(keys.id);
     expect(remaining).toBe(0);
-    // Nodes old and new agree on who came when: nobody has to read blocks for it.
+    // Old and new nodes agree on who registered when, without the client reading blocks.
     asked.length = 0;
     const homes = (await views()).map(({ status }) => Buffer.from(status.node, 'hex'));
     const { entries } = await approver.people.listed(homes, ['patient']);
@@ -242,7 +246,7 @@ describe('institutions that join and leave a running network', () => {
     passed += 1;
   });
 
-  it('the first institution leaves: the others drop it, and go on with old grants and new records', async () => {
+  it('the first institution leaves, and the others continue with old grants and new records', async () => {
     const { maria, bob, grant } = fixture;
     const { fingerprint, members } = await maria.at('west').consortium.view();
     const north = members.find(({ name }) => name === 'north')!;
@@ -265,7 +269,7 @@ describe('institutions that join and leave a running network', () => {
     });
     await signalNode(dataDir, 'north', 'SIGKILL');
     await maria.at('east').records.upload({ patient: maria.keys.id, records: heartRateRecords(4) });
-    // four hold the old grant, so that one of them may be away as well
+    // Four nodes hold the old grant, so one of them may be down as well.
     await wait('four hold the old grant', async () => (await held('east', grant)).epoch === 2);
     await wait('four hold the deposits', async () => (await deposits()).every(({ epoch }) => epoch === 2));
     await signalNode(dataDir, 'south', 'SIGKILL');
@@ -282,7 +286,7 @@ describe('institutions that join and leave a running network', () => {
     passed += 1;
   });
 
-  it('a client with the genesis alone is asked to compare the fingerprint, and a node restarts on its own ledger', async () => {
+  it('a client with only the genesis is asked to compare the fingerprint, and a node restarts from its own ledger', async () => {
     const { maria } = fixture;
     const { fingerprint } = await maria.at('east').consortium.view();
     const fresh = await clientAt('west', maria.keys);

@@ -43,7 +43,7 @@ async function patient(name: string, home: NodeName, passphrase: string | null) 
   return { old, fresh, id: old.keys.id, home, phone: nodes.client(fresh, home) };
 }
 
-/** Past the client's checks: every node says itself that there is nothing to give. */
+/** Bypasses the client's checks, to show that every node itself refuses to release a share. */
 async function claimNoneReleases({ old, id, home }: Awaited<ReturnType<typeof patient>>): Promise<void> {
   const json = { ground: 'recovery', id: toHex(id), items: [] };
   const { answers, refusals } = await nodes.askReleases(old.keys, home, json);
@@ -51,7 +51,7 @@ async function claimNoneReleases({ old, id, home }: Awaited<ReturnType<typeof pa
   expect(refusals.map(({ code }) => code)).toEqual(Array.from({ length: 4 }, () => 'not-recoverable'));
 }
 
-/** What an administrator sends for somebody who has lost her device: the new keys sign that they are hers. */
+/** Starts a recovery as an administrator, with the new keys' signed request. */
 function startFor(administrator: PhrClient, { fresh, id }: Awaited<ReturnType<typeof patient>>) {
   const signature = signKeyChange(
     nodes.backend,
@@ -72,12 +72,12 @@ afterAll(async () => {
 });
 
 describe('a lost device over four nodes', () => {
-  it('gives the old key to the new device after seven days, and nothing before', async () => {
+  it('releases the old key to the new device after seven days, and not before', async () => {
     const lost = await patient('maria', 'north', PASSPHRASE);
     const [first, second] = nodes.administrators('north');
     await startFor(first, lost);
     expect(await codeOf(second.recoveries.finish(lost.id))).toBe('window-open');
-    // The old keys still are the account; a node has nothing to give for the new ones.
+    // The account still has the old keys, so nodes release nothing to the new ones.
     expect(await codeOf(lost.phone.recoveries.regain(PASSPHRASE))).toBe('unauthorized');
     expect(await codeOf(lost.old.recoveries.regain(PASSPHRASE))).toBe('no-access');
     await claimNoneReleases(lost);
@@ -85,7 +85,7 @@ describe('a lost device over four nodes', () => {
     expect(await codeOf(first.recoveries.finish(lost.id))).toBe('already-decided-by-sender');
     await second.recoveries.finish(lost.id);
 
-    // One of four is down: three parts do.
+    // One of four nodes is down, and three shares are enough.
     await nodes.stop('west');
     expect(await codeOf(lost.phone.recoveries.regain('another passphrase'))).toBe('record-invalid');
     expect(await codeOf(lost.phone.recoveries.regain(null))).toBe('record-invalid');
@@ -98,7 +98,7 @@ describe('a lost device over four nodes', () => {
     const { hits } = await lost.phone.records.search(selection(lost.id));
     const opened = await lost.phone.records.openAll(hits);
     expect(opened.map(({ resource }) => new TextDecoder().decode(resource))).toEqual(['of maria']);
-    // What comes now is in a generation that whoever found the old device can not open.
+    // New records use a generation that a finder of the old device cannot open.
     await lost.phone.records.upload({ patient: lost.id, records: [note('later')] });
     const later = await lost.phone.records.search(selection(lost.id));
     expect(later.hits.map(({ compartment: { generation } }) => generation).toSorted()).toEqual([0, 1]);
@@ -106,7 +106,7 @@ describe('a lost device over four nodes', () => {
     await nodes.start('west');
   });
 
-  it('gives nothing after a veto, however long one waits', async () => {
+  it('releases nothing after a veto, however long one waits', async () => {
     const target = await patient('tom', 'east', null);
     const [first, second] = nodes.administrators('east');
     await startFor(first, target);
@@ -121,7 +121,7 @@ describe('a lost device over four nodes', () => {
     expect(await target.old.records.openAll(hits)).toHaveLength(1);
   });
 
-  it('gives nothing of a deposit that was taken back, and the new keys are new alone', async () => {
+  it('releases nothing from a withdrawn deposit, so the new keys start without the old ones', async () => {
     const careful = await patient('ute', 'south', null);
     await careful.old.recoveries.withdrawDeposit();
     const [first, second] = nodes.administrators('south');
@@ -134,13 +134,13 @@ describe('a lost device over four nodes', () => {
   });
 });
 
-it.runIf(process.platform === 'linux')('a node that has stopped has no file open', async () => {
+it.runIf(process.platform === 'linux')('a stopped node has no open files', async () => {
   await nodes.stop('west');
   const open = readdirSync('/proc/self/fd').flatMap((fd) => {
     try {
       return [readlinkSync(`/proc/self/fd/${fd}`)];
     } catch {
-      return []; // The one that read the folder.
+      return []; // The descriptor that listed the folder is already closed.
     }
   });
   expect(open.filter((path) => path.startsWith(nodes.directoryOf('west')))).toEqual([]);

@@ -14,18 +14,21 @@ import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 
-/** Real processes: what a node serves, what its institution declared on the ledger, and what the command says of both. */
+/**
+ * With real processes, compares the pages that a node serves with the release that its institution declared
+ * on the ledger.
+ */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-declared-'));
 const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
 const plan = planDevnet({ seed: 'declared', nodes: 4, basePort: await findFreeBasePort(4, 26_100) });
 const [north] = plan.nodes;
-/** Of the release that is served. */
+/** The hash of the served release. */
 const hash = (): string =>
   (JSON.parse(readFileSync(new URL('manifest.json', DIST), 'utf8')) as { hash: string }).hash;
 const other = createBuildManifest(new Map([['/', new Uint8Array([1])]]));
 
-/** As the administrator of the node, or of another one. */
+/** Runs the command as an administrator of this node or another. */
 async function dashboard(
   verb: string,
   ...more: string[]
@@ -55,15 +58,15 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-describe('what an institution declares of its pages', () => {
-  it('is nothing at first, which is told apart from pages that differ', async () => {
+describe("an institution's declared release", () => {
+  it('is initially absent, which is reported differently from a mismatch', async () => {
     const { code, out } = await dashboard('verify');
     expect(out).toMatch(/served\s+the same/);
     expect(out).toMatch(/declared\s+nothing/);
     expect(code).toBe(1);
   });
 
-  it('is another release than the one that is served: the command says so, and fails', async () => {
+  it('makes the command fail if it differs from the served release', async () => {
     const declared = await dashboard('declare', '--manifest', 'other.json');
     expect(declared).toMatchObject({ code: 0, err: '' });
     expect(declared.out).toContain(other.hash);
@@ -81,7 +84,7 @@ describe('what an institution declares of its pages', () => {
     });
   });
 
-  it('is the one that is served, once it was declared', async () => {
+  it('matches the served release once that is declared', async () => {
     expect((await dashboard('declare')).code).toBe(0);
     const { code, out } = await dashboard('verify');
     expect(out).toContain(`declared  ${hash()}, the same`);

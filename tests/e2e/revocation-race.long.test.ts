@@ -20,9 +20,9 @@ import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { ApiRefusedError, openRaceFixture, type RaceFixture } from './support/revocation-race-fixture.ts';
 
 const READS = 200;
-/** Transactions of one sender that a node holds back are bounded by 64. */
+/** A node holds back at most 64 transactions of one sender. */
 const UNDER_WAY_MAX = 32;
-/** The revocation is sent when this many have been read, or when so many have ended in any way. */
+/** The revocation is sent after this many successful reads, or this many finished in any way. */
 const READ_BEFORE = 50;
 const ENDED_BEFORE = 150;
 const BANKED = 3;
@@ -50,11 +50,11 @@ afterAll(async () => {
     await signalNode(dataDir, 'west', 'SIGCONT').catch(() => undefined);
     await stopNodes(dataDir);
   }
-  // What failed is left for whoever looks into it.
+  // Keep the files of a failed run for debugging.
   if (passed) rmSync(scratch, { recursive: true, force: true });
 });
 
-it('gives every one of 200 reads against a revocation either a receipt below it or nothing', async () => {
+it('gives each of 200 reads that race a revocation either an earlier receipt or nothing', async () => {
   const { bob, maria, grant } = fixture;
   for (const name of [...AWAKE, 'west']) await bob.at(name).signIn();
   await Promise.all([...AWAKE, 'west'].map((name) => bob.at(name).sharing.open(grant)));
@@ -89,7 +89,7 @@ it('gives every one of 200 reads against a revocation either a receipt below it 
   expect(read.length + refused.length).toBe(READS);
   expect(read.length, codesOf(refused)).toBeGreaterThan(0);
   expect(refused.filter(({ begunAfter }) => begunAfter).length).toBeGreaterThan(0);
-  // None after: neither by its height nor by when it began.
+  // No read succeeded after the revocation, by height or by start time.
   expect(read.filter(({ begunAfter }) => begunAfter)).toEqual([]);
   for (const { receipt, access } of read) {
     const shown = verifyReceipt(nobleBackend, fixture.genesis, receipt);
@@ -109,7 +109,7 @@ it('gives every one of 200 reads against a revocation either a receipt below it 
   );
 });
 
-/** Requests that were committed in time and are used only when it is too late. */
+/** Commits requests before the revocation, to be used only after it. */
 async function bank(count: number): Promise<{ access: Submitted; hit: Hit }[]> {
   const { bob, grant, hits, rekey } = fixture;
   const kept: { access: Submitted; hit: Hit }[] = [];
@@ -121,13 +121,13 @@ async function bank(count: number): Promise<{ access: Submitted; hit: Hit }[]> {
   return kept;
 }
 
-/** One reader: asks in its turn, and opens through the proxies what was committed. */
+/** One reader, which submits its request in turn and opens the committed records through the proxies. */
 function readerOf(isRevoked: () => boolean): (i: number) => Promise<Outcome> {
   const { bob, grant, hits, rekey } = fixture;
   const turns = new Turns(UNDER_WAY_MAX);
   let next: Promise<{ nonce: number; height: number }> | undefined;
   const numbered = async (name: string): Promise<{ nonce: number; height: number }> => {
-    // After the revocation nothing of ours is taken any more, so that numbers do not go on either.
+    // After the revocation no request is accepted, so the nonce stops advancing.
     if (isRevoked()) return { nonce: await bob.nonce(name), height: (await bob.at(name).head()).height };
     next = next
       ? next.then(({ nonce, height }) => ({ nonce: nonce + 1, height }))
@@ -154,8 +154,8 @@ function readerOf(isRevoked: () => boolean): (i: number) => Promise<Outcome> {
 }
 
 /**
- * No proxy converts what was asked for before, not even the one that slept through the revocation: each says itself that
- * the revocation is why, for another reason (too old, a stale view) would prove nothing.
+ * Checks that no proxy converts an earlier request, even the one that was paused during the revocation. Each
+ * must give the revocation as its reason, since another reason (too old, a stale view) would prove nothing.
  */
 async function claimBankedRefused(banked: { access: Submitted; hit: Hit }[]): Promise<void> {
   const { bob, grant } = fixture;
@@ -183,7 +183,9 @@ async function claimBankedRefused(banked: { access: Submitted; hit: Hit }[]): Pr
   }
 }
 
-/** What was read is what Maria sees, line by line, and nothing was asked for with success after her word. */
+/**
+ * Checks that Maria's audit lists exactly the successful reads, and no accepted request after her revocation.
+ */
 async function claimAuditHolds(read: readonly { access: Submitted }[], revokedHeight: number): Promise<void> {
   const { maria, genesis } = fixture;
   const file = await maria.at('north').audit.export(maria.keys.id);
@@ -206,7 +208,7 @@ function codesOf(refused: readonly { code: string }[]): string {
   return [...counts].map(([code, count]) => `${count} ${code}`).join(', ');
 }
 
-/** At most so many at once, first come first served. */
+/** A first-in, first-out concurrency limit. */
 class Turns {
   #free: number;
   readonly #waiting: (() => void)[] = [];

@@ -16,7 +16,7 @@ import { FIRST_HEADERS, prepareJoin } from '../bench/ledger/long-chain.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { holdsBlock } from '../support/packs.ts';
 
-/** More than a node takes block by block. */
+/** More than a node would sync block by block. */
 const LEDGER = { records: 20_480, together: 16, absence: { records: 16_384, idleBlocks: 1_500 } };
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-joining-'));
 const dataDir = join(scratch, 'data');
@@ -39,7 +39,7 @@ async function until(name: string, isThere: (status: NodeStatus) => boolean): Pr
   return status;
 }
 
-it('an institution without a ledger, and one that was away for long, decide with the others before they have the old blocks, and have them soon', async () => {
+it('a node without a ledger and one that was long absent both vote before they have the old blocks, and fetch them soon after', async () => {
   const height = await prepareJoin(dataDir, plan, LEDGER);
   const blocks = join(nodeFiles(dataDir, absent).data, 'blocks');
   const held = await openBlockstore(blocks);
@@ -65,7 +65,7 @@ it('an institution without a ledger, and one that was away for long, decide with
   for (const name of [late, absent])
     expect(readFileSync(nodeFiles(dataDir, name).log, 'utf8')).toContain('"event":"state-taken"');
 
-  // Without both there is no quorum.
+  // A quorum now needs both of them.
   await signalNode(dataDir, others[0] ?? '', 'SIGKILL');
   await client.people.register({ role: 'patient', home: fromHex(node) }, { patienceMs: 120_000 });
 

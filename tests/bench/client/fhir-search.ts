@@ -9,16 +9,17 @@ import { createRouterCaller, createTestRouter, fhirUploadRecord } from '../../un
 import { openClinic } from '../../unit/sdk/support/clinic.ts';
 
 /**
- * Searches through the FHIR server over a long record, in one process without a network or HTTP:
+ * Benchmarks searches through the FHIR server over a long record, in one process without a network or HTTP:
  *
- *   node tests/bench/client/fhir-search.ts [resources, default 5000] [runs of each question, default 50] [folder of a reference]
+ * node tests/bench/client/fhir-search.ts [resources, default 5000] [runs per query, default 50] [reference
+ * folder]
  *
- * The reference is another server, asked the same in the same run:
+ * The reference is another server, which gets the same queries in the same run:
  *
- *   npm install --prefix /tmp/reference @medplum/{core,definitions,fhir-router}@5.2.13
+ * npm install --prefix /tmp/reference @medplum/{core,definitions,fhir-router}@5.2.13
  *
- * All times are of the processor.
- * Each question looks for new records in the proven log, as it does at a node. The first one opens the whole record.
+ * All times are processor times. Each query checks the proven log for new records, as it does at a node. The
+ * first query opens the whole record.
  */
 const RESOURCES = Number(process.argv[2] ?? 5000);
 const RUNS = Number(process.argv[3] ?? 50);
@@ -85,17 +86,17 @@ if (REFERENCE !== undefined) {
     all.map(({ resource }) => resource),
   );
   for (const question of questions.slice(0, 2))
-    // It takes seconds for each.
+    // The reference takes seconds per query.
     await measured(`in the reference, ${question}`, () => search(question), 1);
 }
 
-/** Milliseconds of the processor since then. */
+/** Processor time in milliseconds since the given reading. */
 function processorMs(since: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(since);
   return (user + system) / 1000;
 }
 
-/** @returns the middle of all runs, in milliseconds of the processor */
+/** @returns the median processor time of all runs, in milliseconds */
 async function measured(question: string, ask: () => Promise<number>, runs = RUNS): Promise<number> {
   const times: number[] = [];
   let total = 0;
@@ -111,7 +112,10 @@ async function measured(question: string, ask: () => Promise<number>, runs = RUN
   return middle;
 }
 
-/** The server in memory of @medplum/fhir-router with the same resources. It brings 100 MB, so it is no dependency. */
+/**
+ * The in-memory server of @medplum/fhir-router, with the same resources. It takes 100 MB, so it is not a
+ * dependency.
+ */
 async function openReference(
   folder: string,
   resources: readonly object[],

@@ -15,10 +15,15 @@ import { streamKey } from '../../../client/gateway/upload/stream.ts';
 import { DEVNET_GATEWAY_PASSPHRASE, GatewayDevnet } from '../../e2e/support/gateway-devnet.ts';
 
 /**
- * Readings a second through gateway, node and four institutions on this machine, and how long a reading takes from
- * the sensor to the block, and to the screen of a doctor who looks at one of the wearables: her client searches for what
- * is new, proves the answer and opens it, again and again. `node tests/bench/client/gateway-throughput.ts [--seconds 60] [--hz 1] [--segment-seconds 5] [--wearables 1,10,50]`.
- * Both delays hold the wait for the segment; the ratio of committed to offered readings says whether the load is borne.
+ * Measures readings per second through a gateway and four local institutions, and the delay of a reading from
+ * the sensor to the block and to a doctor's screen. Her client repeatedly searches for one wearable's new
+ * records, verifies the result and opens them.
+ *
+ * `node tests/bench/client/gateway-throughput.ts [--seconds 60] [--hz 1] [--segment-seconds 5] [--wearables
+ * 1,10,50]`
+ *
+ * Both delays include the wait for the segment. The ratio of committed to offered readings shows whether the
+ * load is sustained.
  */
 const { values } = parseArgs({
   options: {
@@ -33,9 +38,9 @@ const [seconds, hz, segmentSeconds] = [
   Number(values.hz),
   Number(values['segment-seconds']),
 ];
-/** One run of a minute is over within four, whatever happens. */
+/** Ensures that a one-minute run ends within four minutes. */
 const DRAIN_MS_MAX = 100_000;
-/** How long the doctor's client pauses between two looks. */
+/** The polling interval of the doctor's client. */
 const LOOK_EVERY_MS = 250;
 const WATCHED = 'wearable-001';
 
@@ -59,7 +64,7 @@ const quantiles = (times: readonly number[]): { p50: number; p95: number } => {
 /** The gateway later merges provisional segments into a new record, so a reading counts only the first time that it appears. */
 const isFirst = (seen: Set<string>, reading: string): boolean => seen.size < seen.add(reading).size;
 
-/** A doctor's client that shows one wearable: what it has opened, and how old each reading was then. */
+/** A doctor's client that shows one wearable, and records how old each reading was when it was opened. */
 class Screen {
   readonly seen = new Set<string>();
   delays: number[] = [];

@@ -1,9 +1,10 @@
 /**
- * How fast files become records that can be sealed: import in MB/s and records/s, each format in a process of its own
- * with the most memory that it had, and keyword extraction. Peer in the same run: `JSON.parse` of the bundle.
+ * Measures how fast files are parsed into records: MB/s, records/s and peak memory, with each format in its
+ * own process, plus keyword extraction. The baseline in the same run is `JSON.parse` of the bundle.
  *
- * Run: `node tests/bench/client/import-parsing.ts [megabytes of Apple Health [format]]` (default 64 and all; the others grow with it; 1024 is the size
- * that the bound of 350 MiB is stated for). Exit code 1 when the memory bound is broken.
+ * Run: `node tests/bench/client/import-parsing.ts [megabytes of Apple Health [format]]`. The defaults are 64
+ * and all formats, and the other files scale with the size. The memory limit of 350 MiB is stated for 1024.
+ * Exits with 1 if the limit is exceeded.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -60,7 +61,7 @@ const show = (name: string, { bytes, records, others, seconds }: Measured): void
   );
 };
 
-/** An export of about this size, made piece by piece: it never lies in memory. */
+/** Streams an export of about this size, without holding it in memory. */
 function* apple(bytesWanted: number): Generator<Uint8Array> {
   yield encoder.encode('<?xml version="1.0" encoding="UTF-8"?>\n<HealthData locale="en_GB">\n');
   let made = 0;
@@ -121,7 +122,7 @@ const broken = Object.keys(FORMATS).filter((name) => {
   const args = [import.meta.filename, String(megabytes), name];
   return spawnSync(process.execPath, args, { stdio: 'inherit' }).status !== 0;
 });
-// Made again without an import: what is left of the time is the import's own.
+// Generate the data again without importing it, to subtract that time.
 const begun = performance.now();
 let generated = 0;
 for (const piece of apple(megabytes * 1e6)) generated += piece.length;

@@ -6,12 +6,12 @@ import { SYNTHEA_BUNDLES } from '../../unit/clinical/synthea.ts';
 import { devnetCpuSeconds } from '../network/cpu-time.ts';
 
 /**
- * How long a whole record of a life takes from the file to the network: both Synthea bundles are parsed, sealed,
- * stored at three of four node processes on this machine, committed, and found by a proven search.
+ * Measures the time to import a lifetime's record into the network. Both Synthea bundles are parsed,
+ * encrypted, stored at three of four local node processes, committed, and found by a proven search.
  *
- *   node tests/bench/client/import-to-network.ts [seconds that the first bundle may take, default 3]
+ * node tests/bench/client/import-to-network.ts [seconds that the first bundle may take, default 3]
  *
- * Exit code 1 when it takes longer.
+ * Exits with 1 if it takes longer.
  */
 const SECONDS_MAX = Number(process.argv[2] ?? 3);
 

@@ -32,13 +32,14 @@ import { NOVEMBER, openClinic, wearableReadings, type Clinic } from '../../unit/
 import { logAnswer } from '../../unit/sdk/support/fake-record-log.ts';
 
 /**
- * Search, receipts and growth of the ledger, in one run and one process (no network, no HTTP):
+ * Measures search, receipts and ledger growth in one process, without a network or HTTP:
  *
- *   node tests/bench/client/ledger-search.ts [postings, default 100000] [searches for each figure, default 200]
+ * node tests/bench/client/ledger-search.ts [postings, default 100000] [searches for each figure, default 200]
  *
- * These searches query a node, as a client without a record log does; `local-search.ts` measures those on the device.
- * "Plain" walks the same lanes in a node's own state; "proven" is what a client does: every page is one multi-proof
- * under a certified head, made and verified. The index is filled with entries of other patients.
+ * These searches query a node, as a client without a record log does; `local-search.ts` measures searches on
+ * the device. "Plain" walks the same lanes in a node's own state. "Proven" is what a client does: for every
+ * page, one multi-proof under a certified head is created and verified. The index is filled with other
+ * patients' entries.
  */
 const POSTINGS = Number(process.argv[2] ?? 100_000);
 const RUNS = Number(process.argv[3] ?? 200);
@@ -70,7 +71,7 @@ const load = (): string =>
     .map((one) => one.toFixed(1))
     .join(' ');
 
-/** Readings of which each carries the words `hits1`, `hits10`, `hits300` as often as they say. */
+/** Readings in which the keywords `hits1`, `hits10` and `hits300` occur 1, 10 and 300 times. */
 function marked(): UploadRecord[] {
   return wearableReadings(RECORDS).map((record, i) => ({
     ...record,
@@ -78,7 +79,7 @@ function marked(): UploadRecord[] {
   }));
 }
 
-/** Index entries of patients whom nobody searches here: tags and values are hashes, as real ones are. */
+/** Adds index entries for patients who are not searched. Tags and values are hashes, like real ones. */
 function fill(state: LedgerState, postings: number): LedgerState {
   const numbered = (label: string, i: number): Uint8Array =>
     new Uint8Array(createHash('sha256').update(`${label}${i}`).digest());
@@ -101,7 +102,7 @@ const ask = (
   keyword: string,
 ): Promise<SearchResult> => searchRemotely(connection, { ...where, terms: [[keyword]], limit: 10_000 }, {});
 
-/** A connection that reads one state without a network: with the proofs that a client demands, or without. */
+/** A connection that reads one state without a network, with or without the proofs that a client requires. */
 function reader(clinic: Clinic, proven: boolean) {
   const { network } = clinic;
   const head = network.heads.at(-1);
@@ -183,7 +184,7 @@ async function tenYears(clinic: Clinic): Promise<void> {
   print(`ten years, ${lanes} lanes, no hit: ${spent.proofBytes} bytes in ${spent.requests} answers`);
 }
 
-/** Devices that wrote once: every one is a lane of its own in every compartment that is searched. */
+/** Adds devices that each wrote once. Each is a separate lane in every compartment that is searched. */
 async function moreWriters({ network, maria }: Clinic): Promise<void> {
   for (let i = 0; i < WRITERS; i += 1) {
     const keys = network.person(`device ${i}`);

@@ -8,13 +8,13 @@ import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { benchWorkerContext, browserLikeClient } from '../dashboard/worker-context.ts';
 
 /**
- * A search on the device over a long life, in one process without a network:
+ * Benchmarks on-device search over a long record, in one process without a network:
  *
- *   node tests/bench/client/local-search.ts [records, default 5000] [years, default 40] [patients, default 200]
- *     [generations, default 200]
+ * node tests/bench/client/local-search.ts [records, default 5000] [years, default 40] [patients, default 200]
+ * [generations, default 200]
  *
- * The client computes as a browser does (JavaScript and the platform's Ed25519). Times are of the processor, node and client
- * together.
+ * The client uses a browser's cryptography (JavaScript and the platform's Ed25519). Times are the processor
+ * times of node and client together.
  */
 const RECORDS = Number(process.argv[2] ?? 5000);
 const YEARS = Number(process.argv[3] ?? 40);
@@ -31,7 +31,7 @@ const DAY_MS = 24 * 3_600_000;
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const load = (): string => (loadavg()[0] ?? 0).toFixed(1);
 
-/** Small, seeded, and even enough for words and months. */
+/** A small seeded generator, uniform enough for choosing words and months. */
 function chance(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {
@@ -40,7 +40,7 @@ function chance(seed: number): (below: number) => number {
   };
 }
 
-/** Of some years, or of the month that it is. */
+/** Records spread over the given years, or in the current month. */
 function records(count: number, years: number, seed: number): UploadRecord[] {
   const next = chance(seed);
   return Array.from({ length: count }, (_, i) => {
@@ -55,7 +55,7 @@ function records(count: number, years: number, seed: number): UploadRecord[] {
   });
 }
 
-/** Time of the processor, which other work on the machine does not lengthen; beside it the clock on the wall. */
+/** Measures processor time, which other load on the machine does not affect, and wall-clock time. */
 async function timed<T>(work: () => Promise<T>): Promise<{ ms: number; wallMs: number; value: T }> {
   const [startMs, start] = [performance.now(), process.cpuUsage()];
   const value = await work();
@@ -110,7 +110,7 @@ async function morning(network: FakeNetwork, administrator: PhrClient, doctor: P
   }
   const { client, spent } = browserLikeClient(network, 'alice');
   await client.signIn();
-  // As the doctor's work list does: what is new of everybody, and the lines in their lists afterwards.
+  // As the doctor's worklist does: every patient's new records, then the entries in their audit lists.
   const init = { categories: CATEGORIES, sinceMs: network.timeMs - 62 * DAY_MS };
   const looked = await timed(async () => {
     const lists = await Promise.all(
@@ -126,7 +126,10 @@ async function morning(network: FakeNetwork, administrator: PhrClient, doctor: P
   );
 }
 
-/** A life in the network itself: time goes on, access ends again and again, and records are of their time. */
+/**
+ * Simulates a lifetime on the network: time passes, access ends repeatedly, and each record is written at its
+ * own time.
+ */
 async function ofAge(network: FakeNetwork): Promise<void> {
   const { keys, records: own, care } = await registerAndApprove(network, 'olga', 'patient');
   const patient = keys.id;
@@ -140,7 +143,7 @@ async function ofAge(network: FakeNetwork): Promise<void> {
   const { client, spent } = browserLikeClient(network, 'olga');
   const init = { patient, categories: CATEGORIES };
   await client.signIn();
-  // The pages ask the machine what day it is.
+  // The pages read the date from the system clock.
   Date.now = () => network.timeMs;
   const first = await timed(() =>
     recordCalls['record.newest'](benchWorkerContext(client, 'patient'), { patient: '', count: LISTED }),

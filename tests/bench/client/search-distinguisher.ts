@@ -9,11 +9,12 @@ import {
 } from '../../unit/sdk/privacy/distinguisher.ts';
 
 /**
- * What a node can tell of a search that sees every request of a clinic's day, with sizes and times:
+ * Measures what a node can infer about a search from the sizes and times of all requests in a clinic's day:
  *
- *   node tests/bench/client/search-distinguisher.ts [trials, default 1000]
+ * node tests/bench/client/search-distinguisher.ts [trials, default 1000]
  *
- * Half of the days somebody searches for HIV, half for diabetes. The controls have what the documents say is seen.
+ * On half of the days somebody searches for HIV, and on the others for diabetes. The controls contain the
+ * leaks that the documents admit.
  */
 const TRIALS = Number(process.argv[2] ?? 1000);
 const CONTROLS = Math.min(TRIALS, 100);

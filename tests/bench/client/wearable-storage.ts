@@ -4,8 +4,10 @@ import type { Gateway } from '#client/gateway';
 import { GatewayFixture } from '../../unit/gateway/gateway-fixture.ts';
 
 /**
- * What a day of one patient's wearable, a heart rate each second, leaves in the ledger for good: through a gateway, the real
- * client and the rules of the ledger, under a clock that is moved. `node tests/bench/client/wearable-storage.ts`.
+ * Measures the permanent ledger growth from one day of a wearable that sends a heart rate every second. It
+ * uses a gateway, the real client and the ledger's rules, with a simulated clock.
+ *
+ * `node tests/bench/client/wearable-storage.ts`
  */
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1_440;
@@ -16,7 +18,10 @@ interface Size {
 }
 
 const fixture = await GatewayFixture.open();
-/** Whether somebody looks at the patient; once the gateway has heard of it, it asks again after a minute of real time. */
+/**
+ * Whether somebody is watching the patient. Once the gateway knows, it checks again after a minute of real
+ * time.
+ */
 let watched = false;
 fixture.wire = (path, send) =>
   path.endsWith('/watched') ? Promise.resolve(Response.json({ watched })) : send();
@@ -33,7 +38,7 @@ function stateSize(): Size {
   return { keys, bytes };
 }
 
-/** Until the ledger has what the gateway made. */
+/** Waits until the gateway's records are on the ledger. */
 async function sent(one: Gateway): Promise<void> {
   while (one.status().waiting > 0) await delay(1);
 }

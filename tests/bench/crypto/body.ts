@@ -12,13 +12,13 @@ import {
 import { clientBody } from './client-body.ts';
 import { compareOperations, printTable } from './measure.ts';
 
-/** With the end mark exactly a padded length, so that padding costs nothing. */
+/** With the end marker this is exactly a padded length, so padding costs nothing. */
 const LENGTH = 32 * 1024 * 1024 - 1;
 const ROUNDS = 11;
 
 /**
- * Calls `each` for every chunk of `size` bytes, a block of them at a time. What comes out is kept for a block's time
- * (without that the same small buffer stays in the cache), or all of it until the end.
+ * Calls `each` for every chunk of `size` bytes, one block at a time. The output is kept for the duration of a
+ * block (otherwise one small buffer would stay in the cache), or until the end.
  */
 async function byBlock(
   length: number,
@@ -43,7 +43,7 @@ interface Raw {
   seal(plaintext: Uint8Array<ArrayBuffer>, keep: boolean): Promise<void>;
   /** `sealed`: chunks with their tags, all under one nonce. */
   open(sealed: Uint8Array<ArrayBuffer>, keep: boolean): Promise<void>;
-  /** One message with its tag, in one call, into one array. */
+  /** Decrypts one message with its tag, in a single call, into one array. */
   openWhole(sealed: Uint8Array<ArrayBuffer>): Promise<unknown>;
 }
 
@@ -107,7 +107,10 @@ function sealedWhole(): Uint8Array<ArrayBuffer> {
   return sealed;
 }
 
-/** The chunks of the plaintext (and its end mark), each sealed under the same nonce: what the raw cipher opens. */
+/**
+ * The raw cipher's input: the chunks of the plaintext and its end marker, each encrypted under the same
+ * nonce.
+ */
 function sealedForRaw(): Uint8Array<ArrayBuffer> {
   const count = Math.ceil(LENGTH / CHUNK_BYTES);
   const sealed = new Uint8Array(count * SEALED_CHUNK_BYTES);
@@ -138,7 +141,7 @@ const source = async function* () {
     yield await Promise.resolve(plaintext.subarray(at, at + (1 << 20)));
 };
 
-/** Seals without a link to it and opens with hashes known beforehand: the whole path less the hashing. */
+/** The whole path without hashing: seals without computing links, and opens with precomputed hashes. */
 function unhashed(bodies: Bodies, known: ReadonlyMap<Uint8Array, Uint8Array>): Bodies {
   const none = new Uint8Array(32);
   return { ...bodies, sha256: (bytes) => known.get(bytes) ?? none };
@@ -172,7 +175,7 @@ async function rowsOf(backend: Backend, name: string, bodies: Bodies, raw: Raw):
     }
     if (length !== LENGTH) throw new Error('the body lost bytes');
   };
-  // Two at a time: who of many leaves garbage and who is stopped for it is a matter of chance.
+  // Compare in pairs, because with many operations garbage collection pauses would hit them at random.
   const pair = async (base: () => unknown, ours: () => unknown) => {
     const { spent, ratio } = await compareOperations({ base, ours }, ROUNDS);
     const share = `${(100 / ratio('ours', 'base')).toFixed(0)} %`;
@@ -186,12 +189,12 @@ async function rowsOf(backend: Backend, name: string, bodies: Bodies, raw: Raw):
   ): Promise<string[]> => {
     const streamed = await pair(() => raw[what](bytes, false), ours(apart, false));
     const kept = await pair(() => raw[what](bytes, true), ours(apart, true));
-    // What is sealed is sent and forgotten; what is opened is there as a whole.
+    // Sealed output is sent and dropped, while opened output is kept whole.
     const byClient = await pair(
       () => raw[what](bytes, what === 'open'),
       () => client[what](clientApart),
     );
-    // A record that is opened is one array, and so is what one call of the cipher gives: both pay for fresh memory.
+    // An opened record is one array, as is the output of one cipher call, so both pay for fresh memory.
     const byOneCall = await pair(
       () => raw.openWhole(message),
       () => client.open(clientApart),
@@ -212,7 +215,10 @@ async function rowsOf(backend: Backend, name: string, bodies: Bodies, raw: Raw):
   return [await rowOf('seal', plaintext, seal), await rowOf('open', sealedChunks, open)];
 }
 
-/** Throughput of streamed bodies against the raw cipher in the same run, the hashing for links apart. */
+/**
+ * Compares the throughput of streamed bodies with the raw cipher in the same run, reporting link hashing
+ * separately.
+ */
 export async function benchBody(native: Backend): Promise<void> {
   const rows = [
     ...(native.bodies === undefined ? [] : await rowsOf(native, 'node:crypto', native.bodies, rawNode)),

@@ -11,11 +11,14 @@ import {
 import type { Bodies } from '../../../crypto/backend/backend.ts';
 import { decodeContent, encodeContentPieces } from '../../../client/sdk/records/content.ts';
 
-/** One record as the client seals and opens it, envelope, header and proof included; blocks go to and come from memory. */
+/**
+ * Seals and opens one record as the client does, including envelope, header and proof. Blocks are kept in
+ * memory.
+ */
 export interface ClientBody {
   seal(bodies: Bodies): Promise<void>;
   open(bodies: Bodies): Promise<void>;
-  /** The sealed blocks, for who knows their hashes. */
+  /** The sealed blocks, by hash. */
   readonly blocks: ReadonlyMap<string, Uint8Array>;
 }
 

@@ -1,7 +1,9 @@
 /**
- * What takes too long for every run of the suite: 10^6 seals without a repetition, every bit of every artefact flipped,
- * every decoder under fire for minutes. Run: `npm run long:crypto [seals | flips | fuzz ...]`, all without an argument;
- * `PHR_FUZZ_SECONDS` (default 60 a decoder) and `PHR_SEED` go to the fuzzer. Exit code 1 when one fails.
+ * Checks that are too slow for the normal suite: 10^6 seals without a repetition, flipping every bit of every
+ * artefact, and fuzzing every decoder for minutes.
+ *
+ * Run: `npm run long:crypto [seals | flips | fuzz ...]`; without an argument it runs all. `PHR_FUZZ_SECONDS`
+ * (default 60 per decoder) and `PHR_SEED` go to the fuzzer. Exits with 1 if one fails.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -1,14 +1,14 @@
 export type Operations = Readonly<Record<string, () => unknown>>;
 
-/** Runs of an operation in its turn: the first ones pay for the caches that another operation emptied. */
+/** Runs per turn. The first ones refill the caches that another operation evicted. */
 const RUNS_PER_TURN = 4;
 
 const median = (list: readonly number[]): number =>
   list.toSorted((a, b) => a - b)[Math.floor(list.length / 2)] ?? Number.NaN;
 
 /**
- * Milliseconds of every operation in every round. All operations take turns within a round, so that a busy moment of
- * the machine falls on all of them; a turn counts as its fastest run, and the first rounds only warm up.
+ * Times every operation in every round, in milliseconds. Operations take turns within a round, so that load
+ * on the machine affects them all. A turn counts as its fastest run, and the first rounds are only a warm-up.
  */
 async function samples(operations: Operations, rounds: number): Promise<Record<string, number[]>> {
   const spent: Record<string, number[]> = {};
@@ -32,7 +32,7 @@ export async function medians(operations: Operations, rounds: number): Promise<R
   return Object.fromEntries(Object.entries(spent).map(([name, list]) => [name, median(list)]));
 }
 
-/** `medians`, and the median over the rounds of how many times longer one operation took than another beside it. */
+/** Like `medians`, plus the median over the rounds of the time ratio between adjacent operations. */
 export async function compareOperations(
   operations: Operations,
   rounds: number,

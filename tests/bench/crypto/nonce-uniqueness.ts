@@ -1,6 +1,8 @@
 /**
- * Seals many records and looks for a repetition: of a key and nonce pair of the body cipher, of a capsule, of a
- * commitment. Run: `node tests/bench/crypto/nonce-uniqueness.ts [records]` (default 1,000,000); exit code 1 when one repeats.
+ * Seals many records and checks that no body key and nonce pair, capsule or commitment repeats.
+ *
+ * Run: `node tests/bench/crypto/nonce-uniqueness.ts [records]` (default 1,000,000). Exits with 1 on a
+ * repetition.
  */
 import {
   decodeRecordHeader,
@@ -19,11 +21,11 @@ const PROGRESS = 100_000;
 const native = await createNativeBackend();
 const bodies = native.bodies ?? webBodies;
 
-/** Texts of one byte a letter, a sixth of the memory of hex in sets this large. */
+/** Strings with one byte per character, which take a sixth of the memory of hex in sets this large. */
 const compact = (...parts: readonly Uint8Array[]): string => Buffer.concat(parts).toString('latin1');
 const seen = { pairs: new Set<string>(), capsules: new Set<string>(), commitments: new Set<string>() };
 
-/** The native backend with every key and nonce of its body cipher noted. */
+/** The native backend, recording every key and nonce of its body cipher. */
 const watched: Backend = {
   ...native,
   bodies: {
@@ -56,7 +58,7 @@ const init = {
 
 const startMs = performance.now();
 for (let i = 1; i <= count; i++) {
-  // The same record id throughout: what keeps records apart must not be that.
+  // Use the same record id throughout, since uniqueness must not depend on it.
   const sealed = await sealRecord(watched, { ...init, recordId: init.chainId });
   const { slots, commitment } = decodeRecordHeader(sealed.header);
   for (const { E } of slots) seen.capsules.add(compact(E));

@@ -6,8 +6,8 @@ import { pathToFileURL } from 'node:url';
 import type { Operations } from './measure.ts';
 
 /**
- * The two well-known libraries for proxy re-encryption, installed into a temporary folder: they are GPL and AGPL and
- * never become dependencies. Only what is measured is typed here.
+ * Two well-known proxy re-encryption libraries. They are GPL and AGPL, so they are installed into a temporary
+ * folder and never become dependencies. Only the measured calls are typed here.
  */
 const REFERENCE_LIBRARIES = ['@nucypher/umbral-pre@0.10.0', '@ironcorelabs/recrypt-wasm-binding@0.7.1'];
 
@@ -63,7 +63,9 @@ interface Recrypt {
   decrypt(value: object, key: Uint8Array): Uint8Array;
 }
 
-/** Runs `use` with what could be installed; `undefined` says that the registry did not answer. */
+/**
+ * Runs `use` with the libraries that could be installed; `undefined` means that the registry did not respond.
+ */
 export async function withReferenceLibraries(
   use: (peers: Operations | undefined) => Promise<void>,
 ): Promise<void> {

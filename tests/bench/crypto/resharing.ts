@@ -14,8 +14,10 @@ import { commit, evaluate, randomPolynomial } from '../../../crypto/grant/polyno
 import { scalarToBytes } from '../../../crypto/scalar.ts';
 
 /**
- * What a re-sharing from 3 of 4 holders to 4 of 5 costs one node, of a grant with 4 rekeys and of a deposit with 2 scalars:
- * `node tests/bench/crypto/resharing.ts [rounds]`. Milliseconds, the median of the rounds.
+ * Measures one node's cost of resharing from 3 of 4 holders to 4 of 5, for a grant with 4 rekeys and a
+ * deposit with 2 scalars. Results are median milliseconds.
+ *
+ * `node tests/bench/crypto/resharing.ts [rounds]`
  */
 const backend = await createNativeBackend();
 const rounds = Number(process.argv[2] ?? 40);

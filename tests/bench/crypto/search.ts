@@ -5,8 +5,8 @@ import { formatMillis, formatRatio, printTable } from './measure.ts';
 const { G1, G2 } = bls12_381;
 
 /**
- * One search over `records` ciphertexts of PEKS (Boneh et al. 2004, BLS12-381): a pairing each. A sample is measured
- * and multiplied; the line of the table says so.
+ * The cost per record of a PEKS search (Boneh et al. 2004, BLS12-381), which needs one pairing each. It is
+ * extrapolated from a sample, as the table says.
  */
 function peksMsPerRecord(sample: number): number {
   const secret = 0x1234_5678_9abc_def0_1234_5678_9abc_def0n;

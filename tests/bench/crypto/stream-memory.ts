@@ -1,8 +1,9 @@
 /**
- * Memory of a large body: seals and opens a gigabyte through a temporary folder and prints the peak of this process.
- * Run: `node tests/bench/crypto/stream-memory.ts [megabytes] [keep]` (default 1000; exit code 1 when it is above 150 MB
- * resident, start-up included, or when the text that came back is another one). With `keep` the blocks stay in memory,
- * which shows that the measurement sees them.
+ * Seals and opens a gigabyte through a temporary folder, and prints the peak memory of this process.
+ *
+ * Run: `node tests/bench/crypto/stream-memory.ts [megabytes] [keep]` (default 1000). Exits with 1 if resident
+ * memory, including start-up, exceeds 150 MB, or if the decrypted data differs. With `keep` the blocks stay
+ * in memory, which shows that the measurement would detect them.
  */
 import { createHash } from 'node:crypto';
 import { mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises';
@@ -28,7 +29,10 @@ const folder = await mkdtemp(join(tmpdir(), 'phr-stream-'));
 const rssMb = () => process.memoryUsage.rss() / 1e6;
 const before = rssMb();
 let peak = before;
-/** Of this program's memory: the system's figure for the process counts that of its parent before it was started. */
+/**
+ * This program's peak memory. The system's usual figure would include the parent's memory from before it
+ * started.
+ */
 async function highestMb(): Promise<number> {
   const status = await readFile('/proc/self/status', 'utf8').catch(() => '');
   const kibibytes = /^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1] ?? process.resourceUsage().maxRSS;
@@ -37,7 +41,7 @@ async function highestMb(): Promise<number> {
 const note = () => {
   peak = Math.max(peak, rssMb());
 };
-/** The file is made and read as a careful program would: through one buffer each way. */
+/** The file is written and read through one buffer each way, as a careful program would. */
 const piece = new Uint8Array(1_000_000).fill(1);
 const block = new Uint8Array(1024 * 1024);
 const [given, taken] = [createHash('sha256'), createHash('sha256')];

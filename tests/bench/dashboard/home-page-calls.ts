@@ -6,7 +6,7 @@ import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 
 const everything = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 
-/** What the first pages ask of their worker: title, who is signed in, and the call. */
+/** The worker calls of the home pages: title, signed-in user and call. */
 export const HOME_PAGE_CALLS: [string, string, (context: WorkerContext) => Promise<unknown>][] = [
   ['doctor: home', 'alice', (context) => doctorCalls['doctor.home'](context)],
   ['patient: share', 'maria', (context) => patientCalls['patient.recipients'](context)],

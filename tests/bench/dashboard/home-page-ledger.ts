@@ -4,12 +4,13 @@ import { HOME_PAGE_CALLS } from './home-page-calls.ts';
 import { benchWorkerContext, browserLikeClient } from './worker-context.ts';
 
 /**
- * What first pages cost on a ledger of some length, as a browser computes, in one process without a network:
+ * Measures the cost of the home pages on a long ledger, with a browser's cryptography, in one process without
+ * a network:
  *
- *   node tests/bench/dashboard/home-page-ledger.ts [blocks, default 20000]
+ * node tests/bench/dashboard/home-page-ledger.ts [blocks, default 20000]
  *
- * First with the lists that nodes keep, then without, out of the blocks: that takes minutes. Times are of the processor, node and client
- * together.
+ * It runs first with the lists that nodes keep, then from the blocks alone, which takes minutes. Times are
+ * the processor times of node and client together.
  */
 const BLOCKS = Number(process.argv[2] ?? 20_000);
 

@@ -17,9 +17,11 @@ import { uiText } from '../../e2e/dashboard/support/ui-text.ts';
 import { DashboardFixture } from '../../e2e/dashboard/support/dashboard-fixture.ts';
 
 /**
- * How long a person waits, in Chromium on this machine: `node tests/bench/dashboard/page-load.ts [--rounds 5]`.
- * First view: from the address to the heading of the start page, and from "Sign in" to the patient's home, each in a
- * window without a cache, four nodes beside it. Plot: 120,960 points (a week at one in 5 s), and the same as a table.
+ * Measures page load times in local Chromium: `node tests/bench/dashboard/page-load.ts [--rounds 5]`.
+ *
+ * First view: from the URL to the start page's heading, and from "Sign in" to the patient's home, each in a
+ * window without a cache, with four nodes on the same machine. Plot: 120,960 points (a week at one every 5
+ * s), and the same data as a table.
  */
 const { values } = parseArgs({ options: { rounds: { type: 'string', default: '5' } } });
 const rounds = Number(values.rounds);
@@ -84,7 +86,7 @@ async function measurePlot(browser: Browser): Promise<{ drawn: number[]; asTable
   const page: Page = await browser.newPage();
   await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
   await page.waitForFunction(() => 'bench' in globalThis);
-  // The code of the plot is fetched by the first one.
+  // The first plot loads the plotting code.
   await page.evaluate(() => (globalThis as unknown as { bench: BenchPage }).bench.draw(100));
   const [drawn, asTable]: [number[], number[]] = [[], []];
   for (let i = 0; i < rounds; i++) {

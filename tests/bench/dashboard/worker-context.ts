@@ -5,7 +5,7 @@ import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { fetchUrl } from '../../unit/sdk/support/fake-responses.ts';
 
-/** What the calls of the pages are given in a browser, for a person who is signed in. */
+/** The context that worker calls get in a browser, for a signed-in user. */
 export const benchWorkerContext = (client: PhrClient, role = 'doctor'): WorkerContext =>
   ({
     signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
@@ -14,13 +14,13 @@ export const benchWorkerContext = (client: PhrClient, role = 'doctor'): WorkerCo
     part: () => undefined,
   }) as unknown as WorkerContext;
 
-/** What a client was sent. */
+/** The traffic that a client received. */
 export interface TrafficCounts {
   bytes: number;
   requests: number;
 }
 
-/** A client that computes as a browser does, and counts what it is sent. */
+/** A client with a browser's cryptography, which counts the traffic that it receives. */
 export function browserLikeClient(
   network: FakeNetwork,
   name: string,

@@ -50,7 +50,7 @@ async function timed(work: () => unknown): Promise<number> {
   return performance.now() - startMs;
 }
 
-/** Both maps behind one face, so that the same run measures both. */
+/** A common interface, so that one run measures both maps. */
 interface Measured {
   put(batch: [Uint8Array, Uint8Array][]): Promise<void> | void;
   prove(

@@ -1,6 +1,8 @@
 /**
- * What agreement and ledger cost four nodes without network, HTTP and processes: the real driver, ledger, journal and
- * database of each, in one process with messages in memory. Processor time says the same on a busy machine, nearly.
+ * Measures the cost of consensus and the ledger for four nodes, without network, HTTP or separate processes.
+ * Each has the real driver, ledger, journal and database, and messages are passed in memory. Processor time
+ * is nearly unaffected by other load.
+ *
  * Run: `node tests/bench/ledger/consensus.ts [transactions, default 3000]`
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -60,7 +62,10 @@ const nodes = INSTITUTIONS.map((name) => {
 
 const nonces = new Map<PersonKeys, number>();
 
-/** Signs, has it at one node and a moment later at all, and waits for the block there. */
+/**
+ * Signs a transaction, submits it to one node and a moment later to all, and waits for its block at the
+ * first.
+ */
 async function submit<K extends TransactionKind>(
   at: number,
   keys: PersonKeys,
@@ -121,7 +126,7 @@ for (const [i, { id }] of patients.entries()) {
   if (!nonces.has(administrator)) nonces.set(administrator, 1);
   await submit(i, administrator, 'person.approve', { person: id, reason: null });
 }
-// Code that runs for the first time is slow.
+// Warm up, since code is slow the first time that it runs.
 await load(patients, TRANSACTIONS / 2);
 await load(patients.slice(0, 1), TRANSACTIONS / 15);
 await load(patients, TRANSACTIONS);

@@ -34,7 +34,7 @@ import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 
 const PATIENTS = 64;
-/** What a vital sign has, padded. */
+/** The padded number of tags of a vital sign. */
 const TAGS = 24;
 const RECEIPTS = 2;
 const LIFETIME_HEIGHTS = 50_000;
@@ -45,12 +45,14 @@ const silent = {
   error: () => undefined,
 };
 
-/** The headers of a patient's first two records: where a node was away, she erases the first meanwhile. */
+/**
+ * The headers of a patient's first two records. If a node is absent, she erases the first in the meantime.
+ */
 export const FIRST_HEADERS = [utf8('erased'), utf8('kept')] as const;
 
 /**
- * Devnet data of `makeChain` for all nodes but the first, which has no ledger. With `absence` the second has the ledger as it was
- * before that. Gives the height.
+ * Prepares devnet data from `makeChain` for all nodes but the first, which has no ledger. With `absence`, the
+ * second has the ledger from before its absence. Returns the height.
  */
 export async function prepareJoin(
   dataDir: string,
@@ -80,14 +82,14 @@ interface ChainInit {
   readonly backend: Backend;
   readonly plan: DevnetPlan;
   readonly genesis: Uint8Array;
-  /** Of the ledger, made anew. */
+  /** The ledger's directory, which is created. */
   readonly directory: string;
   readonly records: number;
-  /** Of one transaction; each block has one of every patient. */
+  /** Records per transaction; each block has one transaction from every patient. */
   readonly together: number;
-  /** What a node misses: so many of the records, and between them so many blocks without any. */
+  /** What an absent node misses: this many records, with this many empty blocks among them. */
   readonly absence?: { readonly records: number; readonly idleBlocks: number };
-  /** The absence begins. */
+  /** Called when the absence begins. */
   readonly leave?: () => void;
   /** Gives the header of the next record. By default, records link to nothing. */
   readonly nextHeader?: () => CID;
@@ -95,8 +97,8 @@ interface ChainInit {
 }
 
 /**
- * The ledger of a devnet as if its people had anchored so many records: every signature is true, but nobody stored the records
- * themselves. Faster than to upload them by the time that sealing, copies and votes take.
+ * Builds a devnet's ledger as if its people had anchored this many records. Every signature is valid, but the
+ * records themselves are not stored, which saves the time for encryption, replication and voting.
  */
 export async function makeChain(init: ChainInit): Promise<number> {
   const { backend, plan, together } = init;
@@ -106,7 +108,7 @@ export async function makeChain(init: ChainInit): Promise<number> {
   const store = openLedgerStore(init.directory);
   let nowMs = genesis.timeMs;
   const application = new LedgerApplication({
-    // All signatures are made here: nobody has to check them.
+    // All signatures are made here, so they need no verification.
     backend: { ...backend, signatures: { ...backend.signatures, verify: () => true } },
     genesis,
     chainId,

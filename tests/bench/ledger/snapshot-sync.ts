@@ -10,17 +10,19 @@ import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { prepareJoin } from './long-chain.ts';
 
 /**
- * How long a node takes to work with the others, killed once on the way: a member that has missed half of the records and some
- * blocks without any, of which an idle network makes 1,440 a day; then one without a ledger.
- * `node tests/bench/ledger/snapshot-sync.ts [records] [records of a transaction] [idle blocks]`. Linux only: it reads /proc.
+ * Measures how long a node takes to catch up, being killed once on the way. The first node has missed half of
+ * the records and some empty blocks (an idle network makes 1,440 a day); the second has no ledger.
+ *
+ * `node tests/bench/ledger/snapshot-sync.ts [records] [records of a transaction] [idle blocks]`. Linux only,
+ * since it reads /proc.
  */
 const RECORDS = Number(process.argv[2] ?? 100_000);
 const TOGETHER = Number(process.argv[3] ?? 16);
 const IDLE_BLOCKS = Number(process.argv[4] ?? 10_000);
 const ASK_MS = 100;
-/** Of a core, that a node takes which has nothing to do. */
+/** The share of a core that an idle node uses. */
 const IDLE_SHARE = 0.05;
-/** Of the processor's time in /proc. */
+/** The unit of processor time in /proc. */
 const TICKS_A_SECOND = 100;
 
 const scratch = mkdtempSync(join(tmpdir(), 'phr-join-'));
@@ -53,7 +55,7 @@ const height = await prepareJoin(dataDir, plan, { records: RECORDS, together: TO
 const isThrough = ({ condition, copies }: NodeStatus): boolean =>
   condition === 'working' && copies !== undefined && copies.records >= RECORDS - 1;
 
-/** A node goes through the blocks that it has at its first start, which is not what is measured. */
+/** At its first start a node processes its existing blocks, which must not be measured. */
 async function untilIdle(name: string): Promise<void> {
   await until(name, () => true);
   for (let before = -1; processorSeconds(name) - before > IDLE_SHARE; await delay(1000))

@@ -1,10 +1,10 @@
 /** The measurements that `state-size.ts` takes for one size of state. */
 export interface StateMeasurements {
   readonly keys: number;
-  /** Of the processor, as all times. The first start makes the pages. */
+  /** Processor time, like all times here. The first start builds the pages. */
   readonly startMs: number;
   readonly firstStartMs: number;
-  /** What the process has grown by, garbage included; and the most that the ledger holds when that is collected. */
+  /** The growth of the process including garbage, and the ledger's peak memory after garbage collection. */
   readonly memoryMiB: number;
   readonly heldMiB: number;
   readonly blockMs: number;
@@ -21,7 +21,9 @@ const CHARTS: [title: string, of: (figures: StateMeasurements) => number][] = [
   ['proof of 64 keys, ms', ({ proofMs }) => proofMs],
 ];
 
-/** Costs against the number of keys, as an SVG: the number of keys grows tenfold with each step, costs from zero. */
+/**
+ * Plots costs against the number of keys as an SVG, with a logarithmic key axis and a cost axis from zero.
+ */
 export function statePlot(figures: readonly StateMeasurements[]): string {
   const charts = CHARTS.map(([title, of], i) => {
     const x = (i % 2) * WIDTH;

@@ -10,19 +10,20 @@ import { openLedgerStore } from '#storage';
 import { statePlot, type StateMeasurements } from './state-size-plot.ts';
 
 /**
- * What the state of a ledger costs by its size: start, memory, blocks and proofs, for 10^5 keys and each number that is given.
+ * Measures how the ledger's costs depend on the size of its state: start-up, memory, blocks and proofs, for
+ * 10^5 keys and each given number.
  *
- *   node tests/bench/ledger/state-size.ts [keys ...] [--plot file.svg]
+ * node tests/bench/ledger/state-size.ts [keys ...] [--plot file.svg]
  *
- * Filling and measuring are processes of their own. A key takes 200 bytes of the folder for temporary files.
+ * Filling and measuring run in separate processes. Each key takes 200 bytes in the temporary folder.
  */
 const CHANGED_KEYS = 700;
 const BLOCKS = 100;
-/** Looked at for memory after those: enough for pages to be written in between. */
+/** Further blocks over which memory is measured; enough for pages to be written in between. */
 const BLOCKS_WEIGHED = 40;
 const PROOFS = 20;
 const PROVEN_KEYS = 64;
-/** The first two bytes of a key are its number: so rows can be made in order, few at a time. */
+/** A key's first two bytes are its bucket, so that rows can be generated in order, a few at a time. */
 const BUCKETS = 2 ** 16;
 
 const { values, positionals } = parseArgs({
@@ -30,7 +31,7 @@ const { values, positionals } = parseArgs({
   options: { run: { type: 'string' }, data: { type: 'string' }, plot: { type: 'string' } },
 });
 
-/** Bytes that follow from a number and look like chance, in a tenth of the time of a hash. */
+/** Pseudo-random bytes derived from a number, in a tenth of the time of a hash. */
 function bytesOf(length: number, seed: number): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let i = 0, x = seed; i < length; i++) {
@@ -69,21 +70,24 @@ const processorMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 };
-/** Without the young generation, which grows with the garbage of everything that a process does. */
+/** Excludes the young generation, which grows with any garbage that the process creates. */
 const memoryMiB = (): number => {
   const young = getHeapSpaceStatistics().filter(({ space_name: name }) => name.startsWith('new_'));
   const bytes = young.reduce((sum, { physical_space_size: size }) => sum + size, 0);
   return (process.memoryUsage.rss() - bytes) / 2 ** 20;
 };
 function heldMiB(): number {
-  // Twice: arrays are freed behind the first.
+  // Collect twice, because array buffers are freed only after the first pass.
   for (let i = 0; i < 2; i++) globalThis.gc?.();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return (heapUsed + arrayBuffers) / 2 ** 20;
 }
 const median = (list: number[]): number => list.toSorted((a, b) => a - b)[list.length >> 1] ?? Number.NaN;
 
-/** As a node that joins: the state after a block comes as rows, and goes into pages. The rows are not kept: nothing here reads them. */
+/**
+ * Fills the state as a joining node does: rows arrive and go into pages. The rows are not kept, since nothing
+ * here reads them.
+ */
 function fill(directory: string, keys: number): void {
   const store = openLedgerStore(directory);
   const begun = processorMs();
@@ -96,7 +100,7 @@ function fill(directory: string, keys: number): void {
   store.close();
 }
 
-/** With all that the newest blocks have changed and no page has yet. */
+/** The start-up time, including the changes of the newest blocks that are not in pages yet. */
 function startMsOf(directory: string, root: Uint8Array): number {
   const store = openLedgerStore(directory);
   const begun = processorMs();
@@ -114,7 +118,7 @@ async function measure(directory: string, keys: number): Promise<Omit<StateMeasu
   const blocksMs: number[] = [];
   let changingMs = 0;
   const addBlock = async (height: number): Promise<void> => {
-    // Without a pattern, and none twice.
+    // Scattered numbers without duplicates.
     const numbers = Array.from(
       { length: CHANGED_KEYS },
       (_, i) => ((height * CHANGED_KEYS + i) * 7919) % keys,
@@ -159,7 +163,7 @@ async function measure(directory: string, keys: number): Promise<Omit<StateMeasu
   };
 }
 
-/** A process of its own does one part, and what it says last is its result. */
+/** Runs one part in its own process, whose last output line is the result. */
 function runPart(run: string, directory: string, keys: number): string {
   const args = ['--expose-gc', import.meta.filename, String(keys), '--run', run, '--data', directory];
   return spawnSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' }).stdout;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { readDevnetState } from '../../../scripts/devnet/state-file.ts';
 
-/** Linux counts the time of processes in hundredths of a second, whatever its kernel was built with. */
+/** Linux reports process times in hundredths of a second, whatever the kernel's configuration. */
 const TICKS_PER_SECOND = 100;
 
 /** Seconds of processor time that a process has used so far, on all its threads. */
@@ -11,7 +11,7 @@ export function cpuSeconds(pid: number): number {
   return (Number(user) + Number(system)) / TICKS_PER_SECOND;
 }
 
-/** The same for all nodes of a devnet together. */
+/** The processor time of all nodes of a devnet together. */
 export function devnetCpuSeconds(dataDir: string): number {
   const processes = [...(readDevnetState(dataDir)?.processes.values() ?? [])];
   return processes.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);

@@ -10,12 +10,14 @@ import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 import { openRaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
 
 /**
- * A delegate end to end over four node processes on loopback, through HTTP, consensus and three or more proxies:
+ * Measures a delegate's reads end to end over four local node processes, through HTTP, consensus and three or
+ * more proxies:
  *
- *   node tests/bench/network/delegated-read.ts [rounds, default 20] [access requests, default 600]
+ * node tests/bench/network/delegated-read.ts [rounds, default 20] [access requests, default 600]
  *
- * Open of 1, 10 and 100 records (100 are two access requests), with receipts, each until the text lies open; access
- * requests a second of one delegate with 48 outstanding. Growth of the ledger: `tests/bench/client/ledger-search.ts`.
+ * It times opening 1, 10 and 100 records (100 take two access requests) with receipts, up to the plaintext,
+ * and one delegate's access requests per second with 48 outstanding. For ledger growth, see
+ * `tests/bench/client/ledger-search.ts`.
  */
 const ROUNDS = Number(process.argv[2] ?? 20);
 const REQUESTS = Number(process.argv[3] ?? 600);
@@ -26,7 +28,7 @@ const HOME = 'east';
 const dataDir = mkdtempSync(join(tmpdir(), 'phr-bench-delegate-'));
 const plan = planDevnet({ seed: 'delegate', nodes: 4, basePort: await findFreeBasePort(4, 22_000) });
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
-// `| head`: the nodes are ended all the same.
+// Ignore a closed pipe (`| head`), so that the nodes are still stopped.
 process.stdout.on('error', () => undefined);
 const load = (): string =>
   loadavg()

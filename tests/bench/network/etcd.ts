@@ -7,8 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * etcd as a peer: processes on loopback as Debian's package starts them, each with a log that is synced before it answers.
- * Spoken to over gRPC with the runtime's HTTP/2 and messages written by hand: no dependency, and its own fast way in.
+ * An etcd cluster for comparison: local processes configured as in Debian's package, each syncing its log
+ * before it responds. Requests use gRPC, its fastest interface, with the runtime's HTTP/2 and hand-written
+ * messages to avoid a dependency.
  */
 const PUT = '/etcdserverpb.KV/Put';
 const READY_TIMEOUT_MS = 30_000;
@@ -33,7 +34,7 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** A field of bytes in protobuf; numbers below 16. */
+/** A protobuf bytes field, for field numbers below 16. */
 function field(number: number, bytes: Uint8Array): Buffer {
   const length: number[] = [];
   for (let left = bytes.length; ; left >>>= 7) {
@@ -87,7 +88,7 @@ export class EtcdCluster {
     return cluster;
   }
 
-  /** Resolves when the write is committed, as the member asked says. */
+  /** Resolves when the contacted member reports the write as committed. */
   async put(member: number, key: Uint8Array, value: Uint8Array): Promise<void> {
     const session = this.#sessions[member % this.#sessions.length];
     if (session === undefined) throw new Error('no such member');
@@ -119,7 +120,10 @@ export class EtcdCluster {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  /** Every member says that it is healthy, which it is with a leader; connections that came too early are made again. */
+  /**
+   * Waits until every member is healthy, which requires a leader. Connections that were made too early are
+   * retried.
+   */
   async #untilReady(urls: readonly string[]): Promise<void> {
     const until = performance.now() + READY_TIMEOUT_MS;
     for (const [i, url] of urls.entries()) {

@@ -1,8 +1,9 @@
 import { Agent, request } from 'node:http';
 
 /**
- * `fetch` as far as a client of a node needs it, over the runtime's HTTP/1.1 with kept connections: the runtime's own `fetch` takes
- * three times as much of the processor that the nodes are measured on. etcd is asked in the same way, see `EtcdCluster`.
+ * A minimal `fetch` for a node's client, over HTTP/1.1 with keep-alive. The runtime's own `fetch` uses three
+ * times as much of the processor on which the nodes are measured. etcd is called in a similar way; see
+ * `EtcdCluster`.
  */
 export const leanFetchOver =
   (agent: Agent): typeof fetch =>

@@ -16,9 +16,12 @@ import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 
 /**
- * What nodes write to their disks for what they keep, and how a lost disk is filled again:
- * `node tests/bench/network/replica-repair.ts [seconds of uploads] [records of each]`. Linux only: it reads /proc, and gives the sealed blocks of half of the
- * nodes to memory, so that what those write is written for everything else.
+ * Measures how much nodes write to disk for the data that they store, and how a lost disk is refilled:
+ *
+ * `node tests/bench/network/replica-repair.ts [seconds of uploads] [records of each]`
+ *
+ * Linux only: it reads /proc, and keeps the encrypted blocks of half of the nodes in memory, so that their
+ * writes show the cost of everything else.
  */
 const seconds = Number(process.argv[2] ?? 60);
 const TOGETHER = Number(process.argv[3] ?? 8);
@@ -58,7 +61,7 @@ async function admitted(node: (typeof plan.nodes)[number]): Promise<PhrClient> {
   return patient;
 }
 
-/** What the ledger holds: its blocks, and its database with what waits in the write-ahead log. */
+/** The ledger's size: its blocks, and its database including the write-ahead log. */
 function bytesOfLedger(directory: string): number {
   const database = new DatabaseSync(join(directory, 'ledger.sqlite'), { readOnly: true, timeout: 5_000 });
   const one = (name: string): number => Number(database.prepare(`PRAGMA ${name}`).get()?.[name]);
@@ -68,7 +71,7 @@ function bytesOfLedger(directory: string): number {
   return files.reduce((sum, name) => sum + statSync(join(directory, name)).size, bytes);
 }
 
-/** Of the disk, as much as the files below a directory take. */
+/** The disk space used by the files below a directory. */
 function bytesIn(directory: string): number {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true });
   return files

@@ -25,13 +25,13 @@ import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 import { openRaceFixture, type RaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
 
 /**
- * How long a network takes to share grants and deposits again, over node processes on loopback:
+ * Measures how long a network of local node processes takes to reshare grants and deposits:
  *
- *   node tests/bench/network/resharing.ts [grants, default 100] [deposits, default 10, even]
+ * node tests/bench/network/resharing.ts [grants, default 100] [deposits, default 10, even]
  *
- * Grants of one patient to one delegate, made one after the other (the peer: what the same number of plain grants costs in
- * the same run), deposits of several patients; a fifth institution joins, then the first one leaves. Times are those of
- * blocks, from the last one before the change to the one in which the last grant or deposit has its new holders.
+ * One patient gives grants to one delegate in sequence, which is also the baseline, and several patients make
+ * deposits. A fifth institution then joins, and the first one leaves. Times are block times, from the last
+ * block before the change to the one in which the last grant or deposit has its new holders.
  */
 const GRANTS = Number(process.argv[2] ?? 100);
 const DEPOSITS = Number(process.argv[3] ?? 10);
@@ -45,7 +45,7 @@ const plan = planDevnet({ seed: 'resharing', nodes: 4, basePort: await findFreeB
 const { signal } = new AbortController();
 const io = { out: () => undefined, signal };
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
-// `| head`: the nodes are ended all the same.
+// Ignore a closed pipe (`| head`), so that the nodes are still stopped.
 process.stdout.on('error', () => undefined);
 const load = (): string =>
   loadavg()
@@ -57,7 +57,10 @@ function p50(samples: readonly number[]): number {
   return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
 }
 
-/** A client at a node for keys of the plan or of a name; nothing of the members is left to confirm in a benchmark. */
+/**
+ * A client at a node, with keys from the plan or derived from a name. A benchmark does not confirm member
+ * changes.
+ */
 async function clientAt(fixture: RaceFixture, name: string, keys: PersonKeys): Promise<PhrClient> {
   const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === name);
   if (view?.answers !== true) throw new Error(`${name} does not answer`);
@@ -105,7 +108,10 @@ async function makeDeposits(fixture: RaceFixture): Promise<Uint8Array[]> {
   return patients;
 }
 
-/** Heights of the blocks since which the present shares count, of all grants and deposits, once all are of this epoch. */
+/**
+ * Waits until all grants and deposits are in this epoch, and returns the heights at which their shares took
+ * effect.
+ */
 async function settled(
   fixture: RaceFixture,
   patients: readonly Uint8Array[],
@@ -121,7 +127,7 @@ async function settled(
     const all = [...grants, ...deposits.flatMap((one) => one ?? [])];
     if (all.every((one) => one.epoch === epoch)) return all.map((one) => one.sharesHeight);
     if (performance.now() > endMs) throw new Error(`not all of epoch ${epoch} within ${WITHIN_MS / 1000} s`);
-    // To look costs the node something too.
+    // Polling costs the node processor time too.
     await delay(LOOK_MS);
   }
 }
@@ -147,7 +153,7 @@ async function firstLeaves(fixture: RaceFixture): Promise<number> {
   return await voteUntilDecided(voters, hash, signal);
 }
 
-/** Time of each block, and the bytes of each transaction by kind, from the ledger of a node that has ended. */
+/** Reads each block's time, and each transaction's size by kind, from the ledger of a stopped node. */
 function readLedger(): {
   timeMs: Map<number, number>;
   sent: { height: number; kind: TransactionKind; bytes: number }[];
@@ -173,7 +179,7 @@ async function run(): Promise<void> {
   say(
     `four node processes, ${GRANTS} grants and ${DEPOSITS} deposits, Node ${process.version}, load ${load()}`,
   );
-  // Seen before the change, nothing of the members is to be confirmed there.
+  // Connect before the change, so that no member change needs confirming there.
   await fixture.maria.at(STAYS).head();
   await makeGrants(fixture);
   const patients = await makeDeposits(fixture);

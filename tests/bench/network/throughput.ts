@@ -1,12 +1,15 @@
 /**
- * A real network of node processes on loopback: start to ready, committed transactions a second, latency and processor
- * time of all nodes with 1 and 64 outstanding, anchors of batches, proven reads among the postings these make, memory of
- * a node. Run: `node tests/bench/network/throughput.ts [seconds for each load, default 15] [nodes, default 4] [first port]`
+ * Benchmarks a real network of local node processes: start-up time, committed transactions per second,
+ * latency and processor time with 1 and 64 outstanding, batch anchors, proven reads among their postings, and
+ * a node's memory.
  *
- * With etcd installed (Debian: `apt-get install etcd-server`), a cluster of as many members takes the same loads in the same run, values
- * as large as our transactions, asked over all members. Raft replicates what one leader says, believes its members and
- * checks no signature: a majority acknowledges, none may lie. Here three of four sign every block, one may lie, and each
- * node verifies every transaction.
+ * Run: `node tests/bench/network/throughput.ts [seconds for each load, default 15] [nodes, default 4] [first
+ * port]`
+ *
+ * If etcd is installed (Debian: `apt-get install etcd-server`), a cluster of the same size gets the same
+ * loads in the same run, with values as large as our transactions, spread over all members. Raft trusts its
+ * members and checks no signatures: a majority acknowledges, and none may lie. Here three of four nodes sign
+ * every block, one may lie, and each node verifies every transaction.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
@@ -41,9 +44,12 @@ const SECONDS = Number(process.argv[2] ?? 15);
 const NODES = Number(process.argv[3] ?? 4);
 const FIRST_PORT = Number(process.argv[4] ?? 20_000);
 const SENDERS = 64;
-/** Of each load, before any is measured: nodes run for months, and what they do all day is compiled by then. etcd has the same. */
+/**
+ * Unmeasured rounds of each load. Nodes run for months, so their hot code is normally compiled. etcd gets the
+ * same warm-up.
+ */
 const WARM_ROUNDS = 2;
-/** A shared machine changes its speed by a third from one minute to the next: ours and etcd take turns, so that both feel the same. */
+/** A shared machine's speed varies by a third between minutes, so our nodes and etcd take turns. */
 const TURN_SECONDS = 3;
 const RECORDS = 64;
 const TAGS = 8;
@@ -55,7 +61,7 @@ const plan = planDevnet({
   basePort: await findFreeBasePort(NODES, FIRST_PORT),
 });
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
-// `| head`: the nodes are ended all the same.
+// Ignore a closed pipe (`| head`), so that the nodes are still stopped.
 process.stdout.on('error', () => undefined);
 
 const quantile = (times: number[], q: number): number =>
@@ -83,10 +89,10 @@ const together = (turns: readonly Measured[]): Measured => ({
   latencies: turns.flatMap(({ latencies }) => latencies),
 });
 
-/** Runs for so many seconds. */
+/** Runs a load for the given number of seconds. */
 type Load = (seconds: number) => Promise<Measured>;
 
-/** Everyone sends, waits for the answer, and sends again, until the time is over. */
+/** Each sender sends, waits for the response and sends again, until the time is up. */
 function closedLoop<T>(senders: readonly T[], work: (sender: T) => Promise<unknown>): Load {
   return async (seconds) => {
     const latencies: number[] = [];
@@ -104,7 +110,9 @@ function closedLoop<T>(senders: readonly T[], work: (sender: T) => Promise<unkno
   };
 }
 
-/** What is answered in `turns` is in a block. The little that nodes use between their turns counts too. */
+/**
+ * Every response in `turns` is for a committed transaction. The nodes' small usage between turns counts too.
+ */
 async function withCosts(turns: () => Promise<Measured>): Promise<string> {
   const heightBefore = await height();
   const secondsBefore = devnetCpuSeconds(dataDir);
@@ -115,7 +123,7 @@ async function withCosts(turns: () => Promise<Measured>): Promise<string> {
   return `${told(measured)}, ${(milliseconds / count).toFixed(2)} ms of the processor each (${count} requests in ${blocks} blocks)`;
 }
 
-/** One load on both, and how much of etcd's rate and how many times its latency ours are. */
+/** Runs one load on both systems, and reports our rate and latency relative to etcd's. */
 async function compare(name: string, ours: Load, theirs: Load | undefined): Promise<void> {
   const [ourTurns, theirTurns]: [Measured[], Measured[]] = [[], []];
   const count = Math.ceil(SECONDS / TURN_SECONDS);
@@ -135,7 +143,7 @@ async function compare(name: string, ours: Load, theirs: Load | undefined): Prom
   );
 }
 
-/** Values of so many bytes, each under a new key. */
+/** Puts values of the given size, each under a new key. */
 function putsTo(cluster: EtcdCluster, outstanding: number, bytes: number): Load {
   const senders = Array.from({ length: outstanding }, (_, i) => ({ i, n: 0 }));
   return closedLoop(senders, (sender) =>
@@ -159,8 +167,9 @@ const holders = plan.nodes
   .map(({ name }) => deriveNodeKeys(backend, seededNodeRoot(SEED, name)));
 
 /**
- * A batch of records of which only the anchors exist: the cost of consensus, ledger, index and disk. Tags are as clients show
- * them: the one that lists a record is whole and has an entry in the state, its words are short (`padAndSortTags`).
+ * Anchors a batch of records that do not otherwise exist, to measure consensus, ledger, index and disk. Tags
+ * are as clients send them: the listing tag is full length and has a state entry, and keyword tags are short
+ * (`padAndSortTags`).
  */
 async function anchor(sender: TransactionSender, sequence: { next: number }): Promise<unknown> {
   const patient = sender.keys.id;

@@ -14,7 +14,7 @@ function block(length: number): { cid: CID; bytes: Uint8Array } {
   return { cid: linkOf('raw', bytes), bytes };
 }
 
-/** What Helia may expect of any block store; run by every implementation. */
+/** The behaviour that Helia expects of any block store. Every implementation runs these tests. */
 export function blockstoreContract(
   name: string,
   open: () => Promise<Blockstore>,
@@ -27,7 +27,7 @@ export function blockstoreContract(
     });
     afterEach(close);
 
-    it('gives back what was put', async () => {
+    it('returns what was put', async () => {
       for (const length of [0, 1, 4096, 1 << 20]) {
         const { cid, bytes } = block(length);
         expect((await store.put(cid, bytes)).toString()).toBe(cid.toString());
@@ -35,7 +35,7 @@ export function blockstoreContract(
       }
     });
 
-    it('takes a block as a row of chunks', async () => {
+    it('accepts a block as a sequence of chunks', async () => {
       const { cid, bytes } = block(3000);
       await store.put(cid, [bytes.subarray(0, 1000), bytes.subarray(1000, 1001), bytes.subarray(1001)]);
       expect(await readAll(store.get(cid))).toEqual(bytes);
@@ -47,20 +47,20 @@ export function blockstoreContract(
       await expect((async () => readAll(store.get(cid)))()).rejects.toMatchObject({ name: 'NotFoundError' });
     });
 
-    it('knows a block by its bytes, whatever the codec of its CID', async () => {
+    it('finds a block by its hash, whatever the codec of its CID', async () => {
       const bytes = new Uint8Array([0x80]);
       await store.put(linkOf('dag-cbor', bytes), bytes);
       expect(await store.has(linkOf('raw', bytes))).toBe(true);
       expect(await readAll(store.get(linkOf('raw', bytes)))).toEqual(bytes);
     });
 
-    it('puts the same block any number of times at once', async () => {
+    it('accepts concurrent puts of the same block', async () => {
       const { cid, bytes } = block(50_000);
       await Promise.all(Array.from({ length: 20 }, async () => store.put(cid, bytes)));
       expect(await readAll(store.get(cid))).toEqual(bytes);
     });
 
-    it('forgets a deleted block, and deleting an absent one is no error', async () => {
+    it('deletes a block, and ignores the deletion of an absent one', async () => {
       const { cid, bytes } = block(10);
       await store.put(cid, bytes);
       await store.delete(cid);
@@ -95,7 +95,7 @@ export function blockstoreContract(
       expect(listed.toSorted()).toEqual(blocks.map(({ cid }) => cid.toString()).toSorted());
     });
 
-    it('does nothing for a caller that has given up', async () => {
+    it('does nothing for an aborted call', async () => {
       const { cid, bytes } = block(10);
       await store.put(cid, bytes);
       const signal = AbortSignal.abort();

@@ -33,7 +33,7 @@ async function inPage<T>(
   try {
     const page = await context.newPage();
     await page.goto(`http://north.localhost:${served.port}${path}`);
-    // A page that is not there yet has nothing to object to.
+    // Wait for the page, since an empty one would have no violations.
     await page.locator('h1').first().waitFor();
     return await use(page);
   } finally {
@@ -49,7 +49,7 @@ const APPEARANCES: [string, BrowserContextOptions][] = [
 ];
 
 describe('axe', () => {
-  it.each(APPEARANCES)('objects to nothing in %s', async (_name, options) => {
+  it.each(APPEARANCES)('reports no violations in %s', async (_name, options) => {
     for (const state of [2, 4]) {
       served.services.emit({ kind: 'status', status: served.services.statusWith(state) });
       const found = await inPage('/network', options, async (page) => {
@@ -61,7 +61,7 @@ describe('axe', () => {
     expect(await inPage('/nowhere', options, axeViolations)).toEqual([]);
   });
 
-  it('does object to what is wrong', async () => {
+  it('reports a planted violation', async () => {
     const found = await inPage('/', {}, async (page) => {
       await page.evaluate(() => document.body.append(document.createElement('button')));
       return axeViolations(page);

@@ -30,7 +30,7 @@ afterAll(async () => fixture.close());
 
 const heading = (page: Page, name: string | RegExp) => page.getByRole('heading', { level: 1, name });
 
-/** What this tab and its browser keep of an application. */
+/** The application data that this tab and its browser have stored. */
 const keptOf = (page: Page) =>
   page.evaluate(() => [...Object.values(sessionStorage), document.cookie].join());
 
@@ -42,7 +42,7 @@ async function register(page: Page): Promise<void> {
   await next();
   await page.getByLabel(uiText('public.register.birth-date'), { exact: true }).fill('1971-03-09');
   await page.getByLabel(uiText('public.register.sex.female')).check();
-  // Loaded anew in the middle, nothing is lost, and the browser's Back leads to the question before.
+  // A reload midway loses nothing, and the browser's Back button goes to the previous question.
   await eventually(() => keptOf(page)).toMatch(/^.{200,}phr-application-key=/);
   expect(await keptOf(page)).not.toMatch(/Keller|Maria|1971/);
   await page.reload();
@@ -52,7 +52,7 @@ async function register(page: Page): Promise<void> {
   );
   await page.goBack();
   await eventually(() => page.getByLabel(uiText('public.register.family')).inputValue()).toBe('Keller');
-  // Another tab is somebody else's.
+  // Another tab does not get the answers.
   const other = await page.context().newPage();
   await other.goto('/register/patient');
   await eventually(() => other.getByLabel(uiText('public.register.family')).inputValue()).toBe('');
@@ -70,7 +70,7 @@ async function register(page: Page): Promise<void> {
 }
 
 describe('an account', () => {
-  it('is made in the browser, waits, and opens when the institution has approved it', async () => {
+  it('is created in the browser, and opens once the institution has approved it', async () => {
     const { page, context } = await fixture.window();
     await register(page);
     code = (await page.locator('#recovery-code span').allTextContents()).join('-');
@@ -78,13 +78,13 @@ describe('an account', () => {
     await page.getByLabel(uiText('public.sheet.kept')).check();
     await page.getByRole('button', { name: uiText('design.continue') }).click();
     await heading(page, 'My application').waitFor();
-    // Nobody applies twice by going back.
+    // Going back does not submit the application twice.
     await page.goBack();
     await heading(page, 'My application').waitFor();
     await page.getByText(uiText('account.state.pending')).waitFor();
     person = (await page.locator('.copy-code code').innerText()).trim();
     await fixture.approve(person);
-    // The page hears of the block by itself.
+    // The page notices the block without a reload.
     await page.getByRole('button', { name: uiText('account.application.go') }).click();
     await page.waitForURL((url) => url.pathname === '/patient');
     await page.getByText('Maria Keller').first().waitFor();
@@ -98,7 +98,7 @@ describe('an account', () => {
     await context.close();
   });
 
-  it('does not open with another passphrase, and says what is safe', async () => {
+  it('does not open with a wrong passphrase, and says what is safe', async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, `${FIRST}.`);
     await page.getByText(uiText('error.open-failed.message')).waitFor();
@@ -127,7 +127,7 @@ describe('an account', () => {
     await page.waitForURL((url) => url.pathname === '/patient');
     await navigateInApp(page, '/account/passkeys');
     await page.getByRole('button', { name: uiText('account.passkeys.add') }).click();
-    // The window is hers, but whoever sits before it must show that he is she.
+    // Although she is signed in, the user must reauthenticate.
     await page.getByLabel(uiText('account.confirm.passphrase')).fill(SECOND);
     await page.getByRole('button', { name: uiText('account.mail.confirm'), exact: true }).click();
     await page.locator('.failure').waitFor();
@@ -219,7 +219,7 @@ describe('an account', () => {
     await later.context.close();
   });
 
-  it('is given to new keys by the institution when everything is lost, and the owner of the old ones can stop it', async () => {
+  it('is recovered with new keys by the institution, unless the owner of the old keys stops it', async () => {
     const { page, context } = await fixture.window();
     await page.goto('/recover/clinic');
     await page.getByLabel(uiText('public.recover.number')).fill(person);
@@ -236,7 +236,7 @@ describe('an account', () => {
       delegate: bytes('delegate'),
       possession: bytes('possession'),
     };
-    // What is written down gives the keys of the file, and the file alone opens nothing.
+    // The recovery code gives the keys in the file, and the file alone opens nothing.
     expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(written)).publicKeys.sign).toEqual(keys.sign);
     expect(JSON.stringify(file)).not.toContain(written.replaceAll('-', ''));
     const administrator = await fixture.client(fixture.node().administrators[0]!);
@@ -250,7 +250,7 @@ describe('an account', () => {
     await context.close();
   });
 
-  it('locks in place when nobody is there, and goes on where it was', async () => {
+  it('locks when idle, and resumes on the same page', async () => {
     const { page, context } = await fixture.window();
     await page.clock.install();
     await signInWithForm(page, NAME, SECOND);
@@ -262,7 +262,7 @@ describe('an account', () => {
     const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
     expect(await page.locator('.app').getAttribute('inert')).not.toBeNull();
-    // Who comes back and types at once types here, and not onto the button that leaves.
+    // Typing must go to the passphrase field, not to the sign-out button.
     await eventually(() => page.evaluate(() => document.activeElement?.id)).toBe('passphrase');
     await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
     await lock.getByRole('button', { name: uiText('shell.locked.action') }).click();
@@ -273,7 +273,7 @@ describe('an account', () => {
 });
 
 describe('sessions', () => {
-  it('are ended from another device: the window there locks at once', async () => {
+  it('can be ended from another device, which locks the window at once', async () => {
     const [here, there] = [await fixture.window(), await fixture.window()];
     for (const { page } of [here, there]) {
       await signInWithForm(page, NAME, SECOND);
@@ -288,7 +288,7 @@ describe('sessions', () => {
     await there.context.close();
   });
 
-  it('has the way out on its page and on the lock, and both end the session', async () => {
+  it('can be ended by signing out on the page or on the lock screen', async () => {
     for (const from of ['page', 'lock'] as const) {
       const { page, context } = await fixture.window();
       await page.clock.install();
@@ -316,7 +316,7 @@ describe('sessions', () => {
     }
   });
 
-  it('die with a suspension, in the block that says so', async () => {
+  it('end in the block that suspends the account', async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, SECOND);
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -325,7 +325,7 @@ describe('sessions', () => {
     await administrator.people.suspend(fromHex(person), 'Checking a report.');
     const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
-    // Blur can be lifted by whoever sits there: what was on the page is not there any more.
+    // A user could remove the blur, so the page's content must be gone.
     await lock.getByText(uiText('shell.locked.closed')).waitFor();
     expect(await page.locator('main').innerHTML()).toBe('');
     await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
@@ -339,8 +339,8 @@ describe('sessions', () => {
   });
 });
 
-describe('over all of it', () => {
-  it('and no page complained, or was refused anything by its own policy', () => {
+describe('across all tests', () => {
+  it('no page logged an error or violated its content security policy', () => {
     expect(fixture.complaints).toEqual([]);
   });
 });

@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(async () => all.fixture.close());
 
-/** Bytes of every asset as they came over the wire, by path; a worker's too. */
+/** The transferred size of every asset by path, including those that workers load. */
 function countTransfers(page: Page): Map<string, number> {
   const received = new Map<string, number>();
   page.on('response', (response) => {
@@ -30,7 +30,7 @@ function countTransfers(page: Page): Map<string, number> {
   return received;
 }
 
-/** Those of the app, with what each took; a page is one of them. */
+/** The app's files with their transferred sizes, including the page itself. */
 function appFiles(received: ReadonlyMap<string, number>): [string, number][] {
   return [...received].filter(([path]) => !path.startsWith('/api/') && path !== '/service-worker.js');
 }
@@ -50,16 +50,16 @@ describe('what a browser loads', () => {
     await context.close();
   });
 
-  it('for the patient’s home is what the budget counts, and within it', async () => {
+  it("for the patient's home matches the budget's list, and is within the budget", async () => {
     const { page, context } = await all.fixture.window();
     const received = countTransfers(page);
-    // Unchanged since it was shown last, here or in another window, it would be there without being read.
+    // If the record were unchanged, its cached view would be shown without reading it.
     await all.page.goto('about:blank');
     const patient = all.maria.keys.id;
     await all.alice.sharing.requestAccess({ patient, to: patient });
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.getByText(uiText('clinical.ahead.none')).waitFor();
-    // The worker and what it loads are among them, also what comes last.
+    // The list includes the worker and everything that it loads, however late.
     const expected = [...new BundleGraph().filesFor(HOME_SOURCES)].map((name) => `/${name}`);
     await eventually(() => Promise.resolve(expected.filter((name) => !received.has(name)))).toEqual([]);
     const files = appFiles(received);
@@ -79,7 +79,7 @@ describe('what a browser loads', () => {
   });
 });
 
-/** Every byte that the page's origin keeps in this browser, as text: names, keys and values. */
+/** Everything that the page's origin stores in this browser, as text: names, keys and values. */
 async function keptText(page: Page): Promise<string> {
   return page.evaluate(async () => {
     const parts: string[] = [
@@ -149,7 +149,7 @@ describe('a form that was not sent', () => {
     await page.waitForURL((url) => url.pathname === '/doctor');
   });
 
-  it('lies sealed in the browser and comes back after a reload', async () => {
+  it('is stored encrypted in the browser and restored after a reload', async () => {
     await navigateInApp(page, note);
     await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill(CANARY);
     await eventually(() => countOf(page, 'drafts')).toBe(1);
@@ -162,7 +162,7 @@ describe('a form that was not sent', () => {
     expect(await page.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(CANARY);
   });
 
-  it('is not said to be unsent when it was on its way and no answer came', async () => {
+  it('is not called unsent if it was submitted and no response came', async () => {
     await page.route('**/api/v1/transactions', () => undefined);
     await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Murmur');
     const sent = page.waitForRequest('**/api/v1/transactions');
@@ -173,10 +173,10 @@ describe('a form that was not sent', () => {
     await page.unroute('**/api/v1/transactions');
   });
 
-  it('is in reach of a second tab of hers, and of none once nobody touched a page for long or the browser was closed', async () => {
+  it('is available in her second tab, but not after a long idle time or a browser restart', async () => {
     const context = page.context();
     const box = await page.evaluate(() => localStorage.getItem('phr-session') ?? '');
-    /** With what the browser keeps, as it was. */
+    /** Opens a tab with the browser's existing storage. */
     const tab = async (touchedMinutesAgo: number): Promise<Page> => {
       const opened = await context.newPage();
       const kept = { 'phr-session': box, 'phr-touched': String(Date.now() - touchedMinutesAgo * 60_000) };
@@ -190,9 +190,9 @@ describe('a form that was not sent', () => {
     await second.getByText(/^Draft restored from/).waitFor();
     await second.close();
     const cookie = (await context.cookies()).find(({ name }) => name === 'phr-session');
-    // A browser that is closed forgets what names no end.
+    // A cookie without an expiry is dropped when the browser closes.
     expect(cookie?.expires).toBe(-1);
-    // Else it would go on saying that somebody is here.
+    // Otherwise this tab would keep reporting activity.
     await page.goto('about:blank');
     const idle = await tab(11);
     await idle.getByText(uiText('shell.sign-in-first.title')).waitFor();
@@ -212,7 +212,7 @@ describe('a form that was not sent', () => {
     await next.close();
   });
 
-  it('is another person’s no more than any other secret, in the same browser', async () => {
+  it('is not visible to another person in the same browser', async () => {
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
     await page
       .getByRole('dialog')
@@ -228,13 +228,13 @@ describe('a form that was not sent', () => {
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
-    // Nothing is asked: she has none.
+    // There is no prompt, since she has no drafts.
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     expect(await countOf(page, 'drafts')).toBe(1);
   });
 
-  it('goes when its owner says so on the way out', async () => {
+  it('is deleted if its owner chooses so when signing out', async () => {
     await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
@@ -244,7 +244,7 @@ describe('a form that was not sent', () => {
     expect(await countOf(page, 'drafts')).toBe(0);
   });
 
-  it('goes when it was sent', async () => {
+  it('is deleted once it is sent', async () => {
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
     await navigateInApp(page, '/patient/records?form=reading');
@@ -258,12 +258,12 @@ describe('a form that was not sent', () => {
 });
 
 describe('an older copy of the network', () => {
-  it('is refused in a later visit, in clear words', async () => {
+  it('is rejected on a later visit, with a clear message', async () => {
     const { page, context } = await all.fixture.window();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.getByText(uiText('patient.home.lead')).waitFor();
     await eventually(() => countOf(page, 'heights')).toBe(1);
-    // As if this browser had seen the network further on: for it, the node now shows an older copy.
+    // Pretend that this browser has seen a later height, so that the node appears to show an older copy.
     await page.evaluate(
       () =>
         new Promise<void>((resolve) => {
@@ -292,7 +292,7 @@ describe('an older copy of the network', () => {
 });
 
 describe('without the node', () => {
-  it('the app opens from what the browser kept, says what is safe, and goes on by itself', async () => {
+  it("the app opens from the browser's cache, says what is safe, and recovers by itself", async () => {
     const served = await startTestDashboard({});
     const context = await all.fixture.browser.newContext();
     const page = await context.newPage();
@@ -314,7 +314,7 @@ describe('without the node', () => {
     await page.reload();
     await page.getByText(uiText('shell.away.title')).waitFor();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
-    // What was not kept can not be shown; as soon as the node answers it is, and nobody has to ask again.
+    // An uncached page cannot be shown, but it appears by itself as soon as the node responds.
     await page
       .getByRole('link', { name: uiText('shell.footer.verify') })
       .first()

@@ -25,7 +25,7 @@ const clock: Clock = {
   },
 };
 
-/** Stands where the rest of the world would be: every request off this machine ends here and is counted. */
+/** Stands in for the internet: every request that would leave this machine ends here and is counted. */
 const outside = { requests: [] as string[], port: 0 };
 const outsideServer = createServer((request, response) => {
   outside.requests.push(request.url ?? '');
@@ -36,7 +36,7 @@ outsideServer.on('connect', (request, socket) => {
   socket.destroy();
 });
 
-/** Chromium asks its maker for updates of its own accord; what the page asks for is watched request by request. */
+/** Chromium makes its own update requests. The page's requests are checked individually. */
 const BROWSERS_OWN = /^(https?:\/\/)?([a-z0-9-]+\.)*(google|googleapis|gstatic)\.com[:/]/;
 
 function leftTheMachine(since = 0): string[] {
@@ -77,7 +77,7 @@ interface Watched {
   violations: () => Promise<string[]>;
 }
 
-/** A page that notes every request, everything on the console, and every violation of the content policy. */
+/** A page that records every request, console message and content security policy violation. */
 async function open(url: string, options: BrowserContextOptions = {}): Promise<Watched> {
   const context = await browser.newContext({ reducedMotion: 'reduce', ...options });
   closers.push(() => context.close());
@@ -111,7 +111,7 @@ function emitBlocks(services: FakeServices, from: number, to: number): void {
 }
 
 describe('the live view', () => {
-  it('shows the network, asks nothing off the node and breaks no rule of its policy', async () => {
+  it('shows the network, contacts only the node and violates no policy', async () => {
     const served = await serve();
     emitBlocks(served.services, 110, 128);
     const asked = outside.requests.length;
@@ -131,7 +131,7 @@ describe('the live view', () => {
     expect(complaints).toEqual([]);
   });
 
-  it('would be caught asking elsewhere, running foreign script or writing markup', async () => {
+  it('would be caught contacting another host, running a foreign script or writing markup', async () => {
     const served = await serve();
     const { page, requests, violations } = await open(urlOf(served));
     const outcome = await page.evaluate(async () => {
@@ -156,7 +156,7 @@ describe('the live view', () => {
       expect.arrayContaining(['connect-src', 'require-trusted-types-for', 'style-src-attr']),
     );
     expect(requests.some((url) => url.startsWith('http://example.invalid/'))).toBe(false);
-    // And what does leave the machine is counted.
+    // Control: a request that leaves the machine is counted.
     await page.goto('http://example.invalid/').catch(() => undefined);
     await eventually(() => leftTheMachine()).toContain('http://example.invalid/');
   });
@@ -164,7 +164,7 @@ describe('the live view', () => {
   it('says that the network stopped, what it is waiting for, and that it works again', async () => {
     const served = await serve();
     const { page } = await open(urlOf(served));
-    // What is said before the page listens, it does not hear.
+    // The page would miss an event that is sent before it listens.
     await eventually(() => textOf(page, '#headline')).toContain('working');
     served.services.emit({ kind: 'status', status: served.services.statusWith(2) });
     await eventually(() => textOf(page, '#headline')).toBe('2 of 4 institutions voting: stopped');
@@ -180,7 +180,7 @@ describe('the live view', () => {
     await eventually(() => textOf(page, '#headline')).toBe('This node is catching up');
   });
 
-  it('says that it lost the node, takes its claim back, and recovers by itself', async () => {
+  it('reports a lost connection, withdraws its status, and recovers by itself', async () => {
     const served = await serve();
     const { page } = await open(urlOf(served));
     await eventually(() => textOf(page, '#headline')).toContain('working');
@@ -215,7 +215,7 @@ describe('the live view', () => {
     expect(await page.locator('#blocks-empty').isVisible()).toBe(false);
   });
 
-  it('shows names as text, whatever an institution calls itself', async () => {
+  it("shows an institution's name as text, whatever it contains", async () => {
     const services = new FakeServices();
     const status = services.statusWith(4, { name: '<img src=x onerror=alert(1)>' });
     status.validators[1]!.name = '<script>alert(1)</script>';
@@ -227,7 +227,7 @@ describe('the live view', () => {
     expect(await violations()).toEqual([]);
   });
 
-  it('has a page for what is not there, which leads back', async () => {
+  it('has a not-found page with a link back', async () => {
     const served = await serve();
     const { page, violations } = await open(urlOf(served, '/nothing'));
     await eventually(() => textOf(page, 'h1')).toBe('Page not found');
@@ -238,7 +238,7 @@ describe('the live view', () => {
   });
 });
 
-describe('every eye and hand', () => {
+describe('accessibility', () => {
   it('fits 360 to 1920 px without scrolling sideways', async () => {
     const served = await serve();
     emitBlocks(served.services, 120, 128);
@@ -250,7 +250,7 @@ describe('every eye and hand', () => {
     }
   });
 
-  it('reads well in light and dark, working and stopped', async () => {
+  it('has enough contrast in light and dark mode, working and stopped', async () => {
     const served = await serve();
     emitBlocks(served.services, 120, 128);
     const { page } = await open(urlOf(served));
@@ -269,12 +269,12 @@ describe('every eye and hand', () => {
       expect(ratios.length).toBeGreaterThan(40);
       expect(ratios.filter(({ ratio }) => ratio < 4.5)).toEqual([]);
     }
-    // A grey too light is found.
+    // Control: a grey that is too light is detected.
     await page.evaluate(() => document.documentElement.style.setProperty('--soft', 'rgb(90, 100, 104)'));
     expect((await measureContrast(page)).some(({ ratio }) => ratio < 4.5)).toBe(true);
   });
 
-  it('tells states apart without colours of its own', async () => {
+  it('distinguishes states in forced colours', async () => {
     const served = await serve();
     served.services.current = served.services.statusWith(3);
     const { page } = await open(urlOf(served), { forcedColors: 'active' });
@@ -286,7 +286,7 @@ describe('every eye and hand', () => {
     expect(fills[3]).not.toBe(fills[0]);
   });
 
-  it('moves nothing for people who asked for stillness', async () => {
+  it('has no animation when reduced motion is preferred', async () => {
     const served = await serve();
     emitBlocks(served.services, 128, 128);
     for (const [reducedMotion, expected] of [
@@ -300,7 +300,7 @@ describe('every eye and hand', () => {
     }
   });
 
-  it('gives a screen reader headings, a table, and changes of state but not of figures', async () => {
+  it('gives a screen reader headings and a table, and announces changes of state but not of figures', async () => {
     const served = await serve();
     emitBlocks(served.services, 120, 128);
     const { page } = await open(urlOf(served), { viewport: { width: 360, height: 800 } });
@@ -321,7 +321,7 @@ describe('every eye and hand', () => {
 });
 
 describe('the browser’s own defences, in a real browser', () => {
-  it('keep the session where no script reads it', async () => {
+  it('keep the session cookie out of reach of scripts', async () => {
     const served = await serve();
     const maria = personOf('maria');
     served.services.addAccount(maria);
@@ -346,7 +346,7 @@ describe('the browser’s own defences, in a real browser', () => {
     expect(cookies).toMatchObject([{ name: 'phr-session', httpOnly: true, sameSite: 'Strict' }]);
   });
 
-  it('let no foreign page read, change, frame or rename the node', async () => {
+  it('stop a foreign page from reading, changing, framing or renaming the node', async () => {
     const served = await serve();
     const target = `http://127.0.0.1:${served.port}`;
     const foreign = createServer((_, response) => {
@@ -381,7 +381,7 @@ describe('the browser’s own defences, in a real browser', () => {
     expect(await framed?.locator('#headline').count()).toBe(0);
   });
 
-  it('let no foreign name that points at this machine reach the node', async () => {
+  it('stop a foreign host name that points at this machine from reaching the node', async () => {
     const served = await serve();
     const rebinding = await launchChromium({ resolve: 'MAP rebound.example 127.0.0.1' });
     closers.push(() => rebinding.close());

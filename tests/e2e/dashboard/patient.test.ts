@@ -14,7 +14,7 @@ const PNG = Buffer.from(
   'base64',
 );
 const CSV_ROWS = 120;
-/** An hour apart, the last an hour ago: within what sharing offers first, whatever day it is. */
+/** Hourly, ending an hour ago, so that they are within the share form's default period on any day. */
 const CSV_TIMES = Array.from({ length: CSV_ROWS }, (_, i) =>
   new Date(Date.now() - (CSV_ROWS - i) * 3_600_000).toISOString(),
 );
@@ -37,7 +37,7 @@ async function open(path: string, title: string | RegExp): Promise<void> {
 }
 
 describe('the patient’s home', () => {
-  it('says what waits, whose record it is, and that the answer is whole', async () => {
+  it('shows pending tasks, whose record it is, and that the result is complete', async () => {
     await open('/patient', uiText('patient.home.hello', { name: 'Maria Keller' }));
     await page.getByText('1 doctor proposed by your institution').waitFor();
     await page.getByRole('link', { name: uiText('patient.home.start.emergency') }).waitFor();
@@ -51,7 +51,7 @@ describe('the patient’s home', () => {
     );
   });
 
-  it('has the focus on the heading of the next page in the moment in which that shows, and once in the history', async () => {
+  it("focuses the next page's heading as soon as it appears, and adds one history entry", async () => {
     const before = await page.evaluate(() => history.length);
     const noted = page.evaluate(
       () =>
@@ -71,7 +71,7 @@ describe('the patient’s home', () => {
     expect(await page.evaluate(() => history.length)).toBe(before + 1);
   });
 
-  it('lets nobody in charge before the patient has accepted', async () => {
+  it('puts no doctor in charge before the patient has accepted', async () => {
     await open('/patient/doctors', 'Who can read my record');
     expect((await all.alice.care.patients(all.alice.keys.id))[0]?.hasKeys).toBe(false);
     await button('Accept: Alice Berg').click();
@@ -87,7 +87,7 @@ describe('the patient’s home', () => {
 });
 
 describe('adding', () => {
-  it('names each problem of a reading, leads to its field, and sends nothing', async () => {
+  it('lists each error in a reading, links to its field, and sends nothing', async () => {
     await open('/patient/records?form=reading', 'My record');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('1200');
     await button(uiText('patient.reading.add')).click();
@@ -101,7 +101,7 @@ describe('adding', () => {
     expect(await page.evaluate(() => document.activeElement?.id)).toBe('diastolic');
   });
 
-  it('seals a reading, which is then on the pages of the record, as plot and as table', async () => {
+  it('stores a reading, which then appears in the record as a plot and a table', async () => {
     await page.getByLabel(uiText('patient.reading.systolic')).fill('128');
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('82,5');
     await button(uiText('patient.reading.add')).click();
@@ -117,7 +117,7 @@ describe('adding', () => {
     await page.getByRole('link', { name: /Blood pressure\s*128\/83/ }).waitFor();
   });
 
-  it('shows a picture from memory, in its own type, and what the nodes see of it', async () => {
+  it('shows an image from memory with its own type, and its encrypted form', async () => {
     await open('/patient/records?form=document', 'My record');
     await page.locator('#file').setInputFiles({ name: 'dot.png', mimeType: 'image/png', buffer: PNG });
     await page.getByLabel(uiText('patient.document.name')).fill('Photo of a mole');
@@ -139,7 +139,7 @@ describe('adding', () => {
     expect(seen).not.toMatch(/mole|Keller|image\/png/i);
   });
 
-  it('imports a table bit by bit, says what it left out, and goes on after a pause', async () => {
+  it('imports a table in batches, reports skipped rows, and resumes after a pause', async () => {
     const rows = CSV_TIMES.map((at, i) => `${at},${60 + (i % 40)}`);
     const text = [
       'time,heart rate',
@@ -152,7 +152,7 @@ describe('adding', () => {
     await page
       .locator('#import')
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
-    // What is in it comes first, and nothing is stored by looking.
+    // The preview comes first, and stores nothing.
     await page.getByText(`We found ${CSV_ROWS} records in this file. Nothing has been saved yet.`).waitFor();
     // The second anchor waits, so that the pause comes in the middle however fast the import is.
     const paused = Promise.withResolvers<void>();
@@ -171,7 +171,7 @@ describe('adding', () => {
     expect(Number(await page.locator('.summary dd').first().innerText())).toBeLessThan(CSV_ROWS);
     await button(uiText('patient.import.resume')).click();
     await page.getByText(uiText('patient.import.done.partly')).waitFor();
-    // A batch whose answer nobody waited for any more is in the record already.
+    // A batch whose response was abandoned is already in the record.
     const labels = await page.locator('.summary dt').allInnerTexts();
     const counts = (await page.locator('.summary dd').allInnerTexts()).map(Number);
     const of = (label: string) => counts[labels.indexOf(label)] ?? 0;
@@ -228,7 +228,7 @@ describe('sharing', () => {
     await page.getByText(uiText('patient.share.done'), { exact: true }).waitFor();
   });
 
-  it('gives what was ticked, for thirty days, and no more', async () => {
+  it('shares only the selected records, for thirty days', async () => {
     const [grant] = await all.bob.sharing.received();
     const { terms } = await all.bob.sharing.open(grant!.id);
     expect([...new Set(terms.compartments.map(({ compartment }) => compartment.name.category))]).toEqual([
@@ -243,13 +243,13 @@ describe('sharing', () => {
     expect(records).toHaveLength(1);
   });
 
-  it('takes it back, and says what that can not undo', async () => {
+  it('revokes the share, and says what revoking cannot undo', async () => {
     await open('/patient/sharing', 'Who can read my record');
     await page.getByText(uiText('clinical.category.vital-signs')).first().waitFor();
     await button('Stop sharing: Bob Whitfield').click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText(uiText('sharing.revoke.not')).waitFor();
-    // The key that opened it, held a moment too long, presses nothing.
+    // Holding the key that opened the dialog must not press a button.
     await page.keyboard.press('Enter');
     expect(await page.evaluate(() => document.activeElement?.matches('dialog h2'))).toBe(true);
     await dialog.getByRole('button', { name: uiText('sharing.revoke') }).click();
@@ -267,7 +267,7 @@ describe('sharing', () => {
     await expect(opening).rejects.toMatchObject({ code: 'refused' });
   });
 
-  it('refuses a request only with a reason, which the one who asked reads', async () => {
+  it('requires a reason to refuse a request, and shows it to the requester', async () => {
     const { request } = await all.bob.sharing.requestAccess({
       patient: all.maria.keys.id,
       to: all.maria.keys.id,
@@ -286,7 +286,7 @@ describe('sharing', () => {
 });
 
 describe('who has seen my data', () => {
-  it('has a line for what the doctor opened, with block and signers, and says how sure it is', async () => {
+  it('has an entry for what the doctor opened, with its block, signers and assurance', async () => {
     await open('/patient/accesses', 'Who has seen my data');
     await page.getByLabel(uiText('patient.accesses.seen')).check();
     const line = page.getByRole('link', {
@@ -306,7 +306,7 @@ describe('who has seen my data', () => {
     expect(await page.locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
-  it('leaves the browser as a file that proves itself, and as a table', async () => {
+  it('can be downloaded as a self-verifying file and as a table', async () => {
     await open('/patient/accesses', 'Who has seen my data');
     const { name, bytes } = await all.downloadsOf(() =>
       button(uiText('patient.accesses.save.proof')).click(),
@@ -321,7 +321,7 @@ describe('who has seen my data', () => {
 });
 
 describe('precautions', () => {
-  it('prepare emergency access only when the patient wants it, and take it back', async () => {
+  it('turn emergency access on only when the patient asks, and turn it off again', async () => {
     await open('/patient/emergency', 'Emergency access');
     await page.getByText(uiText('patient.emergency.off')).waitFor();
     await button(uiText('patient.emergency.prepare')).click();
@@ -337,7 +337,7 @@ describe('precautions', () => {
     expect(await all.maria.emergencies.summaryStatus(all.maria.keys.id)).toBe('off');
   });
 
-  it('enrol a device by two texts, and revoke it', async () => {
+  it('enrol a device by exchanging two codes, and revoke it', async () => {
     await open('/patient/devices', 'Devices');
     await button(uiText('patient.devices.invite')).click();
     const code = readEnrolmentCode(await page.locator('.copy-code code').innerText());
@@ -356,7 +356,7 @@ describe('precautions', () => {
     await page.getByText(uiText('patient.devices.status.revoked'), { exact: true }).waitFor();
   });
 
-  it('open everything into one file that is as it was written', async () => {
+  it('download everything as one file, exactly as it was written', async () => {
     await open('/patient/download', 'Download everything');
     await button(uiText('patient.download.start')).click();
     await button(uiText('patient.download.save')).waitFor();
@@ -374,7 +374,7 @@ describe('precautions', () => {
 });
 
 describe('every page of the patient', () => {
-  it('broke no rule of the policy and threw nothing', () => {
+  it('violated no policy and threw no error', () => {
     expect(all.fixture.complaints).toEqual([]);
   });
 });

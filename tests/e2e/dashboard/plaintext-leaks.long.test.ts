@@ -30,9 +30,11 @@ import { eventually } from '../../unit/dashboard/harness.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { uiText } from './support/ui-text.ts';
 
-/** What people type: its stem stands in every name, passphrase, note, reason and keyword of this test. */
+/** Canaries for user input. The stem is in every name, passphrase, note, reason and keyword of this test. */
 const typed = generateCanaries('typed');
-/** What is brought to a node on purpose: it has to be found wherever the other one must not be. */
+/**
+ * Control canaries, which are sent to a node on purpose and must be found wherever the others must not be.
+ */
 const control = generateCanaries('shown');
 const NEEDLES = encodedNeedles(typed.stem);
 const CONTROLS = encodedNeedles(control.stem);
@@ -44,7 +46,7 @@ let fixture: DashboardFixture;
 let alice: PhrClient;
 let scratch: string;
 let patient: string;
-/** Every request of every window as the debugger of the browser saw it: line, headers and body. */
+/** Every request of every window as the browser's debugger saw it: request line, headers and body. */
 const sent: Buffer[] = [];
 
 beforeAll(async () => {
@@ -80,7 +82,7 @@ const button = (page: Page, name: string) => page.getByRole('button', { name, ex
 const next = (page: Page) => button(page, 'Continue');
 
 describe('what people type into a browser', () => {
-  it('is names, an account and a passphrase at the registration', async () => {
+  it('includes names, an account name and a passphrase at registration', async () => {
     const page = await window();
     await page.goto('/register/patient');
     await page.getByLabel(uiText('public.register.family')).fill(typed.word('family'));
@@ -105,7 +107,7 @@ describe('what people type into a browser', () => {
     await page.context().close();
   });
 
-  it('is a passphrase again, a reading, a document and a reason', async () => {
+  it('includes the passphrase again, a reading, a document and a reason', async () => {
     const page = await window();
     await signInWithForm(page, ACCOUNT, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -144,7 +146,7 @@ describe('what people type into a browser', () => {
     await page.context().close();
   });
 
-  it('is a note, a word to search for and a printed page of a doctor', async () => {
+  it("includes a doctor's note, search word and printed page", async () => {
     const page = await window();
     await signInWithForm(page, DOCTOR, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
@@ -163,20 +165,20 @@ describe('what people type into a browser', () => {
     const lines = async (): Promise<string[]> =>
       (await alice.audit.whoHasSeen(fromHex(patient))).lines.map(({ kind, action }) => `${kind} ${action}`);
     expect(await lines()).not.toContain('access.report print');
-    // Whatever makes the browser print: the line is on the ledger.
+    // However printing is started, the audit entry is on the ledger.
     await page.pdf();
     await eventually(lines).toContain('access.report print');
     await page.context().close();
   });
 });
 
-/** One node writes all that its program holds, as V8 sees it. */
+/** Makes one node write a V8 heap snapshot. */
 async function heapSnapshot(pid: number): Promise<string> {
   process.kill(pid, 'SIGUSR2');
   const files = () => readdirSync(scratch).filter((name) => name.endsWith('.heapsnapshot'));
   await eventually(files).toHaveLength(1);
   const file = join(scratch, files()[0]!);
-  // Whole when it ends as JSON does.
+  // The snapshot is complete when it ends like a JSON object.
   await eventually(() => readFileSync(file).subarray(-8).toString().trim().endsWith('}')).toBe(true);
   return file;
 }
@@ -186,7 +188,7 @@ const seen = (hits: readonly NeedleMatch[]): string[] =>
 
 describe('afterwards none of it', () => {
   beforeAll(async () => {
-    // Brought to the node by a program that seals nothing: it must be found, or the search is blind.
+    // Control: send a word to the node unencrypted. The search must find it.
     const json = {
       lookup: toHex(nobleBackend.random(32)),
       kind: 'passkey',
@@ -199,7 +201,7 @@ describe('afterwards none of it', () => {
     expect((await fetch(`${fixture.node().apiUrl}/api/v1/wraps`, init)).status).toBe(204);
   });
 
-  it('was in a request of a window', async () => {
+  it('was in any request from a window', async () => {
     const page = await window();
     await page.goto('/about');
     await page.evaluate(
@@ -208,7 +210,7 @@ describe('afterwards none of it', () => {
     );
     const found = sent.flatMap((bytes, i) => findNeedles(bytes, CONTROLS, `request ${i}`, 0));
     expect(found.length).toBeGreaterThan(0);
-    // And those of the worker, which holds the plaintext, are among them.
+    // The captured requests include those of the worker, which holds the plaintext.
     const lines = sent.map((bytes) => bytes.toString('latin1').split('\n')[0] ?? '');
     for (const path of ['/transactions', '/store', '/wraps', '/unlock'])
       expect(lines.filter((line) => line.startsWith('POST') && line.endsWith(path))).not.toEqual([]);
@@ -216,7 +218,7 @@ describe('afterwards none of it', () => {
     await page.context().close();
   });
 
-  it('is on the disk of any node, in its logs or names of files', async () => {
+  it("is on any node's disk, in its logs or in its file names", async () => {
     const scans = (needles: typeof NEEDLES) =>
       Promise.all(
         fixture.plan.nodes.map(({ name }) =>
@@ -229,7 +231,7 @@ describe('afterwards none of it', () => {
     expect(seen(scan.hits)).toEqual([]);
   });
 
-  it('is in the memory of any node, nor in a snapshot of its heap', async () => {
+  it("is in any node's memory or heap snapshot", async () => {
     const alive = aliveProcesses(requireDevnetState(fixture.dataDir));
     expect(alive).toHaveLength(fixture.plan.nodes.length);
     for (const { name, id } of alive) {
@@ -265,7 +267,7 @@ describe('afterwards none of it', () => {
   });
 });
 
-/** A session of a program, opened beside the one of its client. */
+/** A separate bearer session for the same user as the client. */
 async function tokenOf(client: PhrClient): Promise<string> {
   const post = async (path: string, json: object): Promise<Record<string, string>> => {
     const init = {

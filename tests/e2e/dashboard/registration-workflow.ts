@@ -4,12 +4,15 @@ import { JOURNEY_PASSPHRASE, navigateAndWait } from './support/journey-steps.ts'
 import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
-/** Somebody applies, forgets her passphrase and loses everything, without a mouse. Each test goes on from the one before. */
+/**
+ * A user applies, forgets her passphrase and loses everything, without a mouse. Each test continues from the
+ * previous one.
+ */
 export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void {
   const account = `jule-${Date.now()}`;
   let code = '';
 
-  it('can be used with the keyboard alone: an application, a sign-in, a search', async () => {
+  it('supports applying, signing in and searching with the keyboard alone', async () => {
     code = await apply(clinic(), account);
     const doctor = await clinic().inEnglish('alice-berg');
     const { press, follow, type, enter } = keyboardUser(doctor);
@@ -32,7 +35,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await doctor.getByText(uiText('record.list.no-words.text')).waitFor();
   });
 
-  it('and so can the way back in with the recovery code', async () => {
+  it('supports signing in with the recovery code with the keyboard alone', async () => {
     const page = await clinic().inEnglish(null);
     const { press, follow, type, enter, hear } = keyboardUser(page);
     await press(uiText('shell.sign-out'));
@@ -43,7 +46,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     // An applicant keeps her keys, and gets no passphrase that would outlast the approval.
     await hear(uiText('account.application.title'));
     await navigateAndWait(page, '/account/recovery');
-    // The name of the account comes after the form.
+    // The account name loads after the form.
     await page.getByLabel(uiText('account.confirm.name')).waitFor({ state: 'detached' });
     await type(uiText('account.confirm.passphrase'), JOURNEY_PASSPHRASE);
     await enter();
@@ -51,7 +54,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await press(uiText('shell.sign-out'));
   });
 
-  it('an approval of a namesake is signed twice, and the office is told that no name finds her', async () => {
+  it('approving a namesake needs a second confirmation, and the office is told that she cannot be found by name', async () => {
     const fixture = clinic();
     await apply(fixture, `${account}-too`);
     await keyboardUser(await fixture.inEnglish(null)).press(uiText('shell.sign-out'));
@@ -77,7 +80,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await desk.getByText(uiText('administrator.person.unfindable')).waitFor();
   });
 
-  it('and the way of who lost everything, from the office and back to it', () => recover(clinic()));
+  it('supports recovery through the office with the keyboard alone', () => recover(clinic()));
 }
 
 /** @returns the recovery code */

@@ -13,7 +13,7 @@ const id = (name: string): string => fixture.account(name).id;
 
 function administratorWorkflow(): void {
   describe('an administrator', () => {
-    it('approves a patient and hands out a slip with her number and nothing secret', async () => {
+    it('approves a patient and prints a slip with her number and no secrets', async () => {
       const page = await fixture.inEnglish('north-admin-1');
       const { press, follow, menu, choose, hear } = keyboardUser(page);
       await menu(uiText('administrator.people.menu'), uiText('administrator.approvals.title'));
@@ -36,7 +36,7 @@ function administratorWorkflow(): void {
       expect(await page.getByText(uiText('administrator.person.unfindable')).count()).toBe(0);
     });
 
-    it('can not approve a doctor alone: the voice of the first is one of two, and the second completes it', async () => {
+    it("cannot approve a doctor alone: it takes a second administrator's vote", async () => {
       const first = await fixture.inEnglish('north-admin-1');
       await navigateAndWait(first, `/administrator/approvals/${id('viktor-hahn')}`);
       expect(await first.getByText('1 of 2 approvals').count()).toBe(1);
@@ -50,7 +50,7 @@ function administratorWorkflow(): void {
       await second.getByText(uiText('administrator.decided.approved.text')).waitFor();
     });
 
-    it('refuses only with a reason', async () => {
+    it('must give a reason to refuse', async () => {
       const page = await fixture.inEnglish('north-admin-2');
       await navigateAndWait(page, `/administrator/approvals/${id('samir-nasser')}`);
       await keyboardUser(page).choose(uiText('administrator.decide.refuse'));
@@ -64,7 +64,7 @@ function administratorWorkflow(): void {
 }
 
 function assignmentWorkflow(): void {
-  it('an administrator finds a doctor by what she does, proposes her, and ends that after a question', async () => {
+  it('an administrator finds a doctor by speciality, proposes her, and ends the assignment after confirming', async () => {
     const page = await fixture.inEnglish('north-admin-1');
     const { press, follow, choose, type, hear } = keyboardUser(page);
     await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
@@ -97,7 +97,7 @@ function assignmentWorkflow(): void {
 }
 
 function invitationWorkflow(): void {
-  it('a researcher chooses a study by its name, asks many at once, and is told of each', async () => {
+  it('a researcher chooses a study by name, asks many patients at once, and sees each outcome', async () => {
     const page = await fixture.inEnglish('henrik-solberg');
     const { press, menu, choose, type, enter, hear } = keyboardUser(page);
     const card = (name: string): string =>
@@ -133,7 +133,7 @@ function invitationWorkflow(): void {
 
 function auditorWorkflow(): void {
   describe('an auditor', () => {
-    it('executes the chain anew and narrows the events to one person', async () => {
+    it('replays the chain and filters the events to one person', async () => {
       const page = await fixture.inEnglish('ada-nilsen');
       const { press, menu, type, hear } = keyboardUser(page);
       await menu(uiText('auditor.chain.title'));
@@ -143,7 +143,7 @@ function auditorWorkflow(): void {
       await page.getByText(/of [\d,]+ events/).waitFor();
       const rows = page.locator('tbody tr');
       const all = await rows.count();
-      // Typed letter by letter: the field stays where it is while the list behind it changes.
+      // Type one character at a time: the field must keep the focus while the list changes.
       await type(uiText('auditor.filter.concerning'), 'noor');
       await page.waitForFunction((before) => {
         const now = document.querySelectorAll('tbody tr').length;
@@ -163,7 +163,7 @@ function auditorWorkflow(): void {
       await hear(uiText('auditor.events.title'));
     });
 
-    it('saves FHIR audit events in which no patient has a name', async () => {
+    it('exports FHIR audit events without patient names', async () => {
       const page = await fixture.inEnglish('ada-nilsen');
       await navigateAndWait(page, '/auditor/export');
       expect(await page.locator('main p[role=status]').innerText()).toMatch(/^([1-9]\d+) of \1 events$/);
@@ -185,7 +185,7 @@ function auditorWorkflow(): void {
 
 function researcherWorkflow(): void {
   describe('a researcher', () => {
-    it('exports what was shared through the institutions, without what Safe Harbor names, and is told its k', async () => {
+    it('exports shared records through the institutions without Safe Harbor identifiers, and sees k', async () => {
       const page = await fixture.inEnglish('henrik-solberg');
       const { press, follow, menu, hear } = keyboardUser(page);
       await menu(uiText('researcher.studies.title'));
@@ -216,7 +216,7 @@ function researcherWorkflow(): void {
 }
 
 function scenarioAsThePagesLeaveIt(): void {
-  it('the scenario leaves what the pages would: the study of a share, and the name of whom a doctor asked', async () => {
+  it("the scenario stores what the pages would: a share's study, and the name of a requested patient", async () => {
     const [patient, doctor] = [
       await fixture.inEnglish('ove-lindqvist'),
       await fixture.inEnglish('alice-berg'),
@@ -231,7 +231,7 @@ function scenarioAsThePagesLeaveIt(): void {
   });
 }
 
-/** What is done in the clinic once every page of it was walked over: it changes what stands on them. */
+/** Workflows that change the clinic's data, and so run after the walk over all pages. */
 export function describeRoleWorkflows(clinic: () => ClinicFixture): void {
   beforeAll(() => {
     fixture = clinic();

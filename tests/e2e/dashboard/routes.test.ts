@@ -23,7 +23,7 @@ import {
 import { describeRegistrationWorkflow } from './registration-workflow.ts';
 import { IS_LONG, WAIT_MS } from '../../tier.ts';
 
-/** One walk over every page of the app, in a clinic in which every page has something in it. */
+/** Visits every page of the app, in a clinic where every page has content. */
 
 /** Text on the pages that needs no translation: the fixture's names, people's numbers, ids and codes. */
 const DATA = new RegExp(
@@ -44,7 +44,7 @@ const DATA = new RegExp(
     'east',
     'south',
     'west',
-    // What a record is called.
+    // Record titles.
     'Letter after visit',
     'Consent Document',
   ].join('|'),
@@ -58,7 +58,7 @@ let fixture: ClinicFixture;
 let visits: ReadonlyMap<string, RouteVisit> = new Map();
 const windowOf = (who: string | null): Promise<Page> => fixture.windowOf(who);
 
-/** What the walk found wrong, for the tests to speak of. */
+/** The faults found during the walk, which the tests assert on. */
 const found: Record<'marked' | 'arabic' | 'printed', string[]> = { marked: [], arabic: [], printed: [] };
 let printed = 0;
 
@@ -67,14 +67,14 @@ beforeAll(async () => {
   visits = routeVisits(fixture, await findParameters(windowOf));
 });
 
-// Every person goes over her routes; two at a time, as a clinic has more than one screen.
+// Each person visits her routes, two people at a time.
 beforeAll(async () => {
   const rounds = [...Map.groupBy(visits, ([, { who }]) => who)];
   const walker = async (): Promise<void> => {
     for (let next = rounds.shift(); next !== undefined; next = rounds.shift()) {
       const page = await windowOf(next[0]);
       for (const [at, [pattern, { path }]] of next[1].entries()) await look(page, pattern, path, at === 0);
-      // A page that is left open is read anew after every block of those who work.
+      // Leave the page, since an open one would reload after every block that the others cause.
       await navigateAndWait(page, '/recover');
     }
   };
@@ -82,12 +82,12 @@ beforeAll(async () => {
 }, WALK_TIMEOUT_MS);
 afterAll(async () => fixture?.close());
 
-/** A page is opened once, and then looked at in every way: to open it costs as much as all of them. */
+/** Each page is opened once for all checks, because opening costs as much as all of them together. */
 async function look(page: Page, pattern: string, path: string, isFirst: boolean): Promise<void> {
   const note = (kind: keyof typeof found, faults: string[]): void =>
     void found[kind].push(...faults.map((fault) => `${path}: ${fault}`));
   await navigateAndWait(page, path);
-  // Its first tab is looked at in the pages of doctor and guardian.
+  // Its first tab is checked on the doctor's and guardian's pages.
   if (pattern === '/patient/records') {
     await page.locator('#tab-timeline').press('Enter');
     await page.locator('#panel-timeline .proof-line').waitFor();
@@ -105,7 +105,7 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
 
 const as = (how: string, faults: string[]): string[] => faults.map((fault) => `${how}: ${fault}`);
 
-/** Faults of a page in the marked language, at the width of a desk. */
+/** A page's faults in the pseudo-locale, at desktop width. */
 async function faultsOf(page: Page): Promise<string[]> {
   return [
     ...as('failed', await page.locator('.failure').allInnerTexts()),
@@ -118,7 +118,7 @@ async function faultsOf(page: Page): Promise<string[]> {
 /** Faults that axe finds, and faults in other colours and widths. Leaves the page as wide as a phone. */
 async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string[]> {
   const faults = [
-    // On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person.
+    // The desktop layout adds only the menu, which is the same on all of a person's pages.
     ...(await axeViolations(page, isFirst ? {} : AXE_COLOUR_RULES)),
     ...as('forced colours', await forcedColourViolations(page)),
     ...(await findOverflow(page, WALL)),
@@ -130,7 +130,7 @@ async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string
   return faults;
 }
 
-/** What is wrong with it from right to left. */
+/** A page's faults in right-to-left layout. */
 async function faultsInArabic(page: Page): Promise<string[]> {
   const { direction, heading } = await page.evaluate(() => ({
     direction: getComputedStyle(document.querySelector('main') ?? document.body).direction,
@@ -156,11 +156,11 @@ async function faultsOnPaper(page: Page): Promise<string[]> {
 }
 
 describe('every route', () => {
-  it('is in the walk, and the walk has no other', () => {
+  it('is visited, and no unknown route is', () => {
     expect([...visits.keys()].toSorted()).toEqual(ALL_ROUTES.map(({ path }) => path).toSorted());
   });
 
-  it('has nothing that axe objects to, light, dark or in forced colours, on a desk or a phone, no literal string, and fits 360 to 1,920 px', () => {
+  it('has no axe violation in light, dark or forced colours on desktop or phone, has no untranslated text, and fits 360 to 1,920 px', () => {
     expect(found.marked).toEqual([]);
   });
 
@@ -168,7 +168,7 @@ describe('every route', () => {
     expect(found.arabic).toEqual([]);
   });
 
-  it('of a record prints its banner, its contents and nothing to press', () => {
+  it('of a record prints its banner and contents, and no controls', () => {
     expect(found.printed).toEqual([]);
     // A record and a series, each for patient, guardian, doctor and colleague.
     expect(printed).toBe(8);
@@ -195,7 +195,7 @@ describe('every route', () => {
 
   if (IS_LONG) describeRegistrationWorkflow(() => fixture);
 
-  it('would be found out: axe objects to what is wrong on a phone and in the dark', async () => {
+  it('is really checked: axe reports planted faults on a phone and in dark mode', async () => {
     const page = await fixture.inEnglish(null);
     await navigateAndWait(page, '/about');
     expect(await findOverflow(page, PHONE)).toEqual([]);
@@ -204,17 +204,17 @@ describe('every route', () => {
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.evaluate(() => {
       const line = document.querySelector<HTMLElement>('main p');
-      // Not the colour of what lies under it: that axe takes for hidden on purpose.
+      // Not exactly the background colour, which axe would treat as deliberately hidden.
       if (line !== null) line.style.color = '#333333';
     });
     expect((await axeViolations(page)).join()).toContain('color-contrast');
   });
 });
 
-describe('over all of it', () => {
+describe('across all tests', () => {
   if (IS_LONG) describeRoleWorkflows(() => fixture);
 
-  it('and no page complained, or was refused anything by its own policy', () => {
+  it('no page logged an error or violated its content security policy', () => {
     expect(fixture.complaints).toEqual([]);
   });
 });

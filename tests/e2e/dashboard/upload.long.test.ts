@@ -44,9 +44,10 @@ const lineOf = (title: string) => page.getByRole('region', { name: title, exact:
 const goOn = () => button('Resume: Scan of the knee');
 
 describe('a document of 40 MB in the browser', () => {
-  it('is paused, outlives the death of the node, and goes on behind what is stored', async () => {
+  it('can be paused, survives a node crash, and resumes after the stored parts', async () => {
     const { fixture } = all;
-    // Nothing here depends on speed: the blocks behind the first part and a half wait until the button was pressed.
+    // This does not depend on speed: the blocks after the first one and a half parts wait until the button is
+    // pressed.
     const pressed = Promise.withResolvers<void>();
     let sent = 0;
     await page.context().route('**/api/v1/store', async (route) => {
@@ -69,13 +70,13 @@ describe('a document of 40 MB in the browser', () => {
     const blocks = fixture.blocksAt();
     await fixture.kill('north');
     await fixture.restart('north');
-    // What a person does: unlock when asked, since the session at the node ended with it, and go on.
+    // Act as a user would: unlock when asked, since the session ended with the node, and resume.
     const arrived = page.getByText(uiText('patient.document.added'));
     const done = await poll(
       async () => {
         if (await arrived.isVisible()) return true;
         if (await page.locator('#locked-title').isVisible()) await unlock();
-        // The lock may close over the button at this very moment: the next look finds it.
+        // The lock screen may cover the button at this moment; the next poll handles that.
         else if (await goOn().isVisible())
           await goOn()
             .click({ timeout: 1_000 })
@@ -86,15 +87,16 @@ describe('a document of 40 MB in the browser', () => {
     );
     expect(done).toBe(true);
     expect(await page.locator('.commit-line').textContent()).toMatch(/Stored at [234] of 4 institutions/);
-    // 43 blocks of the file, headers, lists, a manifest: the 16 of the part that was committed did not come again.
+    // 43 file blocks plus headers, lists and a manifest: the 16 blocks of the committed part were not sent
+    // again.
     expect(fixture.blocksAt() - blocks).toBeLessThan(43);
     await page.context().unroute('**/api/v1/store');
     await page.getByRole('link', { name: uiText('patient.document.open') }).click();
   });
 
-  it('is named in the record, and is saved as it was', async () => {
+  it('is listed in the record, and downloads unchanged', async () => {
     await page.getByRole('heading', { level: 1, name: 'Scan of the knee' }).waitFor();
-    // A dialogue of the system is out of reach of a test: the way of browsers that have none.
+    // A test cannot operate the system's save dialog, so use the path for browsers that have none.
     await page.evaluate(() => Reflect.deleteProperty(globalThis, 'showSaveFilePicker'));
     const saved = await all.downloadsOf(() => button(uiText('record.file.save')).click());
     // Browsers differ in the types that they know.
@@ -103,7 +105,7 @@ describe('a document of 40 MB in the browser', () => {
     expect(all.fixture.complaints).toEqual([]);
   });
 
-  it('is known when it is chosen again: nothing is sent', async () => {
+  it('is recognised when it is chosen again, so nothing is sent', async () => {
     const blocks = all.fixture.blocksAt();
     await navigateInApp(page, '/patient/records?form=document');
     await page.locator('#file').setInputFiles(file);
@@ -113,14 +115,14 @@ describe('a document of 40 MB in the browser', () => {
     expect(all.fixture.blocksAt()).toBe(blocks);
   });
 
-  it('is listed as unfinished after a reload and a new sign-in, goes on with the same file, or is discarded', async () => {
+  it('is listed as unfinished after a reload and a new sign-in, and can be resumed or discarded', async () => {
     const film = join(scratch, 'film.dcm');
     const other = join(scratch, 'other', 'film.dcm');
     mkdirSync(join(scratch, 'other'));
     writeFileSync(other, randomBytes(SMALL - 1));
     const left = page.getByText(uiText('patient.upload.left'));
     for (const title of ['Film of the heart', 'Film of the lung']) {
-      // Another one each time, or what the first one stored would be found.
+      // Use new content each time, or the earlier upload would be found.
       writeFileSync(film, randomBytes(SMALL));
       await begin(title, film);
       await expect.poll(keptDrafts).toBe(1);
@@ -139,7 +141,7 @@ describe('a document of 40 MB in the browser', () => {
       .getByRole('dialog')
       .getByRole('button', { name: uiText('patient.upload.discard'), exact: true })
       .click();
-    // Its line goes last, when it is erased and forgotten; until then a reload would leave it as it was.
+    // Its row disappears only after it is erased and forgotten. A reload before that would restore it.
     await lineOf('Film of the lung').waitFor({ state: 'detached' });
     const erased = page.locator('.notice', { hasText: uiText('patient.upload.discarded') });
     expect(await erased.innerText()).toMatch(/Film of the lung\s+Saved securely/);
@@ -151,7 +153,7 @@ describe('a document of 40 MB in the browser', () => {
 });
 
 describe('several documents', () => {
-  it('have a name each', async () => {
+  it('each get their own title', async () => {
     await openDocuments();
     const files = ['one.txt', 'two.txt'].map((name) => ({
       name,
@@ -167,8 +169,8 @@ describe('several documents', () => {
   });
 });
 
-describe('a file from elsewhere', () => {
-  it('is said to hold what people call it, not types of FHIR', async () => {
+describe('an imported file', () => {
+  it('is described in plain words, not by FHIR types', async () => {
     const allergy = { resourceType: 'AllergyIntolerance', id: 'a', patient: { reference: 'Patient/p' } };
     const buffer = Buffer.from(JSON.stringify({ ...allergy, code: { text: 'Peanuts' } }));
     await navigateInApp(page, '/patient/records?form=import');
@@ -184,7 +186,7 @@ describe('with the keyboard alone', () => {
     await page.getByRole('menuitem', { name: way }).press('Enter');
   };
 
-  it('a file about somebody else is stored only once she says so, and is taken out again', async () => {
+  it('a file about somebody else is stored only after confirmation, and can be undone', async () => {
     const { attach, press, choose, enter, hear } = keyboardUser(page);
     const person = { name: [{ family: 'Roth', given: ['Gwen'] }], birthDate: '1990-02-03' };
     const resources = [
@@ -241,14 +243,14 @@ describe('with the keyboard alone', () => {
     await follow('Letter of the clinic');
     await hear('Letter of the clinic');
     await page.locator('iframe[title="Letter of the clinic"]').waitFor();
-    // Behind the viewer, which must let the focus go.
+    // The button follows the PDF viewer, which must not trap the focus.
     const saved = await all.downloadsOf(() => press(uiText('record.save')));
     expect([saved.name, digestOf(saved.bytes)]).toEqual(['Letter of the clinic.pdf', digestOf(buffer)]);
     expect(all.fixture.complaints).toEqual([]);
   });
 });
 
-/** Begins an upload whose last blocks never leave, and waits until a part of it is stored. */
+/** Starts an upload whose last blocks are held back, and waits until one part is stored. */
 async function begin(title: string, chosen: string): Promise<void> {
   let sent = 0;
   await page.context().route('**/api/v1/store', async (route) => {
@@ -259,13 +261,13 @@ async function begin(title: string, chosen: string): Promise<void> {
   await page.locator('#file').setInputFiles(chosen);
   await page.getByLabel(uiText('patient.document.name')).fill(title);
   await button(uiText('patient.document.add')).click();
-  // Of this one: what arrived before says so as well.
+  // Check this upload's row, since earlier ones show the same text.
   await lineOf(title)
     .getByText(/Stored at [234] of 4 institutions/)
     .waitFor();
 }
 
-/** What this browser keeps of the person, sealed: the list of uploads is one of it. */
+/** Counts the person's encrypted drafts in this browser, one of which is the list of uploads. */
 const keptDrafts = (): Promise<number> =>
   page.evaluate(
     () =>
@@ -286,7 +288,7 @@ async function openDocuments(): Promise<void> {
   await navigateInApp(page, '/patient/records?form=document');
 }
 
-/** The window is loaded anew: nothing is left in it, and the person signs in again. */
+/** Reloads the window, which clears its state, and signs in again. */
 async function comeBack(): Promise<void> {
   page.once('dialog', (dialog) => void dialog.accept());
   await page.reload();
@@ -299,7 +301,7 @@ async function comeBack(): Promise<void> {
 async function unlock(): Promise<void> {
   await page.getByLabel(uiText('public.sign-in.passphrase')).fill(PATIENT_PASSPHRASE);
   await button(uiText('shell.locked.action')).click();
-  // Open again, or the node is not back yet.
+  // Either it is unlocked again, or the node is not back yet.
   await poll(
     async () => {
       const isOpen = !(await page.locator('#locked-title').isVisible());

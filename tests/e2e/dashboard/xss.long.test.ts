@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(async () => all?.fixture.close());
 
-/** A window that notes what runs, what asks, and what its policy refused. */
+/** A window that records scripts that run, requests, and policy violations. */
 class Watched {
   readonly page: Page;
   readonly #noted: string[] = [];
@@ -42,7 +42,7 @@ class Watched {
     return new Watched(page, all.fixture.node(at).dashboardUrl);
   }
 
-  /** What came of texts that should have stayed texts; what is noted is told once. */
+  /** The effects of any payloads that did not stay text. Each is reported once. */
   async faults(): Promise<string[]> {
     const inside = await this.page.evaluate(() => {
       const { noted } = globalThis as unknown as { noted: string[] };
@@ -61,7 +61,7 @@ class Watched {
     return [...this.#noted.splice(0), ...inside];
   }
 
-  /** A page with everything on it unfolded. */
+  /** Visits a page and expands everything on it. */
   async visit(path: string, tab?: string): Promise<string[]> {
     await navigateInApp(this.page, path);
     if (tab !== undefined) await this.page.getByRole('tab', { name: tab }).click();
@@ -99,7 +99,7 @@ const pathsOf = (role: string, ids: Record<string, string>): string[] =>
     .filter((path) => !path.includes(':'));
 
 describe('a hostile text', () => {
-  it('stays a text on every page of the patient, record by record, and in a file that she adds', async () => {
+  it('stays text on every patient page, in every record, and in a file that she adds', async () => {
     const watched = await enter('maria');
     const ids = { position: '3', code: '8867-4' };
     const records = all.records.map((id) => `/patient/records/${id}`);
@@ -127,7 +127,7 @@ describe('a hostile text', () => {
     await page.context().close();
   });
 
-  it('stays a text for her doctor and for a delegate, in search, records, requests and emergencies', async () => {
+  it('stays text for her doctor and a delegate, in search, records, requests and emergencies', async () => {
     const alice = await enter('alice');
     const doctorsOwn = pathsOf('doctor', { patient: all.id('maria'), id: all.records[0]!, code: '8867-4' });
     expect(await visitAll(alice, doctorsOwn)).toEqual([]);
@@ -149,7 +149,7 @@ describe('a hostile text', () => {
     await bob.page.context().close();
   });
 
-  it('stays a text for administrators, auditors and researchers', async () => {
+  it('stays text for administrators, auditors and researchers', async () => {
     const admin = await enter('admin');
     const people = ['maria', 'pia', 'sten', 'alice', 'ada'].flatMap((name) =>
       ['', '/slip', '/assign'].map((part) => `/administrator/people/${all.id(name)}${part}`),
@@ -184,18 +184,18 @@ describe('a hostile text', () => {
     'Patient.name.family',
     'Patient.address.city',
     'Organization.alias',
-  ])('was shown somewhere as it was written: %s', (at) => {
+  ])('was shown verbatim somewhere: %s', (at) => {
     expect(shown.toLowerCase()).toContain(xssPayload(at).toLowerCase());
   });
 
-  it('was shown whole where there is room for it', () => {
+  it('was shown in full where there is room for it', () => {
     for (const part of ['<svg/onload=xss()>', '{{constructor.constructor(', '</textarea></title></pre>'])
       expect(shown).toContain(part);
   });
 });
 
-describe('the watch over these pages', () => {
-  it('would see an element, a script, a handler and a request, and what the policy refuses', async () => {
+describe('the detector', () => {
+  it('would notice an element, a script, a handler, a request and a policy violation', async () => {
     const watched = await Watched.open();
     const { page } = watched;
     await page.goto('/about');
@@ -222,7 +222,7 @@ describe('the watch over these pages', () => {
       document.body.append(image);
       void fetch('//xss.invalid/').catch(() => undefined);
       try {
-        // The same rule: an attribute of this name is a script.
+        // The same policy rule applies, since this attribute is a script.
         image.setAttribute('onerror', 'xss()');
         return 'written';
       } catch {
@@ -242,7 +242,7 @@ describe('the watch over these pages', () => {
         'an element of [src*=xss]',
       ]),
     );
-    // The one thing that must not have come of all this.
+    // Above all, no script may have run.
     expect(noted.has('a script ran')).toBe(false);
     await page.context().close();
   });

@@ -7,7 +7,7 @@ import { chooseLanguage } from '../../../../dashboard/app/i18n/translate.ts';
 
 const frame = (): Promise<unknown> => new Promise((resolve) => requestAnimationFrame(resolve));
 
-/** A week of a wearable: one value each 5 s, some stretches without any, and now and then one typed in. */
+/** A week of wearable data: one value every 5 s, with some gaps and occasional manual entries. */
 function weekOf(points: number) {
   const timesMs = new Float64Array(points);
   const values = new Float64Array(points);
@@ -38,7 +38,7 @@ async function draw(points: number): Promise<number> {
   return performance.now() - sinceMs;
 }
 
-/** Milliseconds until the same is a table. */
+/** Milliseconds to show the same data as a table. */
 async function table(): Promise<number> {
   const sinceMs = performance.now();
   document.querySelector<HTMLButtonElement>('.plot-bar button')?.click();

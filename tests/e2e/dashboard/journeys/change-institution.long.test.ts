@@ -7,7 +7,9 @@ import { navigateAndWait, press, signInToHome } from '../support/journey-steps.t
 import { activate, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** A patient moves to another institution; the three days in which her home can stop it pass in a moment. */
+/**
+ * A patient moves to another institution. The three days in which her old one can stop the move are skipped.
+ */
 
 const DAY_MS = 24 * 3_600_000;
 const AGREED = /Saved securely/;
@@ -32,7 +34,7 @@ async function ask(page: Page): Promise<void> {
   await page.getByRole('link', { name: uiText('ties.moving.choose.missing') }).waitFor();
   await tickCheckbox(page.getByLabel('south', { exact: true }));
   await press(page, uiText('design.continue'));
-  // What her present home knows of her is not typed again.
+  // The details that her current institution has are prefilled.
   await expect.poll(() => page.getByLabel(uiText('public.register.family')).inputValue()).toBe('Keller');
   await press(page, uiText('design.continue'));
   await typeInto(page.getByLabel(uiText('public.register.birth-date'), { exact: true }), '1971-03-09');
@@ -46,7 +48,7 @@ async function ask(page: Page): Promise<void> {
 }
 
 describe('a patient who moves', () => {
-  it('asks another institution, takes it back, and asks again, each agreed', async () => {
+  it('requests a move, cancels it and requests it again', async () => {
     const page = await time.window('north');
     await signInToHome(page, 'pia', 'patient');
     await navigateAndWait(page, '/account');
@@ -62,7 +64,7 @@ describe('a patient who moves', () => {
     await page.context().close();
   });
 
-  it('is on the lists of both institutions, and nobody can receive her before the three days are over', async () => {
+  it('is listed at both institutions, and cannot be accepted before the three days are over', async () => {
     const page = await time.window('south');
     await signInToHome(page, official, 'administrator');
     await navigateAndWait(page, '/administrator/moves');
@@ -84,7 +86,7 @@ describe('a patient who moves', () => {
     await former.context().close();
   });
 
-  it('is received after a look for other registrations, and belongs there from that block on', async () => {
+  it('is accepted after a duplicate check, and belongs to the new institution from that block on', async () => {
     time.nodes.pass(3 * DAY_MS + 60_000);
     const page = await time.window('south');
     await signInToHome(page, official, 'administrator');

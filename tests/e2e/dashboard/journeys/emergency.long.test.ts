@@ -8,7 +8,7 @@ import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../sup
 import { activate, keyboardUser, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** Night: a patient of north lies unconscious at east, and the node of west is dead. */
+/** At night, a patient of north lies unconscious at east, and west's node is down. */
 
 const HOUR_MS = 3_600_000;
 const REASON = 'Found unconscious, nobody can be asked.';
@@ -41,7 +41,7 @@ beforeAll(async () => {
 });
 afterAll(async () => time?.close());
 
-describe('an emergency at night, with one node dead', () => {
+describe('an emergency at night, with one node down', () => {
   it('a search that finds nobody says that the patient may still have a record', async () => {
     const page = await time.window('east');
     await signInToHome(page, 'bob', 'doctor');
@@ -55,7 +55,7 @@ describe('an emergency at night, with one node dead', () => {
     await page.close();
   });
 
-  it('begins at a record that is refused, which names the way', async () => {
+  it('starts from a refused record, whose page links to emergency access', async () => {
     bob = await time.window('east');
     await signInToHome(bob, 'bob', 'doctor');
     await navigateAndWait(bob, `/doctor/patients/${clientIdHex(maria)}`);
@@ -65,7 +65,7 @@ describe('an emergency at night, with one node dead', () => {
     expect(await bob.getByLabel(uiText('doctor.request.patient')).inputValue()).toBe(clientIdHex(maria));
   });
 
-  it('takes a reason, words, and the doctor once more; and then waits for a second person', async () => {
+  it('requires a reason, a description and reauthentication, and then waits for a second person', async () => {
     const page = of(bob);
     await press(page, uiText('design.continue'));
     await page.locator('.error-summary').getByText(uiText('doctor.emergency.reason.missing')).waitFor();
@@ -89,13 +89,13 @@ describe('an emergency at night, with one node dead', () => {
     expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
   });
 
-  it('is vouched for by an administrator of the same house; the doctor’s page hears of it by itself', async () => {
+  it("is countersigned by an administrator of the same institution, and the doctor's page updates by itself", async () => {
     const name = await time.administrator('east', 0);
     vouching = await time.window('east');
     await signInToHome(vouching, name, 'administrator');
     await activate(vouching.getByRole('link', { name: uiText('administrator.home.countersign') }));
     await vouching.getByText('Bob Whitfield').first().waitFor();
-    // Who vouches and who judges read why, before they do.
+    // The countersigner and the reviewer see the reason before they act.
     await vouching.getByText(REASON, { exact: true }).waitFor();
     await vouching.getByRole('heading', { name: /Bob Whitfield.*Maria Keller/ }).waitFor();
     await press(vouching, uiText('administrator.emergency.countersign'));
@@ -119,7 +119,7 @@ describe('an emergency at night, with one node dead', () => {
     );
   });
 
-  it('is the first thing that the patient is told, with reason, doctor and end', async () => {
+  it('is the first thing that the patient sees, with its reason, doctor and end', async () => {
     const page = await time.window('north');
     await signInToHome(page, 'maria', 'patient');
     await page.getByText(uiText('patient.home.emergency', { count: 1 })).waitFor();
@@ -139,7 +139,7 @@ describe('an emergency at night, with one node dead', () => {
     await page.context().close();
   });
 
-  it('ends by itself: the window locked itself, and after unlocking nothing opens any more', async () => {
+  it('expires by itself, so nothing opens after the idle window is unlocked', async () => {
     time.nodes.pass(4 * HOUR_MS + 60_000);
     const page = of(bob);
     await page.clock.fastForward('04:01:00');
@@ -153,7 +153,7 @@ describe('an emergency at night, with one node dead', () => {
     expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
   });
 
-  it('is judged by somebody who had no part in it, and the patient reads the verdict', async () => {
+  it('is reviewed by somebody who was not involved, and the patient sees the verdict', async () => {
     const name = await time.administrator('north', 0);
     const page = await time.window('north');
     await signInToHome(page, name, 'administrator');

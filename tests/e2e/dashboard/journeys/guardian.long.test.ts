@@ -9,7 +9,7 @@ import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../sup
 import { activate, pickOption, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** Two administrators name a guardian; she opens the record in her care, and lays the office down. */
+/** Two administrators appoint a guardian, who opens her ward's record and then resigns. */
 
 const AGREED = /Saved securely/;
 
@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(async () => time?.close());
 
-/** Her keys begin with the first record: sealed to nobody else as long as nobody acts for her. */
+/** Her keys are created with the first record, and nobody else gets them until she has a guardian. */
 async function addReading(): Promise<void> {
   const page = await time.window('north');
   await signInToHome(page, 'pia', 'patient');
@@ -145,12 +145,12 @@ describe('a guardian', () => {
       .getByRole('link', { name: /blood pressure/i })
       .first()
       .waitFor();
-    // Who it is was put into the record with the keys.
+    // The patient's identity was added to the record when the keys were handed over.
     await hers.getByText('KELLER, Pia').first().waitFor();
     expect(await axeViolations(hers)).toEqual([]);
 
     await navigateAndWait(page, '/patient/accesses');
-    // Who it is, and the reading: one visit, however many steps it took.
+    // Opening the identity and the reading counts as one visit, however many steps it took.
     await page
       .locator('.line-title', {
         hasText: uiText('patient.act.access.report.open', { name: 'ROTH, Gwen', count: 2 }),

@@ -17,7 +17,10 @@ import {
 import { activate, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** A phone is lost, then the paper too. The seven days in which a recovery can be stopped pass in a moment. */
+/**
+ * A patient loses her phone, and then her recovery code. The seven days in which a recovery can be stopped
+ * are skipped.
+ */
 
 const DAY_MS = 24 * 3_600_000;
 const NEW_PASSPHRASE = 'eleven barges under the weir';
@@ -38,9 +41,9 @@ beforeAll(async () => {
 });
 afterAll(async () => time?.close());
 
-/** Makes new keys at a device that knows nothing. @returns the file for the office, its letters, the code on paper */
+/** Creates new keys on a fresh device. @returns the request file, its fingerprint and the recovery code */
 async function askForNewKeys(): Promise<{ file: string; letters: string; code: string }> {
-  // The office finds her by name: nobody types the number of her account.
+  // The office finds her by name, so nobody types her account number.
   await navigateAndWait(of(first), '/administrator/people');
   await activate(of(first).getByRole('link', { name: 'KELLER, Maria' }));
   await activate(of(first).getByText(uiText('administrator.lost.title')));
@@ -60,14 +63,14 @@ async function askForNewKeys(): Promise<{ file: string; letters: string; code: s
 async function startAt(page: Page, request: { file: string; letters: string }): Promise<void> {
   await navigateAndWait(page, '/administrator/recovery');
   await page.getByLabel(uiText('administrator.recovery.file')).setInputFiles(request.file);
-  // The office and the person compare the same letters.
+  // The office and the patient compare the same fingerprint.
   await page.locator('.summary').getByText(request.letters).waitFor();
   await press(page, uiText('administrator.recovery.submit'));
   await page.getByText(uiText('design.commit.agreed')).waitFor();
 }
 
 describe('a lost phone', () => {
-  it('a patient practises with her paper before she needs it', async () => {
+  it('a patient tests her recovery code before she needs it', async () => {
     const page = await time.window('north');
     const applied = await applyAsPatient(page, { account: 'maria', family: 'Keller', given: 'Maria' });
     ({ id, code } = applied);
@@ -113,7 +116,7 @@ describe('a lost phone', () => {
     await page.context().close();
   });
 
-  it('somebody who claims to be her is stopped from her own window', async () => {
+  it("she stops an impostor's recovery from her own window", async () => {
     first = await time.window('north');
     await signInToHome(first, await time.administrator('north', 0), 'administrator');
     // She is signed in before it begins.
@@ -132,7 +135,7 @@ describe('a lost phone', () => {
     await of(first).getByText(uiText('administrator.recovery.none')).waitFor();
   });
 
-  it('with everything lost, two administrators give the account to new keys, and not before seven days', async () => {
+  it('after everything is lost, two administrators give the account new keys, but only after seven days', async () => {
     const request = await askForNewKeys();
     newCode = request.code;
     await startAt(of(first), request);
@@ -154,7 +157,7 @@ describe('a lost phone', () => {
     await later.getByText(uiText('administrator.recovery.none')).waitFor();
   });
 
-  it('her new code alone opens the account, the old one does not, and what stays sealed is said in words', async () => {
+  it('her new code opens the account, the old one does not, and the page explains what stays locked', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
     await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), code);
@@ -173,7 +176,7 @@ describe('a lost phone', () => {
     await page.getByText(uiText('account.passphrase.changed')).waitFor();
     await press(page, uiText('design.continue'));
     await page.getByText(uiText('patient.home.lead')).waitFor();
-    // The right to sign is hers again. What was sealed to the lost keys is not, and the page says whom to ask.
+    // She can sign again, but cannot open what was encrypted to the lost keys. The page says whom to ask.
     const failure = page.locator('main .failure').first();
     await failure.getByText(uiText('error.record-invalid.keyring-shut.message')).waitFor();
     expect(await failure.innerText()).toContain('ask your doctor to restore');
@@ -184,14 +187,14 @@ describe('a lost phone', () => {
     owner = page;
     await activate(page.getByRole('link', { name: uiText('patient.sealed.link') }));
     await page.getByText(uiText('sealed.what')).waitFor();
-    // Who can open it is named; what would shut out her doctor is not offered.
+    // The page names who can unlock it, and does not offer an option that would lock out her doctor.
     await page
       .getByRole('region', { name: uiText('sealed.helpers') })
       .getByText('Alice Brunner')
       .waitFor();
     expect(await page.getByRole('button', { name: uiText('sealed.anew') }).count()).toBe(0);
     expect(await axeViolations(page)).toEqual([]);
-    // A code that is well written and of other keys opens nothing.
+    // A valid code for other keys opens nothing.
     await typeInto(page.getByLabel(uiText('sealed.code.label'), { exact: true }), newCode);
     await press(page, uiText('sealed.code.action'));
     await page
@@ -200,7 +203,7 @@ describe('a lost phone', () => {
       .waitFor();
   });
 
-  it('her doctor seals the record to the new keys, and it is open again', async () => {
+  it('her doctor re-encrypts the record to the new keys, and it opens again', async () => {
     const home = await time.window('north');
     await signInToHome(home, 'maria-new', 'patient');
     const retry = home.locator('main .failure').getByRole('button');

@@ -15,13 +15,13 @@ import {
 import { activate, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** Two of four nodes die while a doctor writes; and a doctor is suspended while her tab is open. */
+/** Two of four nodes crash while a doctor is writing, and a doctor is suspended while her tab is open. */
 
 const PENDING = /^\d+ access(es)? ha(s|ve) not been added/;
 const TITLE = 'Telephone call';
 const TEXT = 'Palpitations in the evening, none at night. Slept well.';
 
-/** Opened by nothing but the list of all records. */
+/** A record that only the full list opens. */
 const SPIROMETRY = {
   resourceType: 'DiagnosticReport',
   id: 'spirometry',
@@ -77,7 +77,7 @@ const openedIds = async (): Promise<string[]> => {
 };
 
 describe('a network that stops while a form is filled', () => {
-  it('says so in words, and does not take a letter of what was typed', async () => {
+  it('is explained on the page, which keeps everything that was typed', async () => {
     reading = await openWindow(fixture, 'north');
     await signInToHome(reading, 'alice', 'doctor');
     await navigateAndWait(alice, `/doctor/patients/${patient}?form=note`);
@@ -89,13 +89,13 @@ describe('a network that stops while a form is filled', () => {
     expect(await axeViolations(alice)).toEqual([]);
   });
 
-  it('says of the submission what is safe and what to do, and keeps it in the outbox', async () => {
+  it('says what is safe and what to do after submitting, and keeps the entry in the outbox', async () => {
     await press(alice, uiText('doctor.note.action'));
     await alice.getByText(uiText('outbox.pending.text')).waitFor();
     expect(await alice.getByText(uiText('doctor.note.done')).count()).toBe(0);
   });
 
-  it('lets a doctor in charge read on, and says that her line in the patient’s list is pending', async () => {
+  it('lets a doctor in charge keep reading, and says that her audit entry is pending', async () => {
     await navigateAndWait(reading, `/doctor/patients/${patient}`);
     await activate(reading.getByRole('tab', { name: uiText('record.timeline') }));
     await activate(reading.getByRole('link', { name: 'Spirometry' }));
@@ -106,11 +106,11 @@ describe('a network that stops while a form is filled', () => {
     await reading.goto(new URL('/network', reading.url()).href);
     await notice.waitFor();
     expect(await axeViolations(reading)).toEqual([]);
-    // A delegate's or an emergency's opening is not done on a word: it needs the line first, so it is refused.
+    // A delegate's or emergency access needs its audit entry committed first, so it is refused.
     expect(await openedIds()).not.toContain(spirometry);
   });
 
-  it('takes the submission and the pending line after its return', async () => {
+  it('accepts the submission and the pending audit entry when it is back', async () => {
     await fixture.restart('south', 'west');
     await alice.getByText(uiText('shell.network.stopped')).waitFor({ state: 'detached' });
     await reading.getByText(PENDING).waitFor({ state: 'detached' });
@@ -123,12 +123,13 @@ describe('a network that stops while a form is filled', () => {
 });
 
 describe('a doctor who is suspended', () => {
-  it('has a dead tab within a block: blurred, unreachable, and it opens again only for objections', async () => {
+  it('has her tab blurred and inert within a block, and can sign in again only to object', async () => {
     const { height } = await (await administrator()).people.suspend(fromHex(doctor), 'Checking a report.');
     const lock = alice.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
     await reading.getByRole('dialog', { name: uiText('shell.locked.title') }).waitFor();
-    // The block that says so is the newest that this page has heard of, or one that came while it locked.
+    // The suspension is in the newest block that this page knows, or in one that arrived while it was
+    // locking.
     expect(await alice.locator('.app').getAttribute('inert')).not.toBeNull();
     expect(height).toBeGreaterThan(0);
     await typeInto(lock.getByLabel(uiText('public.sign-in.passphrase')), JOURNEY_PASSPHRASE);

@@ -3,15 +3,16 @@ import { findChromium } from '../../../../scripts/browser.ts';
 import { WAIT_MS } from '../../../tier.ts';
 
 const FEATURES_OFF = [
-  // Playwright's own: of two such lists Chromium takes the last alone.
+  // Playwright's own list, repeated because Chromium uses only the last such flag.
   'AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
   'LensOverlay,MediaRouter,PaintHolding,ThirdPartyStoragePartitioning,AvoidCorsURLLoaderRestartOnRedirect',
   'OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch',
-  // Every window would start a process for the suggestions of its address bar: more than a second of a core.
+  // Otherwise every window starts a process for address bar suggestions, which costs over a second of
+  // processor time.
   'WebUIOmniboxPopup,WebUIOmniboxAimPopup',
 ];
 
-/** Quiet ones: nothing that a browser does for itself may look like traffic of the page. */
+/** Disables the browser's own traffic, which could be mistaken for the page's. */
 const FLAGS = [
   '--headless',
   '--no-sandbox',
@@ -29,9 +30,9 @@ const FLAGS = [
 /**
  * A headless browser whose waits end after `WAIT_MS`.
  *
- * @param init.proxyServer where everything goes that is not this machine; loopback never goes there
- * @param init.resolve a rule of `--host-resolver-rules`
- * @param init.program that runs Chromium; found unless said
+ * @param init.proxyServer the proxy for all non-loopback traffic
+ * @param init.resolve a rule for `--host-resolver-rules`
+ * @param init.program the Chromium executable; found automatically by default
  */
 export async function launchChromium(
   init: { proxyServer?: string; resolve?: string; program?: string } = {},

@@ -13,7 +13,7 @@ import { startDevnet } from '../../../../scripts/devnet/commands/up.ts';
 import { launchChromium } from './chromium.ts';
 import { DESK, setLayoutWidth, switchLanguage, TINY_WINDOW } from './page-checks.ts';
 
-/** Enough for every list and plot to have its full shape; each day is opened by patient, doctor, guardian and study. */
+/** Enough to fill every list and plot. Each day is opened by the patient, doctor, guardian and researcher. */
 const WEARABLE_DAYS = 5;
 
 /** The scenario `clinic` on four real nodes, and a browser. */
@@ -23,7 +23,7 @@ export class ClinicFixture {
   readonly #windows = new Map<string | null, Promise<Page>>();
   readonly accounts: readonly SeededAccount[];
   readonly browser: Browser;
-  /** What pages said on their consoles that was no mere word. */
+  /** The errors that pages logged to their consoles. */
   readonly complaints: string[] = [];
 
   private constructor(init: {
@@ -59,7 +59,7 @@ export class ClinicFixture {
     return new ClinicFixture({ scratch, dataDir, accounts, browser: await launchChromium() });
   }
 
-  /** To a clinic that runs already, which outlives the tests: for who writes them. */
+  /** Attaches to a running clinic that outlives the tests, which is useful while writing them. */
   static async #attach(dataDir: string): Promise<ClinicFixture> {
     const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');
     return new ClinicFixture({ scratch: undefined, dataDir, accounts, browser: await launchChromium() });
@@ -76,25 +76,28 @@ export class ClinicFixture {
     return this.accounts.find((each) => each.name === name)!;
   }
 
-  /** The window of a person, opened once: a sign-in costs as much as five pages. Null is a stranger at north. */
+  /**
+   * A person's window, opened only once, since a sign-in costs as much as five pages. Null is a visitor at
+   * north.
+   */
   windowOf(name: string | null): Promise<Page> {
     const window = this.#windows.get(name) ?? this.#markedWindow(name);
     this.#windows.set(name, window);
     return window;
   }
 
-  /** The same window, for somebody who works in it. */
+  /** The same window, switched to English. */
   async inEnglish(name: string | null): Promise<Page> {
     const page = await this.windowOf(name);
     await switchLanguage(page, 'en');
     return page;
   }
 
-  /** In the pseudo language, in which every word of ours is in brackets. */
+  /** Opens a window in the pseudo-locale, in which all our texts are bracketed. */
   async #markedWindow(name: string | null): Promise<Page> {
     const { passphrase, url } = this.account(name ?? 'ada-nilsen');
     const page = await this.#window(url);
-    // Not by way of the home, which opens the whole record.
+    // Avoid the home page, which opens the whole record.
     await page.goto('/?lang=pseudo&next=/recover');
     if (name === null) return page;
     await page.locator('#account-name').fill(name);
@@ -111,7 +114,7 @@ export class ClinicFixture {
       serviceWorkers: 'block',
       viewport: TINY_WINDOW,
     });
-    // Somebody sits before it: on a busy machine a window would lock while it waits for its turn.
+    // Simulate activity, or on a busy machine the window would lock while it waits for its turn.
     await context.addInitScript(() => setInterval(() => dispatchEvent(new Event('keydown')), 60_000));
     const page = await context.newPage();
     await setLayoutWidth(page, DESK);

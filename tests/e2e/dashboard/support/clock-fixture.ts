@@ -7,7 +7,7 @@ import { launchChromium } from './chromium.ts';
 import { FourNodes, type NodeName } from '../../support/four-nodes.ts';
 import { JOURNEY_PASSPHRASE } from './journey-steps.ts';
 
-/** Four whole nodes whose time can be moved, and browsers at them: days of a journey pass at once. */
+/** Four nodes with an adjustable clock, and browsers connected to them, so that a journey can skip days. */
 export class ClockFixture {
   readonly nodes: FourNodes;
   readonly browser: Browser;
@@ -28,7 +28,7 @@ export class ClockFixture {
     await this.nodes.close(false);
   }
 
-  /** Somebody with an account at her home, admitted. */
+  /** Creates an approved account at the person's own institution. */
   async admit(
     name: string,
     init: { role: 'patient' | 'doctor' | 'staff' | 'auditor'; family: string; given: string; at: NodeName },
@@ -54,7 +54,7 @@ export class ClockFixture {
     return name;
   }
 
-  /** A window of its own, whose clock is that of the nodes. */
+  /** A new window whose clock matches the nodes'. */
   async window(at: NodeName): Promise<Page> {
     const plan = this.nodes.plan.nodes.find(({ name }) => name === at);
     const context = await this.browser.newContext({

@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 
-/** Contrast of every visible text against the colour that lies under it. */
+/** The contrast of every visible text against its background. */
 export function measureContrast(page: Page): Promise<{ text: string; ratio: number }[]> {
   return page.evaluate(() => {
     const parse = (color: string): number[] => (color.match(/[\d.]+/g) ?? []).map(Number);

@@ -51,7 +51,7 @@ export class DashboardFixture {
   readonly #nodeIds = new Map<string, string>();
   readonly plan: DevnetPlan;
   readonly browser: Browser;
-  /** What pages said on their consoles that was no mere word: errors, refusals of the policy. */
+  /** The errors and policy violations that pages logged to their consoles. */
   readonly complaints: string[] = [];
 
   private constructor(dataDir: string, backend: Backend, browser: Browser, group?: string) {
@@ -101,12 +101,12 @@ export class DashboardFixture {
     return this.plan.nodes.find((node) => node.name === name)!;
   }
 
-  /** Number of blocks that lie at a node. */
+  /** The number of blocks that a node stores. */
   blocksAt(name = 'north'): number {
     return storedBlocks(join(nodeFiles(this.dataDir, name).data, 'blocks')).size;
   }
 
-  /** A client of the seeded keys of a name, outside of any browser. */
+  /** A client with a name's seeded keys, outside any browser. */
   async client(person: string | PersonKeys, at = 'north'): Promise<PhrClient> {
     const node = this.node(at);
     const nodeId = await this.nodeId(at);
@@ -124,7 +124,10 @@ export class DashboardFixture {
     return answer.status.node;
   }
 
-  /** Waits until all nodes that answer have what one of them has now: a transaction is answered by its own node first. */
+  /**
+   * Waits until all running nodes have reached the current highest block, since a transaction is confirmed by
+   * its own node first.
+   */
   async level(): Promise<void> {
     const heights = async (): Promise<number[]> =>
       (await inspectNodes(this.dataDir)).flatMap((view) => (view.answers ? [view.status.height] : []));
@@ -133,7 +136,7 @@ export class DashboardFixture {
     if (!(await poll(look, { timeoutMs: WAIT_MS }))) throw new Error(`a node stays below block ${newest}`);
   }
 
-  /** Kills nodes without a farewell. */
+  /** Kills nodes without a clean shutdown. */
   async kill(...names: string[]): Promise<void> {
     for (const name of names) await signalNode(this.dataDir, name, 'SIGKILL');
   }
@@ -144,7 +147,7 @@ export class DashboardFixture {
     await waitReady(this.dataDir, names);
   }
 
-  /** Every administrator of an institution approves, as far as it takes. */
+  /** Approves a person with as many of an institution's administrators as needed. */
   async approve(person: string, at = 'north'): Promise<void> {
     for (const name of this.node(at).administrators) {
       const { remaining } = await (await this.client(name, at)).people.approve(fromHex(person));
@@ -152,7 +155,7 @@ export class DashboardFixture {
     }
   }
 
-  /** A window of its own: no cookies, no storage, no passkeys of another. */
+  /** A new window that shares no cookies, storage or passkeys with others. */
   async window(
     options: BrowserContextOptions = {},
     at = 'north',
@@ -172,7 +175,7 @@ export class DashboardFixture {
   }
 }
 
-/** Goes to a page of the app without loading it anew: what the worker holds stays. */
+/** Navigates within the app without a reload, so that the worker keeps its state. */
 export async function navigateInApp(page: Page, path: string): Promise<void> {
   await page.evaluate((to) => {
     history.pushState(null, '', to);

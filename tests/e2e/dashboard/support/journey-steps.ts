@@ -7,7 +7,7 @@ export { press };
 
 export const JOURNEY_PASSPHRASE = 'nine lanterns by the river';
 
-/** A window that saves files, in universal time. */
+/** Opens a window that can save files, with its time zone set to UTC. */
 export async function openWindow(
   fixture: DashboardFixture,
   at: string,
@@ -17,14 +17,14 @@ export async function openWindow(
   return page;
 }
 
-/** The page of a path, with all that it asked for. */
+/** Navigates to a path, and waits until the page has loaded its data. */
 export async function navigateAndWait(page: Page, path: string): Promise<void> {
   await navigateInApp(page, path);
   await page.locator('main h1').first().waitFor();
   await page.waitForFunction(() => document.querySelector('main .loading') === null);
 }
 
-/** Sign-in by the form, up to the home of the role. */
+/** Signs in with the form, and waits for the role's home page. */
 export async function signInToHome(
   page: Page,
   name: string,
@@ -44,7 +44,7 @@ export interface JourneyApplicant {
   given: string;
 }
 
-/** The form of a patient, from its first question to the recovery code. @returns number of the account, and the code */
+/** Completes the patient's application form. @returns the account number and the recovery code */
 export async function applyAsPatient(
   page: Page,
   who: JourneyApplicant,
@@ -115,7 +115,7 @@ export async function replaceKeysInBrowser(page: Page, account: string, passphra
   return code;
 }
 
-/** Administrators stand in the genesis with their keys; here one gets an account at her own node. */
+/** Creates an account for a genesis administrator at her own node, and opens her page. */
 export async function openAdministratorPage(
   fixture: DashboardFixture,
   at: string,
@@ -140,12 +140,12 @@ export async function approveApplication(page: Page, id: string): Promise<void> 
     page.getByRole('link', { name: uiText('administrator.decide.unasked') }),
   ];
   await agreed.or(unasked).waitFor();
-  // As long as no administrator of another institution has signed in.
+  // This notice appears until an administrator of another institution has signed in.
   if (await unasked.isVisible()) await press(page, uiText('administrator.decide.submit'));
   await agreed.waitFor();
 }
 
-/** The page of who applied hears of the block by itself. */
+/** The applicant's page notices the block without a reload. */
 export async function waitForApproval(page: Page, role: string): Promise<void> {
   await press(page, uiText('account.application.go'));
   await page.waitForURL((url) => url.pathname === `/${role}`);

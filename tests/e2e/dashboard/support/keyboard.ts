@@ -1,11 +1,11 @@
 import type { FileChooser, Locator, Page } from 'playwright-core';
 
-/** More stops than any page of a journey has. */
+/** More tab stops than any page has. */
 const STOPS_MAX = 200;
 
 /**
- * The key that brings the focus nearer to a control; null when it is there, undefined when the page has drawn it anew. Of a
- * group Tab reaches one, and arrows the others.
+ * The key that moves the focus towards a control; null if it has the focus, and undefined if the page has
+ * re-rendered it. Tab reaches one control of a group, and the arrow keys reach the others.
  */
 function keyTowards(control: Element): string | null | undefined {
   if (!control.isConnected) return undefined;
@@ -18,10 +18,10 @@ function keyTowards(control: Element): string | null | undefined {
   return isBefore ? 'Shift+Tab' : 'Tab';
 }
 
-/** Brings the focus to a control as somebody without a mouse does, once it can be seen and used. */
+/** Moves the focus to a control with the keyboard, once it is visible and enabled. */
 async function tabTo(control: Locator): Promise<void> {
   await control.and(control.page().locator(':not(:disabled, [aria-disabled=true])')).waitFor();
-  // Looked for once: to find it by role and name takes longer than a key.
+  // Look it up once, since finding it by role and name takes longer than a key press.
   let element = await control.elementHandle();
   for (let stops = 0; stops < STOPS_MAX; stops++) {
     const key = await element?.evaluate(keyTowards);
@@ -32,7 +32,7 @@ async function tabTo(control: Locator): Promise<void> {
   throw new Error(`the keyboard does not reach ${String(control)}`);
 }
 
-/** A link, a button, a tab, or what opens details. */
+/** Activates a link, button, tab or disclosure. */
 export async function activate(control: Locator): Promise<void> {
   await tabTo(control);
   await control.page().keyboard.press('Enter');
@@ -41,13 +41,16 @@ export async function activate(control: Locator): Promise<void> {
 export const press = (within: Page | Locator, name: string): Promise<void> =>
   activate(within.getByRole('button', { name, exact: true }));
 
-/** A check box, or one of several choices. */
+/** Selects a check box or a radio button. */
 export async function tickCheckbox(control: Locator): Promise<void> {
   await tabTo(control);
   if (!(await control.isChecked())) await control.page().keyboard.press('Space');
 }
 
-/** In the place of what stands there. A day is given as `YYYY-MM-DD`, and typed as the American browser of the tests asks. */
+/**
+ * Replaces a field's content. A date is given as `YYYY-MM-DD`, and typed in the US order that the test
+ * browser expects.
+ */
 export async function typeInto(control: Locator, text: string): Promise<void> {
   await tabTo(control);
   const { keyboard } = control.page();
@@ -59,13 +62,13 @@ export async function typeInto(control: Locator, text: string): Promise<void> {
   await keyboard.insertText(text);
 }
 
-/** A key on the first of these. */
+/** Presses a key on the first match. */
 export async function pressKeyOn(target: Locator, key = 'Enter'): Promise<void> {
   await tabTo(target.first());
   await target.page().keyboard.press(key);
 }
 
-/** What somebody does on a page with the keyboard alone; things go by the names that a screen reader says. */
+/** Keyboard-only actions on a page. Controls are identified by their accessible names. */
 export const keyboardUser = (page: Page) => ({
   press: (name: string | RegExp) => pressKeyOn(page.getByRole('button', { name, exact: true })),
   follow: (name: string | RegExp) => pressKeyOn(page.getByRole('link', { name, exact: true })),
@@ -75,7 +78,7 @@ export const keyboardUser = (page: Page) => ({
     if (name !== undefined) await pressKeyOn(page.locator('.section-menu').getByRole('link', { name }));
   },
   choose: (name: string) => pressKeyOn(page.getByLabel(name, { exact: true }), 'Space'),
-  /** In the dialogue of the system, which the space bar opens. */
+  /** Chooses a file in the system dialog, which the space bar opens. */
   attach: async (label: string, file: Parameters<FileChooser['setFiles']>[0]): Promise<void> => {
     const field = page.getByLabel(label, { exact: true }).and(page.locator(':visible'));
     const [chooser] = await Promise.all([page.waitForEvent('filechooser'), pressKeyOn(field, 'Space')]);
@@ -86,11 +89,11 @@ export const keyboardUser = (page: Page) => ({
     await tabTo(page.getByLabel(label, { exact: true }).first());
     await page.keyboard.type(text);
   },
-  /** Until these words are in what has the focus: they are read aloud then, and in sight. */
+  /** Waits until the focused element contains this text, so that it is both announced and visible. */
   hear: (text: string | RegExp) => page.locator(':focus').filter({ hasText: text }).waitFor(),
 });
 
-/** An entry of a drop-down, by the arrows. */
+/** Selects an option of a drop-down with the arrow keys. */
 export async function pickOption(control: Locator, label: string): Promise<void> {
   await control.getByRole('option', { name: label, exact: true }).waitFor({ state: 'attached' });
   await tabTo(control);

@@ -8,10 +8,10 @@ const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/
 
 export const [PHONE, DESK, WALL] = [360, 1280, 1920];
 
-/** The rules that look at colours; the others are the same in every scheme. */
+/** The rules that depend on colours; the others are the same in every scheme. */
 export const AXE_COLOUR_RULES: RunOptions = { runOnly: ['color-contrast', 'link-in-text-block'] };
 
-/** What keeps colours of ours where the reader's system forces its own: the rest has the system's contrast. */
+/** Finds elements that keep our colours in forced-colours mode. Everything else has the system's contrast. */
 const OWN_COLOURS = `[...document.body.querySelectorAll('*')].filter((element) =>
   element.checkVisibility() && getComputedStyle(element).forcedColorAdjust === 'none')`;
 
@@ -21,7 +21,8 @@ export async function axeViolations(
   rules: RunOptions = {},
   scope = 'document',
 ): Promise<string[]> {
-  // Through the debugger, which the page's own policy does not concern. Once: it is half a megabyte.
+  // Inject through the debugger, which bypasses the page's policy, and only once, since it is half a
+  // megabyte.
   if (await page.evaluate('window.axe === undefined')) await page.evaluate(`{ ${axeSource} }`);
   const options = JSON.stringify({ ...rules, resultTypes: ['violations'], reporter: 'no-passes' });
   return await page.evaluate<string[]>(`(async (scope) => scope.length === 0 ? [] :
@@ -38,7 +39,10 @@ export async function forcedColourViolations(page: Page): Promise<string[]> {
 
 const debuggers = new WeakMap<Page, CDPSession>();
 
-/** To paint a page costs as much as to look at it: it is laid out in full, and painted as a stamp in this. So no mouse works. */
+/**
+ * Painting a page costs as much as checking it, so it is laid out in full but painted in a tiny window. The
+ * mouse does not work there.
+ */
 export const TINY_WINDOW = { width: 96, height: 45 };
 
 export async function setLayoutWidth(page: Page, width: number): Promise<void> {
@@ -59,7 +63,7 @@ export async function findOverflow(page: Page, width: number): Promise<string[]>
   await setLayoutWidth(page, width);
   const fits = `innerWidth === ${width} && document.documentElement.scrollWidth <= innerWidth`;
   if (await page.evaluate(fits)) return [];
-  // What is drawn is drawn anew for the new width, a moment later.
+  // Graphics are redrawn for the new width after a moment.
   return await page
     .waitForFunction((at) => innerWidth === at && document.documentElement.scrollWidth <= at, width, {
       timeout: WAIT_MS,
@@ -70,7 +74,7 @@ export async function findOverflow(page: Page, width: number): Promise<string[]>
     );
 }
 
-/** Words on the buttons of a table that stand on two lines. */
+/** The button labels in tables that wrap onto two lines. */
 export const findWrappedLabels = (page: Page): Promise<string[]> =>
   page.evaluate(() =>
     [...document.querySelectorAll('.table .button')].flatMap(({ firstChild: text }) =>
@@ -85,12 +89,12 @@ export const findWrappedLabels = (page: Page): Promise<string[]> =>
     ),
   );
 
-/** Changes the language of the page as it stands, by its own list, which does not offer the marked one. */
+/** Switches the page's language with its own selector, which does not offer the pseudo-locale. */
 export async function switchLanguage(page: Page, language: 'en' | 'ar' | 'pseudo'): Promise<void> {
   await page.evaluate(async (value) => {
     const list = document.querySelector<HTMLSelectElement>('.language select');
     if (list === null) throw new Error('no list of languages');
-    // It is set with every choice, once the words are there.
+    // The attribute is set after every choice, once the texts have loaded.
     const spoken = new Promise((resolve) =>
       new MutationObserver(resolve).observe(document.documentElement, { attributeFilter: ['dir'] }),
     );

@@ -1,13 +1,13 @@
 import type { Page } from 'playwright-core';
 
 /**
- * Texts of a page in the pseudo language that no translator was ever given: not in its brackets, and not said to be a
- * name, a value or a code (`translate="no"`), nor made of the fixture's names alone.
+ * Finds untranslated text on a pseudo-localised page: text that is not bracketed, not marked `translate="no"`
+ * as a name, value or code, and not just the fixture's names.
  */
 export function findUntranslatedText(page: Page, data: RegExp): Promise<string[]> {
   return page.evaluate((source) => {
     const known = new RegExp(source, 'gu');
-    // A fact may be a word of ours itself: brackets stand within brackets.
+    // A placeholder's value may itself be translated, so brackets can be nested.
     const outside = (text: string): string => {
       const rest = text.replaceAll(/⟦[^⟦⟧]*⟧/gu, '');
       return rest === text ? rest : outside(rest);
@@ -21,7 +21,7 @@ export function findUntranslatedText(page: Page, data: RegExp): Promise<string[]
       );
     };
     const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-    // A sentence of ours is one text, wherever a component put its facts.
+    // A translated sentence counts as one text, even if a component splits it around its values.
     const seen = new Set<Element>();
     for (let node = walker.nextNode(); node !== null; node = walker.nextNode()) {
       const parent = node.parentElement;

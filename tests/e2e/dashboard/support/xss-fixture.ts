@@ -9,10 +9,10 @@ export const XSS_PASSPHRASE = 'eleven owls behind the barn';
 const BUNDLE = '../../../fixtures/fhir/Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json';
 const DAY_MS = 24 * 3_600_000;
 
-/** Short ways to run or load something, for fields of a few dozen letters. `at` tells where a text stood. */
+/** A short payload that runs or loads something, for short fields. `at` identifies the field. */
 export const xssPayload = (at: string): string => `<x-s>${at}</x-s><img src=/xss onerror=xss()>`;
 
-/** As many ways as a long text can try: elements, attributes, addresses, comments, templates, broken quotes. */
+/** Payloads for long fields: elements, attributes, URLs, comments, templates and broken quotes. */
 export const XSS_CORPUS = [
   '<script>xss()</script>',
   '"><script src=//xss.invalid/x.js></script>',
@@ -33,7 +33,7 @@ export const XSS_CORPUS = [
   '\u202e<x-s>turned</x-s>\u0000\u2028xss()',
 ].join(' ');
 
-/** Strings that say what a resource is rather than something of the patient: without them it would be another one. */
+/** Structural members, which are kept because changing them would make a different resource. */
 const KEPT = new Set([
   'resourceType',
   'id',
@@ -47,7 +47,7 @@ const KEPT = new Set([
 ]);
 const isTime = (text: string): boolean => /^\d{4}-\d\d(-\d\dT?.*)?$/.test(text);
 
-/** Every text of a resource, however deep, with a payload in its place; `[]` when there is none. */
+/** Replaces every text in a resource, at any depth, with a payload; `[]` if there is none. */
 export function withXssPayloads(value: unknown, at: string): unknown {
   if (typeof value === 'string') return isTime(value) ? value : xssPayload(at);
   if (Array.isArray(value)) return value.map((each) => withXssPayloads(each, at));
@@ -62,7 +62,7 @@ export function withXssPayloads(value: unknown, at: string): unknown {
 
 type Resource = Record<string, unknown> & { resourceType: string };
 
-/** One resource of every type that Synthea writes, each of its texts and its narrative hostile. */
+/** One resource of every type that Synthea writes, with payloads in all its texts and its narrative. */
 export function xssResources(): Resource[] {
   const text = readFileSync(fileURLToPath(new URL(BUNDLE, import.meta.url)), 'utf8');
   const { entry } = JSON.parse(text) as { entry: { resource: Resource }[] };
@@ -86,7 +86,7 @@ const attachment = (contentType: string, body: string, title: string): Resource 
 });
 
 const SVG = `<svg xmlns="http://www.w3.org/2000/svg" onload="xss()"><script>xss()</script></svg>`;
-/** What Synthea does not write, and documents that a browser would run if it were let. */
+/** Types that Synthea does not write, and documents that a browser would run if it were allowed to. */
 const MORE: Resource[] = [
   { resourceType: 'Device', deviceName: [{ name: 'x', type: 'user-friendly-name' }], type: { text: 'x' } },
   { resourceType: 'Organization', name: 'x', alias: ['x'] },
@@ -123,13 +123,13 @@ const vital = (value: number): Resource => ({
   note: [{ text: XSS_CORPUS }],
 });
 
-/** Everybody writes something hostile wherever a text can be written, and everybody has something to look at. */
+/** A network in which every writable text holds a payload, and every role has something to view. */
 export class XssFixture {
   readonly fixture: DashboardFixture;
   readonly clients = new Map<string, PhrClient>();
   /** Records of the patient, by id. */
   records: string[] = [];
-  /** Requests to the patient: one that waits, one that was refused. */
+  /** Requests to the patient: one pending and one refused. */
   requests: string[] = [];
 
   private constructor(fixture: DashboardFixture) {
@@ -146,7 +146,7 @@ export class XssFixture {
       await all.fixture.level();
       return all;
     } catch (error) {
-      // Nobody else knows of these processes yet.
+      // Nothing else would stop these processes.
       await all.fixture.close();
       throw error;
     }
