@@ -162,6 +162,7 @@ const ACTS = {
       (by) => by.submit('team.change', joining(by.keys)),
       ...TEAM_JOBS.map((job) => (by) => by.submit('team.assign', assigning(by.keys, job))),
       (by) => by.submit('team.link', { team: practice, number: 1, keyNumber, box }),
+      (by) => by.submit('team.check', { team: practice, throughMs: 1 }),
       (by) => by.submit('keyring.seal', toTeam),
       (by) => by.submit('emergency.allow', toEmergency),
       (by) =>
