@@ -19,13 +19,19 @@ import { HistoryChecker } from './support/history-checker.ts';
 import { NetworkPartition } from './support/network-partition.ts';
 import { damageBlock, holdsBlock } from '../support/packs.ts';
 
-/** Minutes of further faults of all kinds, in an order that `HISTORY_SEED` draws. */
+/** Minutes of additional random faults, in an order determined by `HISTORY_SEED`. */
 const MINUTES = Number(process.env['HISTORY_MINUTES'] ?? 0);
 const SEED = process.env['HISTORY_SEED'] ?? 'history';
 const PATIENTS = ['maria', 'omar'];
-/** Between what one person writes, 3,000 records at most: every check reads all of it from every node. */
+/**
+ * The pause between one person's writes. It caps them at 3,000 records, since every check reads them all from
+ * every node.
+ */
 const PAUSE_MS = Math.max(1_500, MINUTES * 100);
-/** Records go out together, as a device sends them; one turn in so many has a document, and one is erased later. */
+/**
+ * Records are sent in batches, as by a device. Every so many turns include a document, or a record that is
+ * erased later.
+ */
 const TOGETHER = 5;
 const LARGE_EACH = 7;
 const ERASED_EACH = 5;
@@ -37,12 +43,12 @@ let nodes: FourNodes;
 let cuts: NetworkPartition;
 let isOver = false;
 let backups = 0;
-/** What somebody was told last who has to try again. */
+/** The last error that caused a retry. */
 let trouble = '';
 
 const dataOf = (name: NodeName): string => join(nodes.directoryOf(name), 'data');
 
-/** One person, through whichever node she finds. */
+/** A patient who uses whichever node is available. */
 class Patient {
   readonly name: string;
   readonly keys: PersonKeys;
@@ -67,7 +73,7 @@ class Patient {
     }
   }
 
-  /** Sends records through one node after the other until somebody says that they are there. */
+  /** Tries one node after another until the records are acknowledged. */
   async #write(): Promise<void> {
     const turn = this.#turn++;
     const names = Array.from({ length: TOGETHER }, (_, i) => `${this.name}-${turn}-${i}`);
@@ -89,7 +95,7 @@ class Patient {
     history.erasing(erased);
     await this.#persist(turn, async (client) => {
       const { height } = await client.erasure.erase(this.keys.id, ids.slice(0, 1)).catch((error: unknown) => {
-        // An earlier try got through; how high it lies nobody said.
+        // An earlier attempt succeeded, at an unknown height.
         if (isLedgerRefusal(error, 'record-erased')) return { height: Number.MAX_SAFE_INTEGER };
         throw error;
       });
@@ -109,7 +115,7 @@ class Patient {
     }
   }
 
-  /** Everything that this person has, as a node shows it. */
+  /** Reads all of this person's records from one node. */
   async read(node: NodeName): Promise<string[]> {
     const client = this.at(node);
     const selection = { patient: this.keys.id, categories: ['vital-signs'], keywords: '*' };
@@ -126,14 +132,14 @@ class Patient {
   }
 }
 
-/** Blocks of a record: its header and what that names. */
+/** A record's blocks: its header and those that the header links to. */
 async function blocksOf(client: PhrClient, header: CID): Promise<CID[]> {
   return [header, decodeRecordHeader(await client.get(header)).bodyCid];
 }
 
 const storeOf = (name: NodeName): string => join(dataOf(name), 'blocks');
 
-/** What an operator waits for before the next disk may fail: every node says that all copies are there. */
+/** Waits, as an operator would before the next disk fails, until every node reports that all copies exist. */
 async function repaired(): Promise<void> {
   const heights = NODE_NAMES.map((name) => nodes.status(name)?.height ?? 0);
   for (const name of NODE_NAMES) {
@@ -153,7 +159,7 @@ async function repaired(): Promise<void> {
 
 const backupOf = (name: NodeName): string => join(nodes.dataDir, `backup-${name}-${backups}`);
 
-/** What befalls one node while the others go on. */
+/** The faults that can hit one node while the others keep running. */
 const FAULTS = {
   async disk(name: NodeName) {
     await nodes.stop(name);
@@ -209,13 +215,15 @@ async function progress(records: number): Promise<void> {
   });
 }
 
-/** Draws from the seed, so that a failure comes again. */
+/** Chooses deterministically from the seed, so that a failure is reproducible. */
 function drawnFrom<T>(list: readonly T[], turn: number, what: string): T {
   const [byte = 0] = sha256(utf8(`${SEED} ${what} ${turn}`));
   return list[byte % list.length] as T;
 }
 
-/** Three disks one after the other, each when all copies are there again, and a node that is killed at its work. */
+/**
+ * Three disk losses in sequence, each after the copies are restored, and one node killed while it is busy.
+ */
 const FIRST: readonly [Fault, NodeName][] = [
   ['disk', 'west'],
   ['kill', 'south'],
@@ -246,7 +254,7 @@ describe('a history of writes', () => {
   };
 
   it(
-    'is whole at every node after disks were lost one after the other and a node was killed at its work',
+    'is complete at every node after several disks are lost in turn and a busy node is killed',
     async () => {
       const lives = patients.map((patient) => patient.live());
       await progress(20);
@@ -273,7 +281,7 @@ describe('a history of writes', () => {
     TEST_MS,
   );
 
-  /** Some records apart from the history, and the disks on which each of their blocks lies. */
+  /** Writes some records outside the history, and reports which disks hold their blocks. */
   const written = async (patient: Patient): Promise<{ blocks: CID[]; disks: () => NodeName[] }[]> => {
     const client = patient.at('north');
     const records = Array.from({ length: 8 }, (_, i) => {
@@ -292,11 +300,11 @@ describe('a history of writes', () => {
     );
   };
 
-  it('has its copies elsewhere when an institution stays away, and counts them as long as it may come back', async () => {
+  it('is replicated elsewhere when an institution stays down, whose copies count for as long as it may return', async () => {
     failed = true;
     const [patient] = patients as [Patient];
     const records = await written(patient);
-    // Sent together, they lie on the same disks; people write through north.
+    // They were sent together, so they are on the same disks. Clients write through north.
     const [away] = records[0]?.disks().filter((name) => name !== 'north') ?? [];
     if (away === undefined) throw new Error('no copy but one');
     await nodes.stop(away);
@@ -310,7 +318,7 @@ describe('a history of writes', () => {
     failed = false;
   });
 
-  it('is found wanting when one record is on no disk any more', async () => {
+  it('fails the check when a record is lost from every disk', async () => {
     const [patient] = patients as [Patient];
     const [record] = await written(patient);
     for (const cid of record?.blocks ?? [])
@@ -321,7 +329,7 @@ describe('a history of writes', () => {
 });
 
 describe('its checker', () => {
-  it('finds what is missing, altered, doubled, erased and made up', () => {
+  it('detects missing, altered, duplicated, erased and invented records', () => {
     const known = new HistoryChecker();
     const [a, b, c] = ['a-1', 'a-2', 'a-3'].map((name) => known.begin(name, 100)) as [
       Uint8Array,

@@ -4,8 +4,8 @@ import { claimProblems, type RepositoryFiles } from './document-checks.ts';
 export const ASVS_STATUSES = ['met', 'partly', 'not met', 'not applicable'] as const;
 
 /**
- * Numbers of the requirements of levels 1 and 2 in OWASP ASVS 5.0.0, by section: level 1, then level 2. Numbers
- * alone, without a word of its text.
+ * The numbers of the OWASP ASVS 5.0.0 requirements by section: level 1, then level 2. None of the standard's
+ * text is included.
  */
 const NUMBERS: Readonly<Record<string, readonly [readonly number[], readonly number[]]>> = {
   '1.1': [[], [1, 2]],
@@ -126,7 +126,7 @@ function requirementsOf(id: string): string[] {
   return [...ASVS_REQUIREMENTS.keys()].filter((each) => each === part || each.startsWith(`${part}.`));
 }
 
-/** What is wrong with the rows; empty when nothing is. */
+/** The problems with the rows; empty if there are none. */
 export function asvsProblems(rows: readonly AsvsRow[], disk: RepositoryFiles): string[] {
   const covered = rows.flatMap(({ id }) => requirementsOf(id));
   const twice = covered.filter((id, i) => covered.indexOf(id) !== i);

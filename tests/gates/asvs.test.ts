@@ -8,13 +8,13 @@ describe('tests/asvs.json', () => {
     expect(asvsProblems(readAsvsRows(), CHECKOUT_FILES)).toEqual([]);
   });
 
-  it('is read against the whole list', () => {
+  it('is checked against the complete list', () => {
     const levels = [...ASVS_REQUIREMENTS.values()];
     expect([1, 2].map((level) => levels.filter((each) => each === level).length)).toEqual([70, 183]);
   });
 });
 
-describe('the gate over it', () => {
+describe('the ASVS check', () => {
   const SAMPLE = '7.2.3';
   const CODE = 'dashboard/security/sessions.ts';
   const FILE = 'tests/unit/dashboard/security/sessions.slow.test.ts';
@@ -25,11 +25,11 @@ describe('the gate over it', () => {
     code: [CODE],
     tests: [`${FILE} > hands out tokens of 256 bits`],
   };
-  /** A sound row for every requirement, with others in the place of one. */
+  /** A valid row for every requirement, with one replaced by the given rows. */
   const changed = (...others: AsvsRow[]): AsvsRow[] =>
     [...ASVS_REQUIREMENTS.keys()].flatMap((id) => (id === SAMPLE ? others : [{ ...SOUND, id }]));
 
-  it('lets the same row pass when nothing is wrong with it', () => {
+  it('accepts a valid row', () => {
     expect(asvsProblems(changed(SOUND), CHECKOUT_FILES)).toEqual([]);
   });
 

@@ -29,7 +29,7 @@ const DOCUMENTS = [
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(folder, name)),
 );
-/** What commands make, and no checkout has. */
+/** Files that commands create, and that no checkout has. */
 const MADE = /(?:^|\/)(?:node\.key|config\.json|institution\.json)$/;
 const { read, exists } = CHECKOUT_FILES;
 /** Tests by claim, by the document or subject that makes it. */
@@ -81,7 +81,7 @@ it('"npm run screens" can retake every picture of a page that the manual shows',
 });
 
 describe('generated references', () => {
-  it.each(GENERATED_DOCUMENTS)('%s says what the code says: else run "npm run documents"', (document) => {
+  it.each(GENERATED_DOCUMENTS)('%s matches the code (if not, run "npm run documents")', (document) => {
     expect(read(document)).toBe(withGeneratedSections(document, read(document)));
   });
 });
@@ -119,7 +119,7 @@ describe('tests/claims.json', () => {
     for (const [claim, ...cells] of made) for (const cell of cells) expect(cell, claim).not.toBe('');
   });
 
-  it('would miss a test that is not there', () => {
+  it('reports a test that does not exist', () => {
     const file = 'tests/gates/lockfile.test.ts';
     expect(claimProblems([file, `${file} > no such title`], CHECKOUT_FILES)).toEqual([
       `no test "no such title" in ${file}`,
@@ -127,8 +127,8 @@ describe('tests/claims.json', () => {
   });
 });
 
-describe('the reading of documents', () => {
-  it('finds paths in code marks and links, and not in code blocks', () => {
+describe('parsing documents', () => {
+  it('finds paths in inline code and links, but not in code blocks', () => {
     const text =
       'See `crypto/hash.ts`, [this](docs/X.md#part), `node/*`, `x.y`.\n```\n`storage/absent.ts`\n```\n';
     expect(namedPaths(text)).toEqual(['crypto/hash.ts', 'node', 'docs/X.md']);

@@ -33,12 +33,12 @@ function projectFiles(): string[] {
 describe('the files of the project', () => {
   const files = projectFiles();
 
-  it('are found at all', () => {
+  it('are found', () => {
     expect(files).toContain('package-lock.json');
     expect(files.length).toBeGreaterThan(50);
   });
 
-  it('name no machine, no registry, and hold no key', () => {
+  it('contain no machine name, registry or key', () => {
     const found = files.flatMap((name) => {
       if (statSync(join(ROOT, name)).size > TEXT_BYTES_MAX) return [];
       return forbiddenIn(readFileSync(join(ROOT, name), 'utf8')).map((what) => `${name}: ${what}`);
@@ -57,7 +57,7 @@ describe('the files of the project', () => {
     expect(forbiddenIn(text)).toEqual([what]);
   });
 
-  it('may speak of work/life, of roots, and of a home institution', () => {
+  it('may mention work/life, roots and a home institution', () => {
     expect(forbiddenIn('homework/root/ ../work/x the state root / home: institution')).toEqual([]);
   });
 });

@@ -11,7 +11,7 @@ const Lock = z.object({
       resolved: z.string().optional(),
       link: z.boolean().optional(),
       hasInstallScript: z.boolean().optional(),
-      /** Comes inside the tarball of the package above it, whose integrity covers it. */
+      /** Bundled in its parent package's tarball, whose integrity hash covers it. */
       inBundle: z.boolean().optional(),
       dependencies: z.record(z.string(), z.string()).optional(),
       optionalDependencies: z.record(z.string(), z.string()).optional(),
@@ -25,7 +25,7 @@ const Manifest = z.object({
 });
 
 const EXACT = /^(npm:(@[\w.-]+\/)?[\w.-]+@)?\d+\.\d+\.\d+(-[\w.]+)?$/;
-/** MPL-2.0 is copyleft by file and asks nothing of the files beside it; GPL, AGPL and LGPL are out. */
+/** MPL-2.0 is file-level copyleft and does not affect other files. GPL, AGPL and LGPL are not allowed. */
 const LICENSES = new Set([
   '0BSD',
   'Apache-2.0',
@@ -57,13 +57,13 @@ export const SOURCES_WORKSPACE = 'scripts/package/sources';
 const EMPTY_PACKAGE = 'scripts/package/empty';
 const OWN_FOLDERS = new Set(['', SOURCES_WORKSPACE, EMPTY_PACKAGE]);
 
-/** What is wrong with a package-lock.json; empty when nothing is. */
+/** The problems with a package-lock.json; empty if there are none. */
 export function lockfileProblems(lock: unknown): string[] {
   const problems: string[] = [];
   const { packages } = Lock.parse(lock);
   const locked = new Set(Object.keys(packages).map((path) => path.replace(/^.*node_modules\//, '')));
   for (const [path, entry] of Object.entries(packages)) {
-    // npm ci refuses a lock that lacks a package some entry names, platforms of other machines included.
+    // npm ci rejects a lock file that lacks a package named by any entry, even one for another platform.
     for (const name of Object.keys({ ...entry.dependencies, ...entry.optionalDependencies })) {
       if (!locked.has(name)) problems.push(`${path}: names ${name}, which is not locked`);
     }

@@ -22,7 +22,7 @@ describe('what npm ci installs', () => {
     expect(unpinnedDependencies(json(`${SOURCES_WORKSPACE}/package.json`))).toEqual([]);
   });
 
-  it('has integrity, allowed licences, and no script that runs at installation', () => {
+  it('has integrity hashes, allowed licences and no install scripts', () => {
     expect(lockfileProblems(json('package-lock.json'))).toEqual([]);
   });
 
@@ -72,7 +72,7 @@ describe('what npm ci installs', () => {
     expect(lockfileProblems(lockOf(entry))).toHaveLength(1);
   });
 
-  it('accepts a sound entry, and a choice that leaves GPL aside', () => {
+  it('accepts a valid entry, and a choice of licences that can avoid GPL', () => {
     expect(lockfileProblems(lockOf(sound))).toEqual([]);
     expect(licenseAllowed('(BSD-3-Clause OR GPL-2.0)')).toBe(true);
     expect(licenseAllowed('GPL-2.0 OR LGPL-3.0')).toBe(false);

@@ -34,7 +34,7 @@ import { WAIT_MS } from '../../tier.ts';
 export const NODE_NAMES = ['north', 'east', 'south', 'west'] as const;
 export type NodeName = (typeof NODE_NAMES)[number];
 
-/** On a busy machine institutions may lose sight of each other for a moment. */
+/** On a busy machine, nodes may briefly lose contact with each other. */
 export const LONG_RETRY = { patienceMs: 180_000 };
 
 interface Running {
@@ -43,8 +43,8 @@ interface Running {
 }
 
 /**
- * Four whole nodes (libp2p, consensus, disk, HTTP) in this process, so that their time can be moved: seven days of a
- * veto window pass at once. They share nothing but the clock.
+ * Four complete nodes (libp2p, consensus, disk, HTTP) in this process, so that their clock can be advanced,
+ * for example over a seven-day veto window. They share nothing but the clock.
  */
 export class FourNodes {
   readonly backend: Backend;
@@ -52,7 +52,7 @@ export class FourNodes {
   readonly dataDir: string;
   readonly genesisBytes: Uint8Array;
   readonly genesis: Genesis;
-  /** Added to the time of this machine, for nodes and people. */
+  /** Added to the system time, for both nodes and clients. */
   #offsetMs = 0;
   /** One mail server for all nodes. */
   #mail: MailOptions | undefined;
@@ -134,7 +134,7 @@ export class FourNodes {
     this.#running.delete(name);
   }
 
-  /** Runs a node as a process of its own, and kills it there when `meanwhile` is over. */
+  /** Runs a node in a separate process, and kills it when `meanwhile` has finished. */
   async kill(name: NodeName, meanwhile: () => Promise<void>): Promise<void> {
     const node = this.plan.nodes.find((one) => one.name === name);
     if (node === undefined) throw new Error(`no ${name}`);
@@ -152,13 +152,13 @@ export class FourNodes {
     }
   }
 
-  /** Stops everything; `keep` leaves the data for whoever looks into a failure. */
+  /** Stops everything; `keep` leaves the data for debugging. */
   async close(keep: boolean): Promise<void> {
     await Promise.all(NODE_NAMES.map((name) => this.stop(name)));
     if (!keep) rmSync(join(this.dataDir, '..'), { recursive: true, force: true });
   }
 
-  /** What a node that runs says of itself. */
+  /** The status of a running node. */
   status(name: NodeName): NodeStatus | undefined {
     return this.#running.get(name)?.status();
   }
@@ -171,7 +171,7 @@ export class FourNodes {
     return deriveNodeKeys(this.backend, seededNodeRoot(this.plan.seed, name));
   }
 
-  /** What a node has on disk. */
+  /** A node's data directory. */
   directoryOf(name: NodeName): string {
     return nodeFiles(this.dataDir, name).directory;
   }
@@ -192,7 +192,7 @@ export class FourNodes {
     return createClient({ baseUrl, genesis, nodeId, backend, keys, clock, ...changed });
   }
 
-  /** What the nodes say to a request for releases as it stands, past the client's own checks. */
+  /** Sends a raw request for releases to the nodes, bypassing the client's own checks. */
   async askReleases(
     keys: PersonKeys,
     at: NodeName,
@@ -221,7 +221,7 @@ export class FourNodes {
     return [of(1), of(2)];
   }
 
-  /** Registers somebody and has the administrators of the home approve as far as it takes. */
+  /** Registers a person, and has as many of her institution's administrators approve as needed. */
   async admit(name: string, role: 'patient' | 'doctor', home: NodeName): Promise<PhrClient> {
     const client = this.client(this.person(name), home);
     await client.people.register({ role, home: this.keysOf(home).id }, LONG_RETRY);
@@ -233,7 +233,7 @@ export class FourNodes {
   }
 }
 
-/** Waits until `look` gives something; what it throws counts as not yet. */
+/** Polls until `look` returns a value. An exception counts as "not yet". */
 export async function pollUntilDefined<T>(
   look: () => Promise<T | undefined> | T | undefined,
   what: string,

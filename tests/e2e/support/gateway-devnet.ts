@@ -27,7 +27,7 @@ interface Status {
   failure: string | null;
 }
 
-/** Four node processes, a patient, and the words of the command line for her gateway. */
+/** Four node processes, a patient, and the command-line arguments for her gateway. */
 export class GatewayDevnet {
   readonly scratch = mkdtempSync(join(tmpdir(), 'phr-gateway-e2e-'));
   readonly dataDir = join(this.scratch, 'devnet');
@@ -146,7 +146,7 @@ export class GatewayDevnet {
   async startGateway(segmentSeconds: number, more: readonly string[] = []): Promise<void> {
     const home = ['--data', this.home, '--passphrase-file', this.passphraseFile];
     const port = ['--port', String(this.gatewayPort)];
-    // Nobody looks in most tests, and the machine may be slow.
+    // In most tests nobody watches the readings, and the machine may be slow.
     const segment = ['--segment-seconds', String(segmentSeconds), '--quiet-minutes', '1'];
     const child = this.#spawn(['gateway', 'run', ...home, ...port, ...segment, ...more]);
     this.#gateway = child;

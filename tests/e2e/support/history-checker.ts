@@ -1,25 +1,26 @@
 import { sha256, toHex, utf8 } from '#crypto';
 
-/** What became of one record, as its writer knows it. */
+/** The outcome of one write, as its writer knows it. */
 interface WriteOutcome {
   readonly length: number;
-  /** Block that holds it; undefined while nobody has acknowledged it. */
+  /** The height of its block; undefined until it is acknowledged. */
   height: number | undefined;
-  /** Block from which on nobody may have it any more. */
+  /** The height from which it must be gone. */
   erasedHeight: number | undefined;
-  /** Asked to be erased, and not answered yet. */
+  /** Whether its erasure was requested but not yet confirmed. */
   isLeaving: boolean;
 }
 
-/** What a node showed: every record committed up to `height` has to be in it. */
+/** The result of a read, which must include every record committed up to `height`. */
 export interface ObservedRead {
   readonly height: number;
   readonly contents: readonly Uint8Array[];
 }
 
 /**
- * Acknowledged writes against later reads. A read has to show what was acknowledged up to its height, whole and once, and
- * nothing that was erased or never written. A write without an answer may be there once, or not.
+ * Checks reads against acknowledged writes. A read must show every write acknowledged up to its height,
+ * intact and once, and nothing that was erased or never written. An unacknowledged write may appear once or
+ * not at all.
  */
 export class HistoryChecker {
   readonly #outcomes = new Map<string, WriteOutcome>();
@@ -28,7 +29,7 @@ export class HistoryChecker {
     return [...this.#outcomes.values()].filter(({ height }) => height !== undefined).length;
   }
 
-  /** Content that follows from the name, so that every byte of it can be checked. */
+  /** Returns content that is derived from the name, so that every byte can be checked. */
   begin(name: string, length: number): Uint8Array {
     this.#outcomes.set(name, { length, height: undefined, erasedHeight: undefined, isLeaving: false });
     return contentOf(name, length);
@@ -46,7 +47,7 @@ export class HistoryChecker {
     this.#of(name).erasedHeight = height;
   }
 
-  /** What is wrong with a read of everything, in words. `of`: the beginning of the names that it should have shown. */
+  /** Describes the problems with a full read. `of` is the prefix of the names that it should have shown. */
   problems(of: string, { height, contents }: ObservedRead): string[] {
     const problems: string[] = [];
     const seen = new Set<string>();

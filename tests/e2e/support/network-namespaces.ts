@@ -11,10 +11,13 @@ import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { launchChromium } from '../dashboard/support/chromium.ts';
 
 const SCRIPT = fileURLToPath(new URL('network-namespaces.sh', import.meta.url));
-/** As the documents have them. */
+/** The ports used in the documents. */
 const [PEER_PORT, API_PORT] = [7400, 7401];
 const MADE_TIMEOUT_MS = 20_000;
-/** Unix sockets reach from one network into another: lets the test ask a node that listens on its own loopback. */
+/**
+ * Unix sockets cross network namespaces, so this relay lets the test reach a node that listens on its own
+ * loopback.
+ */
 const RELAY = `
 const { connect, createServer } = require('node:net');
 createServer((near) => {
@@ -24,14 +27,14 @@ createServer((near) => {
 }).listen(process.argv[1]);`;
 
 /**
- * One machine for each hospital. Where this machine allows no network namespaces, all are on its loopback, and ports
- * take the place of names: `why` says so.
+ * Simulates a separate machine for each hospital. If network namespaces are not allowed here, all use this
+ * machine's loopback with different ports instead of names, and `why` gives the reason.
  */
 export class NetworkNamespaces {
   readonly #names: readonly string[];
   readonly #folder: string;
   readonly #basePort: number;
-  /** Of a process in each network; empty on one machine. */
+  /** The id of a process in each namespace; empty without namespaces. */
   readonly #ids: readonly string[];
   readonly #running: ChildProcess[];
   readonly why: string | undefined;
@@ -64,7 +67,7 @@ export class NetworkNamespaces {
     return this.#ids.length > 0;
   }
 
-  /** A command of the documents as it is typed at this hospital. */
+  /** Adapts a command from the documents to this hospital. */
   commandAt(name: string, line: string): string {
     if (this.areApart) return line;
     const port = this.#portOf(name);
@@ -84,7 +87,7 @@ export class NetworkNamespaces {
     return child;
   }
 
-  /** What the node of a hospital says; undefined while it does not answer. */
+  /** The status of a hospital's node; undefined while it does not respond. */
   async statusAt(name: string): Promise<NodeStatus | undefined> {
     const way = this.areApart
       ? { socketPath: this.#socketOf(name), headers: { host: `127.0.0.1:${API_PORT}` } }
@@ -102,7 +105,7 @@ export class NetworkNamespaces {
     });
   }
 
-  /** A browser on the machine of a hospital, and where it finds the pages. */
+  /** A browser on a hospital's machine, and the URL of its pages. */
   async browserAt(name: string): Promise<{ browser: Browser; baseURL: string }> {
     const baseURL = this.commandAt(name, `http://127.0.0.1:${API_PORT}`);
     if (!this.areApart) return { browser: await launchChromium(), baseURL };
@@ -127,7 +130,7 @@ export class NetworkNamespaces {
   #entranceOf(name: string, cwd: string): string[] {
     const id = this.#ids[this.#names.indexOf(name)];
     if (id === undefined) return [];
-    // The working directory would be lost on the way into another tree of mounts.
+    // Entering another mount namespace would otherwise lose the working directory.
     const all = ['--user', '--mount', '--net', '--preserve-credentials', `--wdns=${cwd}`];
     return ['nsenter', '--target', id, ...all, '--'];
   }
@@ -141,7 +144,7 @@ export class NetworkNamespaces {
   }
 }
 
-/** Ids of processes, one in the network of each; or why there are none. */
+/** Creates the namespaces, and returns a process id for each, or the reason why it could not. */
 async function makeNetworks(
   names: readonly string[],
   folder: string,

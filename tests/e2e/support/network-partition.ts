@@ -1,10 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Socket } from 'node:net';
 
-/** The node on whose behalf this process works at the moment: all of them share it. */
+/** The node for which the current asynchronous context runs, since all nodes share this process. */
 const currentNode = new AsyncLocalStorage<string>();
 
-/** Everything that `run` begins, now and later, belongs to this node. */
+/** Attributes everything that `run` starts, now or later, to this node. */
 export const asNode = <T>(name: string, run: () => T): T => currentNode.run(name, run);
 
 interface TrackedSocket {
@@ -15,7 +15,10 @@ interface TrackedSocket {
 
 type Connect = (this: Socket, ...args: unknown[]) => Socket;
 
-/** Cuts nodes of one process off from each other: what one dials, and what it has dialled since this was made. */
+/**
+ * Partitions nodes that run in one process. It blocks new connections, and cuts those opened since it was
+ * created.
+ */
 export class NetworkPartition {
   #nameOf: ReadonlyMap<number, string> = new Map();
   readonly #lines = new Set<TrackedSocket>();
@@ -31,8 +34,9 @@ export class NetworkPartition {
   }
 
   /**
-   * From now on nobody reaches this node, nor it them. People still do.
-   * @param ports of each node, for the others
+   * Cuts this node off from the other nodes in both directions. Clients can still reach it.
+   *
+   * @param ports each node's peer port
    */
   isolate(name: string, ports: ReadonlyMap<number, string>): void {
     [this.#alone, this.#nameOf] = [name, ports];
@@ -47,7 +51,7 @@ export class NetworkPartition {
     Socket.prototype.connect = this.#connect;
   }
 
-  /** False when there is no way: the socket ends as one does whose host can not be reached. */
+  /** Returns false if the connection is blocked. The socket then fails as if the host were unreachable. */
   #dial(socket: Socket, args: readonly unknown[]): boolean {
     const from = currentNode.getStore();
     const port = portOf(args);
@@ -69,7 +73,7 @@ export class NetworkPartition {
   }
 }
 
-/** `net.connect` gives what it normalised, everybody else the arguments themselves. */
+/** `net.connect` passes its normalised arguments as an array; other callers pass them directly. */
 function portOf(args: readonly unknown[]): number {
   const [first] = args.flat();
   const port: unknown = typeof first === 'object' && first !== null && 'port' in first ? first.port : first;

@@ -1,6 +1,6 @@
 import { registerHooks } from 'node:module';
 
-/** Preloaded by programs that import the package as an installed one: it is the sources here. */
+/** Preloaded by programs that import the package by name, to resolve it to the sources. */
 const SOURCES = new Map([
   ['phr-mesh', '../../../client/index.ts'],
   ['phr-mesh/native', '../../../crypto/native.ts'],

@@ -37,7 +37,7 @@ const MONTH = '2026-11';
 const RECORDS = 4;
 const EXPIRY_HEIGHTS = 1_000;
 
-/** A refusal of a node's API, by its code or that of the ledger behind it. */
+/** A refusal by a node's API, with its own code or the ledger's. */
 export class ApiRefusedError extends Error {
   override readonly name = 'ApiRefusedError';
   readonly code: string;
@@ -47,7 +47,7 @@ export class ApiRefusedError extends Error {
   }
 }
 
-/** A person at several nodes, who can also send transactions that she has numbered herself. */
+/** A person connected to several nodes, who can also send transactions with explicit nonces. */
 export class MultiNodeClient {
   readonly keys: PersonKeys;
   readonly #backend: Backend;
@@ -93,7 +93,7 @@ export class MultiNodeClient {
     return readNonce(proven.get, this.keys.id);
   }
 
-  /** An access request for one record, with a number of our choice, so that many can be under way at once. */
+  /** An access request for one record with an explicit nonce, so that many can be in flight at once. */
   async request(
     name: string,
     init: { grant: Uint8Array; hit: Hit; rekey: number; nonce: number; height: number },
@@ -141,7 +141,7 @@ export interface RaceFixture {
   readonly bob: MultiNodeClient;
   readonly grant: Uint8Array;
   readonly hits: readonly Hit[];
-  /** Where the compartment lies among the grant's padded rekeys. */
+  /** The compartment's index among the grant's padded rekeys. */
   readonly rekey: number;
 }
 
@@ -189,7 +189,7 @@ export async function openRaceFixture(
   return { genesis, backend, maria, bob, grant, hits, rekey: terms.compartments[0]?.rekey ?? -1 };
 }
 
-/** Sealed by whoever uploads them: heart rates of one November day, a minute apart. */
+/** Unencrypted heart rate records for one November day, a minute apart. */
 export function heartRateRecords(count: number) {
   const startMs = Date.UTC(2026, 10, 22);
   const init = {

@@ -17,7 +17,10 @@ import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded
 
 export const backend = await createNativeBackend();
 
-/** One who signs and submits with nonces of her own, through one node: load for benchmarks and crash tests. */
+/**
+ * Signs and submits transactions through one node, managing its own nonces. It generates load for benchmarks
+ * and crash tests.
+ */
 export class TransactionSender {
   readonly keys: PersonKeys;
   readonly connection: Connection;
@@ -75,7 +78,7 @@ export function plannedNodeId(plan: DevnetPlan, node: number): Uint8Array {
   return deriveNodeKeys(backend, seededNodeRoot(plan.seed, plan.nodes[node]?.name ?? '')).id;
 }
 
-/** So many patients, spread over the nodes, registered, approved and signed in. */
+/** Creates this many approved, signed-in patients, spread over the nodes. */
 export async function admitPatients(
   plan: DevnetPlan,
   genesis: Uint8Array,

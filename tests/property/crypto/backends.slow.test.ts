@@ -13,7 +13,7 @@ const coefficient = fc.oneof(
 );
 const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length });
 
-/** The same value, or the same error code, from both. */
+/** Expects the same value or the same error code from both backends. */
 function same(run: (backend: typeof nobleBackend) => unknown): void {
   const outcome = (backend: typeof nobleBackend) => {
     try {
@@ -25,7 +25,7 @@ function same(run: (backend: typeof nobleBackend) => unknown): void {
   expect(outcome(nativeBackend)).toEqual(outcome(nobleBackend));
 }
 
-describe('noble and libsodium are one backend', () => {
+describe('the noble and libsodium backends agree on', () => {
   it('multiply and multiplyBase', () => {
     fc.assert(
       fc.property(scalar, scalar, (p, s) => {
@@ -37,7 +37,7 @@ describe('noble and libsodium are one backend', () => {
     );
   });
 
-  it('sums with any integers as coefficients, the identity as a result included', () => {
+  it('sums with any integer coefficients, including those that give the identity', () => {
     const term = fc.record({ coefficient, point: fc.oneof(fc.constant(1n), scalar) });
     fc.assert(
       fc.property(fc.array(term, { maxLength: 4 }), (terms) => {
@@ -58,7 +58,7 @@ describe('noble and libsodium are one backend', () => {
     );
   });
 
-  it('verdicts on any bytes as element or scalar', () => {
+  it('the validity of any bytes as an element or scalar', () => {
     const anyBytes = fc.oneof(bytes(32), fc.uint8Array({ maxLength: 40 }));
     fc.assert(
       fc.property(anyBytes, anyBytes, (point, s) => {
@@ -71,7 +71,7 @@ describe('noble and libsodium are one backend', () => {
     );
   });
 
-  it('signatures, and verdicts on signatures with any bit flipped', () => {
+  it('signatures, and their validity with any bit flipped', () => {
     fc.assert(
       fc.property(
         bytes(32),
@@ -94,14 +94,14 @@ describe('noble and libsodium are one backend', () => {
     );
   });
 
-  it('signatures of seeds that stand in the same array one after the other', () => {
+  it('signatures from different seeds that reuse the same array', () => {
     const seed = new Uint8Array(32);
     for (const byte of [1, 1, 2, 0, 1])
       same(({ signatures }) => signatures.sign(new Uint8Array(32), seed.fill(byte)));
     expect(() => nativeBackend.signatures.sign(seed, seed.subarray(1))).toThrow(/32 bytes/);
   });
 
-  it('verdicts on any bytes as signature and key', () => {
+  it('the validity of any bytes as a signature and key', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 70 }), bytes(64), bytes(32), (odd, signature, key) => {
         same(({ signatures }) => signatures.verify(signature, odd, key));
@@ -112,7 +112,7 @@ describe('noble and libsodium are one backend', () => {
     );
   });
 
-  it('random bytes are fresh and of the asked length', () => {
+  it('returning fresh random bytes of the requested length', () => {
     const [a, b] = [nativeBackend.random(32), nobleBackend.random(32)];
     expect([a.length, b.length]).toEqual([32, 32]);
     expect(equalBytes(a, b)).toBe(false);

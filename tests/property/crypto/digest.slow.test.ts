@@ -14,7 +14,7 @@ describe('the SHA-256 of a node', () => {
   beforeAll(async () => void (await createNativeBackend()));
   afterAll(() => useSha256(nobleSha256));
 
-  it('gives the bytes of FIPS 180-4', () => {
+  it('matches the FIPS 180-4 vectors', () => {
     expect(sha256(new TextEncoder().encode('abc'))).toEqual(
       vector('ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad'),
     );
@@ -23,7 +23,7 @@ describe('the SHA-256 of a node', () => {
     );
   });
 
-  it('is the same function as that of browsers, for every length, also over a part of an array', () => {
+  it('matches the browser implementation for every length, including part of an array', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 5_000 }), fc.nat(40), (bytes, from) => {
         const part = bytes.subarray(from);
@@ -34,7 +34,7 @@ describe('the SHA-256 of a node', () => {
     );
   });
 
-  it('gives the same tagged hashes as that of browsers, which ids, links and state keys are', () => {
+  it('gives the same tagged hashes as the browser implementation, as used for ids, links and state keys', () => {
     fc.assert(
       fc.property(parts, (list) => {
         useSha256(nodeSha256);
@@ -46,7 +46,7 @@ describe('the SHA-256 of a node', () => {
     );
   });
 
-  it('gives an array of its own each time', () => {
+  it('returns a new array each time', () => {
     useSha256(nodeSha256);
     const [first, second] = [sha256(Uint8Array.of(1)), sha256(Uint8Array.of(1))];
     first.fill(0);

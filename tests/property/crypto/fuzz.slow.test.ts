@@ -43,7 +43,7 @@ import {
 import { fc, SEED } from '../../seeded.ts';
 import { byTier } from '../../tier.ts';
 
-/** Time-boxed: seconds a decoder, `PHR_FUZZ_SECONDS` for a long run; the seed is printed with a failure. */
+/** Seconds per decoder; set `PHR_FUZZ_SECONDS` for a long run. The seed is printed on failure. */
 const SECONDS = Number(process.env['PHR_FUZZ_SECONDS'] ?? byTier(0.3, 1));
 
 const laboratory = compartmentOf();
@@ -72,7 +72,7 @@ const opening = {
   z: parts[0]!.lock,
 };
 
-/** True bytes with a few of them changed, cut out, doubled or put in; or any bytes at all. */
+/** Valid bytes with a few changed, removed, duplicated or inserted; or entirely random bytes. */
 function mutations(original: Uint8Array): fc.Arbitrary<Uint8Array> {
   const edit = fc.record({
     at: fc.nat(original.length),
@@ -99,7 +99,7 @@ function mutations(original: Uint8Array): fc.Arbitrary<Uint8Array> {
   );
 }
 
-/** Gives what `read` made of the bytes, undefined for a refusal; any other error fails the test. */
+/** Returns the result of `read`, or undefined if it rejects the bytes. Any other error fails the test. */
 function reading<Value>(read: () => Value): Value | undefined {
   try {
     return read();
@@ -112,7 +112,10 @@ function reading<Value>(read: () => Value): Value | undefined {
 interface Decoder {
   readonly name: string;
   readonly original: Uint8Array;
-  /** Throws, or gives the only bytes that mean what was read; undefined when the reader took it for false. */
+  /**
+   * Throws, or returns the canonical encoding of what was read; undefined if the reader reports it as
+   * invalid.
+   */
   read(bytes: Uint8Array): Uint8Array | undefined;
 }
 
@@ -227,9 +230,9 @@ const DECODERS: readonly Decoder[] = [
   },
 ];
 
-describe(`decoders under fire (seed ${SEED})`, () => {
+describe(`fuzzing the decoders (seed ${SEED})`, () => {
   it.each(DECODERS)(
-    '$name: only a CryptoError, and nothing that does not re-encode',
+    '$name: throws only CryptoError, and accepts only what re-encodes identically',
     ({ original, read }) => {
       fc.assert(
         fc.property(mutations(original), (bytes) => {
@@ -247,19 +250,19 @@ describe(`decoders under fire (seed ${SEED})`, () => {
     1000 * (SECONDS + 60),
   );
 
-  it('recovery codes: whatever is read is the root of its own code', () => {
+  it('recovery codes: any accepted text yields the root that it encodes', () => {
     const code = recoveryCodeOf(bytesOf('root'));
     fc.assert(
       fc.property(mutations(latin(code)), (bytes) => {
         const root_ = reading(() => rootFromRecoveryCode(text(bytes)));
-        // People's spellings are many; the root behind them must be the one that was written down.
+        // A code can be spelled in many ways, but its root must be the one that was written down.
         if (root_ !== undefined) expect(recoveryCodeOf(root_)).toBe(code);
       }),
       { seed: SEED, numRuns: 20_000, interruptAfterTimeLimit: 1000 * SECONDS },
     );
   });
 
-  it('would notice a decoder that takes two encodings for one value', () => {
+  it('would detect a decoder that accepts two encodings of one value', () => {
     const careless = (bytes: Uint8Array) => latin(text(bytes).toLowerCase());
     expect(() =>
       fc.assert(

@@ -37,7 +37,7 @@ const treeOf = (leaf: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> =>
     ),
   })).tree;
 
-/** A link keeps what was computed of it: only its text counts. */
+/** Links cache computed values, so they are compared by their text. */
 function comparable(value: unknown): unknown {
   if (value instanceof CID) return `link ${value.toString()}`;
   if (Array.isArray(value)) return value.map(comparable);
@@ -53,7 +53,10 @@ function attempt<T>(run: () => T): T | undefined {
   }
 }
 
-/** It decodes to what the library gives and encodes to the same bytes, or says nothing. Was it one of the two? */
+/**
+ * Checks that the fast codec either matches the library in both directions or declines. Returns whether it
+ * matched.
+ */
 function agrees(bytes: Uint8Array): boolean {
   const value = plainCbor.decode(bytes);
   if (value === undefined) return false;
@@ -62,7 +65,7 @@ function agrees(bytes: Uint8Array): boolean {
   return true;
 }
 
-describe('the quick codec', () => {
+describe('the fast CBOR codec', () => {
   it('gives the bytes and values that the library gives, for all plain values', () => {
     fc.assert(
       fc.property(treeOf(plain), (value) => {
@@ -75,7 +78,7 @@ describe('the quick codec', () => {
     );
   });
 
-  it('leaves to the library what it does not know, and does not take damaged bytes for others', () => {
+  it('falls back to the library for what it does not support, and never misreads damaged bytes', () => {
     let taken = 0;
     fc.assert(
       fc.property(
@@ -98,7 +101,7 @@ describe('the quick codec', () => {
     expect(taken).toBeGreaterThan(100);
   });
 
-  it('knows each length of a number, and where its own bounds are', () => {
+  it('handles every integer length, and its own limits', () => {
     for (const edge of [0, 23, 24, 0xff, 0x100, 0xffff, 0x1_0000, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1])
       expect(agrees(plainCbor.encode(edge) ?? new Uint8Array(0)), String(edge)).toBe(true);
     const deep = Array.from({ length: 100 }).reduce<unknown>((inner) => [inner], 1);
@@ -117,7 +120,7 @@ describe('the quick codec', () => {
       expect(plainCbor.decode(fromHex(hex)), hex).toBeUndefined();
   });
 
-  it('gives bytes of their own, also from a Buffer, and nothing of a value that encodes itself on the way', () => {
+  it('returns copies, even from a Buffer, and is unaffected by a value that encodes another while it is read', () => {
     const bytes = Buffer.from(dagCbor.encode([new Uint8Array(3)]));
     const value = plainCbor.decode(bytes);
     bytes.fill(0xff);

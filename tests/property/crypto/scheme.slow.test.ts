@@ -41,7 +41,7 @@ import { fc } from '../../seeded.ts';
 const laboratory = compartmentOf();
 
 describe('records', () => {
-  it('open to what was sealed, whatever it was and whichever backend sealed and opened it', async () => {
+  it('round-trip for any content and any pair of backends', async () => {
     const oneOf = fc.constantFrom(...backends);
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 3000 }), oneOf, oneOf, async (plaintext, seals, opens) => {
@@ -55,7 +55,7 @@ describe('records', () => {
     );
   });
 
-  it('have lengths that only padded plaintexts have', () => {
+  it('have only padded lengths', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 900_000_000 }), (length) => {
         const padded = padmeLength(length);
@@ -143,7 +143,7 @@ describe('decoders', () => {
     );
   });
 
-  it('take back what encode gave', () => {
+  it('accept the output of encode', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
         let bytes: Uint8Array;
@@ -158,7 +158,7 @@ describe('decoders', () => {
     );
   });
 
-  it('open nothing out of noise, with one error', async () => {
+  it('open nothing from random bytes, and always give the same error', async () => {
     const issuer = { id: alice.id, signPublicKey: alice.sign.publicKey };
     const failed = { code: 'open-failed', message: 'open-failed' };
     await fc.assert(
@@ -172,7 +172,7 @@ describe('decoders', () => {
     );
   });
 
-  it('hex, base64url and recovery codes come back', () => {
+  it('hex, base64url and recovery codes round-trip', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 100 }),
@@ -189,7 +189,7 @@ describe('decoders', () => {
 });
 
 describe('keywords', () => {
-  it('normalise once and for all', () => {
+  it('are normalised idempotently', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 60 }), (text) => {
         let keyword: string;

@@ -115,7 +115,7 @@ describe('proofs', () => {
     expect(() => verifyProof(empty.root, one.prove([k]), [k])).toThrow(LedgerError);
   });
 
-  test('with any bit flipped, cut short or lengthened are refused', () => {
+  test('are refused if a bit is flipped, or they are truncated or extended', () => {
     fc.assert(
       fc.property(populated, ({ state, keys, missing }) => {
         const asked = [...keys.slice(0, 2), ...missing.slice(0, 1)];

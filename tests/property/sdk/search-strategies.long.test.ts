@@ -15,7 +15,7 @@ const record = fc.record({
   month: fc.constantFrom(...MONTHS),
   keywords: fc.uniqueArray(fc.constantFrom(...WORDS), { minLength: 1 }),
   isLabelled: fc.boolean(),
-  /** Takes the place of a record that is there, if there is one. */
+  /** Replaces an existing record, if there is one. */
   isAmending: fc.boolean(),
 });
 const step = fc.oneof(
@@ -29,7 +29,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constant('generation' as const) },
 );
 
-/** What a search says of each record, in no order. */
+/** Each record's details in a search result, in no particular order. */
 const shownBy = ({ hits }: SearchResult): string[] =>
   hits
     .map(({ recordId, writer, sequence, height, timeMs, previous, amendedBy, compartment }) =>
@@ -43,14 +43,14 @@ const shownBy = ({ hits }: SearchResult): string[] =>
     )
     .toSorted();
 
-/** What a search has to find: records by category and label, with their words. */
+/** The expected search results: records by category and label, with their keywords. */
 interface Written {
   readonly id: string;
   readonly places: readonly string[];
   readonly words: readonly string[];
 }
 
-/** New rules come into force, if they are not. */
+/** Activates the new rules, unless they are already in force. */
 async function adopt(clinic: Clinic): Promise<void> {
   const { network } = clinic;
   const administrator = administratorOf(clinic, 0, 0);
@@ -69,7 +69,7 @@ async function adopt(clinic: Clinic): Promise<void> {
   expect((await administrator.consortium.rules()).version).toBe(RULES_KNOWN);
 }
 
-test('the same is found on the device and by questions, whoever wrote it, when, and under whatever keys and rules', async () => {
+test('on-device search and node queries find the same records, for any writer, time, keys and rules', async () => {
   let mixed = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 5 }), fc.nat(4), async (steps, changesAt) => {

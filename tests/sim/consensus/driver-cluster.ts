@@ -188,7 +188,7 @@ export class DriverCluster {
   readonly clockAheadMs = new Map<number, number>();
   /** Time that a node's monotonic clock has missed while its machine was suspended. */
   monotonicLostMs: (index: number) => number = () => 0;
-  /** Bytes put on the links, by kind of message. */
+  /** Bytes sent over the links, by kind of message. */
   readonly carriedBytes = new Map<string, number>();
   /** Sees every message that is put on a link. */
   overhear: (from: number, bytes: Uint8Array) => void = () => undefined;

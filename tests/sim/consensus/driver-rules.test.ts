@@ -28,7 +28,7 @@ async function upTo(cluster: DriverCluster, height: number, through: number): Pr
   }
 }
 
-/** Heights for which a node signed anything. */
+/** The heights at which a node signed anything. */
 const spoke = (cluster: DriverCluster, index: number): number[] =>
   [...cluster.said.keys()]
     .filter((slot) => slot.startsWith(`${index}/`))
@@ -75,7 +75,7 @@ describe('the consensus driver when new rules come into force', () => {
     for (let seed = 30; seed < 42; seed++) {
       const cluster = await mixed(5, seed, [2, 4]);
       const [first, ...others] = cluster.validators;
-      // The first one leaves as the rules change, or a little before or after.
+      // The first node leaves when the rules change, or shortly before or after.
       const leaving = ACTIVATION - 2 + (seed % 5);
       cluster.validatorsAt = (height) =>
         height < leaving ? cluster.validators : others.filter((validator) => validator !== first);

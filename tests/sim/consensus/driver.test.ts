@@ -94,7 +94,7 @@ describe('the consensus driver', () => {
 
   test('decides although the proposer is silent', async () => {
     const cluster = await running(3);
-    cluster.kill(1); // proposer of height 1, round 0
+    cluster.kill(1); // The proposer of height 1, round 0.
     cluster.submit(2, 'one');
     expect(await cluster.until(() => cluster.node(2).ledger.blocks.length > 0, 10_000)).toBe(true);
     expect(cluster.faults()).toEqual([]);

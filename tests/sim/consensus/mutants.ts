@@ -29,7 +29,7 @@ function distinct(votes: readonly SignedVote[]): SignedVote[] {
   return [...new Map(votes.map((vote) => [vote.validator, vote])).values()];
 }
 
-/** Every entry is a mistake some implementation of PBFT has made; the schedules must notice each. */
+/** Each entry is a mistake that some PBFT implementation has made. The schedules must detect every one. */
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'own votes forgotten at restart',

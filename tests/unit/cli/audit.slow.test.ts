@@ -51,7 +51,7 @@ describe('phr audit', () => {
   });
   afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 
-  it('says what a receipt and an audit prove', async () => {
+  it('reports what a receipt and an audit prove', async () => {
     const { code, out } = await run('verify', 'receipt.json', 'audit.cbor', '--json');
     expect(code).toBe(0);
     const [receipt, list] = out
@@ -63,7 +63,7 @@ describe('phr audit', () => {
     expect((await run('verify', 'receipt.json')).out).toContain(access);
   });
 
-  it('ends with 1 when one of the files does not hold, and still says which do', async () => {
+  it('exits with 1 if one file fails verification, and still reports the valid ones', async () => {
     const { code, out, err } = await run('verify', 'cut.json', 'receipt.json');
     expect(code).toBe(1);
     expect(err).toMatch(/cut.json: verification failed/);
@@ -87,11 +87,11 @@ describe('phr audit', () => {
     const table = readFileSync(join(cwd, 'audit.csv'), 'utf8').trimEnd().split('\r\n');
     expect(table).toHaveLength(audit.lines.length + 1);
     expect(table.every((row) => row.split(',').length === 12)).toBe(true);
-    // What is there is not written over.
+    // An existing file is not overwritten.
     expect((await run('export', 'audit.cbor', '--format', 'csv', '--out', 'audit.csv')).code).toBe(1);
   });
 
-  it('cuts a range of blocks, and refuses one that the file does not reach', async () => {
+  it('exports a range of blocks, and refuses one that the file does not cover', async () => {
     const heights = audit.lines.map(({ height }) => height);
     const [from, to] = [heights[1]!, heights[2]!];
     const { out } = await run('export', 'audit.cbor', '--from', String(from), '--to', String(to));
@@ -102,7 +102,7 @@ describe('phr audit', () => {
     expect((await run('export', 'audit.cbor', '--from', '9', '--to', '8')).code).toBe(1);
   });
 
-  it('writes FHIR: an AuditEvent of IHE BALP for every line, a Consent for every grant, good by outside validators', async () => {
+  it('writes an IHE BALP AuditEvent for every line and a Consent for every grant, which external validators accept', async () => {
     expect((await run('export', 'audit.cbor', '--format', 'fhir', '--out', 'audit.fhir.json')).code).toBe(0);
     const bundle = parsed(readFileSync(join(cwd, 'audit.fhir.json'), 'utf8')) as {
       entry: { resource: Resource }[];
@@ -133,7 +133,7 @@ describe('phr audit', () => {
   });
 
   it.each(['ndjson', 'csv', 'fhir'])(
-    'compares a %s with the audit: no bit changed, no line left out or added',
+    'compares a %s with the audit, and detects a changed bit or a missing or added line',
     async (format) => {
       const file = `whole.${format}`;
       await run('export', 'audit.cbor', '--format', format, '--out', file);
@@ -166,7 +166,7 @@ describe('phr audit', () => {
     },
   );
 
-  it('reads a long audit one proof at a time, with progress; it is one canonical value, as ever', async () => {
+  it('reads a long audit one proof at a time with progress, and the file is still one canonical value', async () => {
     expect(Buffer.from(encode(decode(long, long.length))).equals(long)).toBe(true);
     const lengths: number[] = [];
     const read = (at: number, length: number): Uint8Array => (
@@ -187,7 +187,7 @@ describe('phr audit', () => {
     );
   });
 
-  it('writes no line of a file that is cut short or goes on', async () => {
+  it('writes no lines from a truncated or extended file', async () => {
     for (const bytes of [
       long.subarray(0, -1),
       long.subarray(0, long.length / 2),
@@ -199,7 +199,7 @@ describe('phr audit', () => {
     }
   });
 
-  it('leaves no half of a table when it is stopped, at whatever moment', async () => {
+  it('leaves no partial table, whenever it is stopped', async () => {
     const words = ['audit', 'export', 'long.cbor', '--genesis', 'genesis.cbor', '--out', 'long.ndjson'];
     for (const turns of [1, 4, 7]) {
       const stop = new AbortController();
@@ -213,7 +213,7 @@ describe('phr audit', () => {
     expect((await run('compare', 'long.cbor', 'long.ndjson')).code).toBe(0);
   });
 
-  it('answers a verb, format or number of files that it does not know with 2', async () => {
+  it('exits with 2 for an unknown subcommand or format, or a wrong number of files', async () => {
     for (const words of [
       ['verify'],
       ['burn', 'audit.cbor'],

@@ -21,7 +21,7 @@ const SEALED = ['one', 'two', 'three'].map((text) => utf8(text));
 let dataDir: string;
 let trial: BackupVerification;
 
-/** Ctrl-C when a line of progress is the first that begins or ends so. */
+/** Simulates Ctrl-C at the first progress line that matches. */
 function brokenAt(line: RegExp): ProgressContext {
   const stop = new AbortController();
   return { signal: stop.signal, show: (text) => void (line.test(text()) && stop.abort()) };
@@ -30,7 +30,7 @@ function brokenAt(line: RegExp): ProgressContext {
 const failures = (findings: readonly { part: string; state: string }[]): string[] =>
   findings.filter(({ state }) => state !== 'ok').map(({ part }) => part);
 
-/** The node has gone on by a block since its backup. */
+/** The node is one block ahead of its backup. */
 beforeEach(async () => {
   dataDir = scratchDirectory();
   const chain = new TestChain(join(dataDir, 'ledger'));
@@ -66,7 +66,7 @@ it('a backup before the first block leaves nothing behind, and succeeds after th
 });
 
 describe('a restore', () => {
-  it('that is broken off in any part changes nothing, and goes on; the node has its pages then', async () => {
+  it('changes nothing if it is interrupted in any part, and resumes, leaving the node with its pages', async () => {
     for (const line of [/^state: block 2 of 4/, /^state: block 4 of 4, [1-9]/]) {
       await expect(restoreBackup(trial, dataDir, brokenAt(line))).rejects.toThrow('aborted');
       expect(heightNow()).toBe(HEIGHT + 1);
@@ -94,7 +94,7 @@ describe('a restore', () => {
 });
 
 describe('a check', () => {
-  it('of a backup keeps its work when it is broken off, and leaves nothing behind in the end', async () => {
+  it('of a backup keeps its progress when interrupted, and leaves nothing behind at the end', async () => {
     const scratch = scratchDirectory();
     const places = (): number[] => [dirname(trial.directory), scratch].map((one) => readdirSync(one).length);
     await expect(verifyBackup(trial, undefined, brokenAt(/1 encrypted blocks/))).rejects.toThrow('aborted');
@@ -108,7 +108,7 @@ describe('a check', () => {
     expect(places()).toEqual([1, 0]);
   });
 
-  it('of a ledger goes on behind what its pages have, and finds rows that do not lead to the root', async () => {
+  it('of a ledger resumes from its pages, and detects rows that do not match the root', async () => {
     const directory = scratchDirectory();
     cpSync(join(dataDir, 'ledger'), directory, { recursive: true });
     const { store } = new TestChain(directory);

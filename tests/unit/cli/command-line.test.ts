@@ -35,8 +35,8 @@ afterEach(() => {
   for (const cleanup of cleanups.splice(0).toReversed()) cleanup();
 });
 
-describe('words', () => {
-  it('answers help with 0 and a missing, unknown or misspelt word with 2', async () => {
+describe('arguments', () => {
+  it('exits with 0 for help, and with 2 for a missing, unknown or misspelt argument', async () => {
     expect((await phr(['--help'])).out).toMatch(/Run a node:.*check.*Learn and get help:.*explain/s);
     expect((await phr(['help', 'start'])).out).toMatch(/Usage: phr start.*--config.*PHR_CONFIG/s);
     expect((await phr(['start', '--help'])).code).toBe(0);
@@ -56,7 +56,7 @@ describe('words', () => {
     }
   });
 
-  it('says what is wrong with a file or a value that was named, before it does anything', async () => {
+  it('reports a bad file or value before doing anything', async () => {
     const cwd = scratch();
     writeFileSync(join(cwd, 'pass'), 'correct horse battery staple');
     const person = '--node http://127.0.0.1:9 --genesis pass --keystore pass --passphrase-file pass';
@@ -78,7 +78,7 @@ describe('words', () => {
     expect(readdirSync(cwd)).toEqual(['pass']);
   });
 
-  it('says its version, for whoever compares it with the others', async () => {
+  it('prints its version', async () => {
     const { version } = JSON.parse(
       readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
     ) as {
@@ -87,7 +87,7 @@ describe('words', () => {
     expect(await phr(['--version'])).toMatchObject({ code: 0, out: `${version}\n`, err: '' });
   });
 
-  it('answers what is wrong, what it means and what to do for an error with a code', async () => {
+  it('explains a coded error: what is wrong, what it means and what to do', async () => {
     const { code, err } = await phr(['status', '--config', '/absent.json']);
     expect(code).toBe(1);
     expect(err).toMatch(/config-unreadable.*cannot be read.*Check the path/s);
@@ -108,7 +108,7 @@ describe('words', () => {
 });
 
 describe('explain', () => {
-  it('knows every code of every room', async () => {
+  it('knows every code of every package', async () => {
     const codes = [
       ...CRYPTO_ERROR_CODES,
       ...REFUSAL_CODES,
@@ -147,7 +147,7 @@ describe('explain', () => {
     },
   );
 
-  it('does not know a code that there is not, nor the names that every object has', async () => {
+  it('rejects unknown codes, including the property names that every object has', async () => {
     for (const code of ['no-such-code', 'constructor', '__proto__'])
       expect((await phr(['explain', code])).code).toBe(1);
   });
@@ -188,7 +188,7 @@ describe('status', () => {
     ['working', 0],
     ['stopped', 3],
     ['syncing', 3],
-  ])('answers %s with exit code %i', async (condition, code) => {
+  ])('reports %s with exit code %i', async (condition, code) => {
     const { config } = await serving({ ...status, condition });
     expect(await phr(['status', '--config', config])).toMatchObject({
       code,
@@ -210,7 +210,7 @@ describe('status', () => {
     expect((await phr([...words, '--json'], { hasColors: true })).out).not.toContain('\u001B');
   });
 
-  it('answers a fork with exit code 3 and an alarm, although the network works', async () => {
+  it('reports a fork with exit code 3 and an alarm, even though the network works', async () => {
     const { config } = await serving({ ...status, fork: { height: 6, evidence: 'AA' } });
     expect(await phr(['status', '--config', config])).toMatchObject({
       code: 3,
@@ -227,7 +227,7 @@ describe('status', () => {
     expect([JSON.parse(json.out), json.err]).toEqual([{ name: 'north', unavailable: 'not-a-node' }, '']);
   });
 
-  it('answers 4 for a node that is not there, and for something that is no node', async () => {
+  it('exits with 4 for an unreachable node, and for a server that is not a node', async () => {
     const { config } = await serving({ hello: 'world' });
     expect((await phr(['status', '--config', config])).code).toBe(4);
     const gone = join(scratch(), 'config.json');

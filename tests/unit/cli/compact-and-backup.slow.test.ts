@@ -37,7 +37,7 @@ let network: FakeNetwork;
 const rows = (from: number, count: number): [Uint8Array, Uint8Array][] =>
   Array.from({ length: count }, (_, i) => [sha256(uint32(from + i)), new Uint8Array(64).fill(i)]);
 
-/** Three quarters of its keys and of its own rows have come and gone. */
+/** Three quarters of its keys and local rows have been added and deleted again. */
 beforeAll(async () => {
   network = new FakeNetwork(await createNativeBackend());
   const [kept, gone] = [rows(0, KEPT), rows(KEPT, GONE)];
@@ -61,7 +61,7 @@ function agedNode(): ReturnType<typeof writeNodeFiles> {
   return node;
 }
 
-/** All that a node finds in a ledger, looked at in a copy. */
+/** Everything that a node reads from a ledger, taken from a copy. */
 function contentsOf(ledger: string): object {
   const directory = scratchDirectory();
   cpSync(ledger, directory, { recursive: true });
@@ -80,8 +80,8 @@ function contentsOf(ledger: string): object {
 }
 
 /**
- * Runs a call in a process of its own, which is killed at the line of progress with this number, or some moment after it.
- * Gives the lines.
+ * Runs a call in a separate process, and kills it at or shortly after the given progress line. Returns the
+ * lines.
  */
 async function killed(
   call: string,
@@ -111,12 +111,12 @@ async function killed(
     if (when === 'after' && output.split('\n').length > line) child.kill('SIGKILL');
   });
   const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
-  // One that is not held up may be done before the signal comes.
+  // A process that is not paused may finish before the signal arrives.
   expect(signal ?? (when === 'after' && code === 0 ? 'SIGKILL' : code)).toBe('SIGKILL');
   return output.trimEnd().split('\n');
 }
 
-/** Ctrl-C at the so-manieth line of progress that has these words. */
+/** Simulates Ctrl-C at the nth progress line that contains these words. */
 function brokenAt(words: string, count: number): ProgressContext {
   const stop = new AbortController();
   let left = count;
@@ -128,7 +128,7 @@ function brokenAt(words: string, count: number): ProgressContext {
 const megabytesIn = (line = ''): number => Number(/([\d.]+) MB/.exec(line)?.[1]);
 
 describe('phr compact', () => {
-  it('gives back the room of what went, keeps all else, and leaves a running node alone', async () => {
+  it('reclaims the space of deleted data, keeps everything else, and leaves a running node alone', async () => {
     const { config, dataDir, ledger } = agedNode();
     mkdirSync(join(dataDir, 'before-restore-1'));
     const release = lockDirectory(dataDir);
@@ -161,7 +161,7 @@ describe('phr compact', () => {
     expect((await phr(['check', '--config', config])).out).toMatch(/ok +state/);
   });
 
-  it('that is killed at any moment has lost nothing, and goes on', async () => {
+  it('loses nothing if it is killed at any moment, and resumes', async () => {
     const { ledger } = agedNode();
     const whole = contentsOf(aged);
     const call = `compactLedger(given, { show }, ${STEP_BYTES})`;
@@ -186,7 +186,7 @@ describe('phr compact', () => {
     expect([contentsOf(ledger), readdirSync(ledger)]).toEqual([whole, readdirSync(aged)]);
   });
 
-  it('keeps what the node has written during a break, and no copy of what it erased', async () => {
+  it('keeps what the node wrote during an interruption, and no copy of what it erased', async () => {
     const { ledger } = agedNode();
     await expect(compactLedger(ledger, brokenAt('database', 20), STEP_BYTES)).rejects.toThrow('aborted');
     const store = openLedgerStore(ledger);
@@ -198,7 +198,7 @@ describe('phr compact', () => {
     expect(contentsOf(ledger)).toEqual(written);
   });
 
-  it('does not take the database from under a backup that reads it', async () => {
+  it('does not replace the database while a backup is reading it', async () => {
     const { ledger } = agedNode();
     using reader = new DatabaseSync(join(ledger, 'ledger.sqlite'), { readOnly: true });
     reader.prepare('SELECT 1 FROM private').get();
@@ -206,7 +206,7 @@ describe('phr compact', () => {
   });
 });
 
-describe('a backup that is broken off', () => {
+describe('an interrupted backup', () => {
   const begin = () => {
     const { dataDir, ledger } = agedNode();
     const directory = join(scratchDirectory(), 'backup');
@@ -225,7 +225,7 @@ describe('a backup that is broken off', () => {
     store.close();
   };
 
-  it('by a kill goes on among the rows and among the blocks, and ends as an unbroken one', async () => {
+  it('resumes after a kill during rows or blocks, and ends like an uninterrupted one', async () => {
     const { copy, plain, init } = begin();
     const call = 'createBackup({ ...given, genesis: decodeGenesis(fromHex(given.genesis)) }, { show })';
     const given = { ...plain, genesis: toHex(network.genesisBytes) };
@@ -261,7 +261,7 @@ describe('a backup that is broken off', () => {
   });
 });
 
-it('a copy of a ledger that is written meanwhile is of one moment, and knows where each of its transactions is', async () => {
+it('a copy of a ledger that is being written is consistent, and indexes all its transactions', async () => {
   const [running, directory] = [scratchDirectory(), scratchDirectory()];
   const store = openLedgerStore(running, { logBytesMax: 20_000 });
   let height = 0;
@@ -285,7 +285,7 @@ it('a copy of a ledger that is written meanwhile is of one moment, and knows whe
   };
   const file = join(directory, 'ledger.sqlite');
   await copyLedger(join(running, 'ledger.sqlite'), file, { stepBytes: 2048, onRows });
-  // The log has grown for the reader, and is cut when it begins anew.
+  // The log grew while the reader was open, and is truncated when it restarts.
   const log = (): number => statSync(join(running, 'ledger.sqlite-wal')).size;
   expect(log()).toBeGreaterThan(200_000);
   await expect.poll(() => (store.put('links', uint32(0), uint32(0)), log())).toBeLessThanOrEqual(80_000);

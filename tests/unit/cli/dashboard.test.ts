@@ -35,7 +35,7 @@ function fileWith(value: unknown): string {
 }
 
 describe('phr dashboard verify', () => {
-  it('finds that a node serves the release and nothing else', async () => {
+  it('confirms that a node serves exactly the release', async () => {
     const { code, out } = await phr(['dashboard', 'verify', '--node', node, '--json']);
     expect(code).toBe(0);
     const answer = JSON.parse(out) as { files: number; release: string; differences: unknown[] };
@@ -45,7 +45,7 @@ describe('phr dashboard verify', () => {
     expect(Object.keys(manifest().files)).toEqual(expect.arrayContaining(['/', '/service-worker.js']));
   });
 
-  it('names a file that is other than in the release, and one that is not there', async () => {
+  it('names a file that differs from the release, and one that is missing', async () => {
     const { files } = manifest();
     const bytes = new Map([
       ['/', new Uint8Array([1])],
@@ -61,7 +61,7 @@ describe('phr dashboard verify', () => {
     expect(out).toMatch(/absent\s+\/assets\/absent/);
   });
 
-  it('refuses a list whose hash is not its own, and what is no list', async () => {
+  it('refuses a manifest with a wrong hash, and a file that is not a manifest', async () => {
     const { hash, files } = manifest();
     const forged = { hash, files: { ...files, '/': '0'.repeat(64) } };
     for (const value of [forged, { hash, files, more: 1 }, [], { hash, files: { '../x': hash } }]) {
@@ -70,7 +70,7 @@ describe('phr dashboard verify', () => {
     }
   });
 
-  it('says that a node does not answer, which is no difference', async () => {
+  it('reports an unreachable node as such, not as a difference', async () => {
     const gone = await startTestDashboard({});
     await gone.dashboard.stop();
     const answer = await phr(['dashboard', 'verify', '--node', `http://127.0.0.1:${gone.port}`]);

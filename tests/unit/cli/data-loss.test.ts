@@ -9,7 +9,7 @@ import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const PACK = 'blocks/packs/0000000001-0123456789abcdef.car';
 
-/** What a node has on its disk that has worked for a while. */
+/** The data directory of a node that has run for a while. */
 function dataOf(): string {
   const directory = scratchDirectory();
   const store = openLedgerStore(join(directory, 'ledger'));
@@ -37,15 +37,15 @@ it.each([
     ['accounts', 'blocks', 'journal'],
     ['journal', 'accounts', 'blocks'],
   ],
-  // An empty disk is a new node's: it fetches everything.
+  // An empty disk means a new node, which fetches everything.
   [['ledger', 'journal'], []],
-])('of a disk without %j it says that %j are lost', (removed, lost) => {
+])('on a disk without %j, reports %j as lost', (removed, lost) => {
   const directory = dataOf();
   for (const part of removed) rmSync(join(directory, part), { recursive: true });
   expect(detectDataLoss(directory)).toEqual(lost);
 });
 
-it('tells which share of the sealed blocks is gone', async () => {
+it('reports what fraction of the encrypted blocks is missing', async () => {
   const directory = scratchDirectory();
   const cids = Array.from({ length: 8 }, (_, i) => linkOf('raw', utf8(`block ${i}`)));
   const store = openLedgerStore(join(directory, 'ledger'));

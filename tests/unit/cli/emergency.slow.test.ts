@@ -30,7 +30,7 @@ beforeAll(async () => {
   await maria.records.upload({ patient, records: [record] });
 });
 
-/** One step as a person whose client is there; what it said. */
+/** Runs one subcommand with a connected client, and returns its output. */
 async function step(
   client: PhrClient,
   verb: keyof typeof EMERGENCY_ACTIONS,
@@ -55,7 +55,7 @@ async function step(
 const failing = async (run: Promise<unknown>): Promise<unknown> => await run.catch((error: unknown) => error);
 
 describe('phr emergency', () => {
-  it('goes from the question to the review, and the records lie in files for their reader alone', async () => {
+  it('goes from request to review, and writes the records to files that only the user can read', async () => {
     const { maria, bob, network } = clinic;
     const patient = toHex(maria.keys.id);
     expect((await step(bob, 'list')).out).toBe('no emergency concerns you (proven)\n');
@@ -144,7 +144,7 @@ describe('phr emergency', () => {
     ]);
   });
 
-  it('says which word is wrong before it asks a node', async () => {
+  it('reports a wrong argument before contacting a node', async () => {
     const { bob } = clinic;
     const patient = toHex(clinic.maria.keys.id);
     const wrong: [keyof typeof EMERGENCY_ACTIONS, Record<string, string>, RegExp][] = [

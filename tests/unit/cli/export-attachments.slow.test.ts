@@ -16,7 +16,7 @@ import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts
 const folder = mkdtempSync(join(tmpdir(), 'phr-archive-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const TIME_MS = Date.UTC(2026, 10, 22);
-/** Every byte there is, and an odd number of them. */
+/** Every byte value, and an odd length. */
 const PICTURE = Uint8Array.from({ length: 700_001 }, (_, i) => (i * 31 + (i >> 8)) % 256);
 const LETTER = new TextEncoder().encode('Dear colleague');
 const months = ['2026-11', 'all'];
@@ -82,8 +82,8 @@ beforeAll(async () => {
   await upload(LETTER, 'text/plain', 'Letter');
 });
 
-describe('what is exported with its files', () => {
-  it('is one bundle for others’ tools, in which each DocumentReference leads to the bytes that it names', async () => {
+describe('an export with attached files', () => {
+  it('is one bundle for other tools, in which each DocumentReference resolves to its bytes', async () => {
     const { report, bytes } = await exported('everything');
     expect(report.attached).toEqual({
       files: 2,
@@ -136,7 +136,7 @@ describe('what is exported with its files', () => {
     expect(urls.some((url) => url.endsWith(picture))).toBe(true);
   });
 
-  it('goes on after a break behind the files that it has, and is the same archive', async () => {
+  it('resumes after the files that it already has, and gives the same archive', async () => {
     const { maria, network } = clinic;
     const { bytes } = await exported('archive');
     const run = {
@@ -171,7 +171,7 @@ describe('what is exported with its files', () => {
     ).rejects.toThrow(/135 MB.*--format archive/);
   });
 
-  it('says which files are not there any more, and holds the others', async () => {
+  it('reports files that no longer exist, and includes the others', async () => {
     const { maria } = clinic;
     const place = { patient: maria.keys.id, category: 'document', month: '2026-11' };
     await maria.files.discard({ ...place, file: picture });
@@ -186,7 +186,7 @@ it('a file in a bundle takes no more memory than a few of its pieces, whatever i
   let taken = 0;
   async function* pieces(): AsyncGenerator<Uint8Array> {
     for (; given < 40; given += 1) {
-      // What was given out before has been written by now, but for the rest of a group of bytes.
+      // Everything yielded earlier has been written by now, except an incomplete base64 group.
       expect(given * piece.length - taken).toBeLessThan(512 * 1024);
       yield piece;
       await Promise.resolve();

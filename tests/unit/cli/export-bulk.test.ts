@@ -9,7 +9,7 @@ import { phr } from './run-phr.ts';
 const root = mkdtempSync(join(tmpdir(), 'phr-bulk-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-it('bulk data have a file for each type, and a manifest with their counts; an import takes the folder back', async () => {
+it('a bulk export has a file for each type and a manifest with their counts, and can be imported again', async () => {
   const entries = SYNTHEA_BUNDLES.slice(0, 1).flatMap(({ url }) => readBundleEntries(url));
   const folder = join(root, 'record');
   await writeBulkFolder(folder, Date.UTC(2026, 10, 22), entries);
@@ -37,7 +37,7 @@ it('bulk data have a file for each type, and a manifest with their counts; an im
   expect(out.match(/"what":/g)).toHaveLength(total);
 });
 
-it('bulk data that cannot be written whole leave nothing', async () => {
+it('a bulk export that fails midway leaves nothing behind', async () => {
   const broken = [{ bytes: new TextEncoder().encode('{"no":"resource"}') }];
   await expect(writeBulkFolder(join(root, 'broken'), 0, broken)).rejects.toThrow('not-a-bundle');
   expect(readdirSync(root)).toEqual(['record']);

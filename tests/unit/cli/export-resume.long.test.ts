@@ -26,7 +26,7 @@ async function bundleBy(client: PhrClient, options: CallOptions = {}) {
 }
 
 describe('an export', () => {
-  /** Ctrl-C when so many records are there. */
+  /** Simulates Ctrl-C after this many records. */
   const brokenAt = async (client: PhrClient, count: number): Promise<void> => {
     const stop = new AbortController();
     const onProgress = ({ what, done }: Progress): void =>
@@ -34,7 +34,7 @@ describe('an export', () => {
     await expect(bundleBy(client, { signal: stop.signal, onProgress })).rejects.toThrow(/abort/);
   };
 
-  it('that is broken off keeps nothing in the clear, opens only the rest, and has the same bytes', async () => {
+  it('leaves no plaintext when interrupted, opens only the rest on resuming, and gives the same bytes', async () => {
     const { maria, alice } = clinic;
     const whole = await bundleBy(alice);
     for (const count of [1, REPORT_RECORDS_MAX + 1, 2 * REPORT_RECORDS_MAX + 1]) await brokenAt(alice, count);
@@ -47,7 +47,7 @@ describe('an export', () => {
     expect(named('open')).toHaveLength(whole.report.records - 2 * REPORT_RECORDS_MAX);
   });
 
-  it('leaves out what was erased during a break', async () => {
+  it('leaves out what was erased during an interruption', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
     await brokenAt(maria, REPORT_RECORDS_MAX + 1);

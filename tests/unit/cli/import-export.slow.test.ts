@@ -62,7 +62,7 @@ const exportAs = async (client: PhrClient, format: ExportFormat, init: Partial<E
 };
 
 describe('an import into the network', () => {
-  it('uploads every record of a real bundle once, goes on after a break, and gives all back byte for byte', async () => {
+  it('uploads every record of a real bundle once, resumes after an interruption, and returns them all byte for byte', async () => {
     const { maria, network } = clinic;
     const patient = maria.keys.id;
     network.tampering = { isStopped: true };
@@ -93,7 +93,7 @@ describe('an import into the network', () => {
     expect(opened).toEqual(Array.from({ length: report.records }, (_, i) => i + 1));
   });
 
-  it('sends nothing a second time, not from another device and not by the doctor in charge', async () => {
+  it('sends nothing twice, even from another device or by the doctor in charge', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     const onPhone = network.client(network.person('maria'));
@@ -103,14 +103,14 @@ describe('an import into the network', () => {
       expect(report).toMatchObject({ stored: 0, height: null });
       expect(report.alreadyPresent + report.duplicates).toBe(luna.entries);
     }
-    // The control: another patient's ids of the same bytes are others, so hers are all new.
+    // Control: the same bytes get different ids for another patient, so they are all new.
     const paul = await registerAndApprove(network, 'paul', 'patient');
     const { report } = await importAs(paul, paul.keys.id);
     expect(report).toMatchObject({ alreadyPresent: 0 });
     expect(report.stored + report.duplicates).toBe(luna.entries);
   });
 
-  it('stopped again and again, anchors every record once, and counts right in every run', async () => {
+  it('anchors every record once despite repeated interruptions, and counts correctly in every run', async () => {
     const peter = await registerAndApprove(clinic.network, 'peter', 'patient');
     const patient = peter.keys.id;
     let told = 0;
@@ -125,7 +125,7 @@ describe('an import into the network', () => {
     }
     const { report, failure } = await importAs(peter, patient);
     expect(failure).toBeUndefined();
-    // What the runs before were told; an answer that nobody waited for any more may make it more.
+    // At least what earlier runs reported; an abandoned response may add more.
     expect(report.alreadyPresent).toBeGreaterThanOrEqual(told);
     expect(report.alreadyPresent + report.stored + report.duplicates).toBe(luna.entries);
     const { report: exported } = await exportAs(peter, 'ndjson', { patient });
@@ -154,10 +154,10 @@ describe('an import into the network', () => {
     expect(await find('8480-6>=400')).toBe(0);
   });
 
-  it('refuses the checkpoint of another patient, and one that is none', () => {
+  it("refuses another patient's checkpoint, and an invalid one", () => {
     const file = join(folder, 'other');
     const checkpoint = { format: 'csv', items: 3, fingerprint: '0123456789abcdef' };
-    // Of a version that read files otherwise: the import begins anew, and finds what it stored.
+    // With a checkpoint of an older version, the import starts again and skips what it stored.
     writeFileSync(file, JSON.stringify({ version: 1, patient: '11'.repeat(32), checkpoint }));
     expect(readImportCheckpoint(file, '11'.repeat(32))).toBeUndefined();
     writeFileSync(file, JSON.stringify({ version: 2, patient: '11'.repeat(32), checkpoint }));
@@ -169,7 +169,7 @@ describe('an import into the network', () => {
   });
 });
 
-describe('an export out of the network', () => {
+describe('an export from the network', () => {
   it('of everything has the grants as Consent and the accesses as AuditEvent', async () => {
     const { maria, bob } = clinic;
     const expiresAtMs = Date.UTC(2026, 11, 1);
@@ -216,7 +216,7 @@ describe('an export out of the network', () => {
     expect(text.split(fullUrl).length).toBeGreaterThan(2);
   });
 
-  it('for research takes only a grant for research, and names nobody', async () => {
+  it('for research needs a research grant, and names nobody', async () => {
     const { maria, bob } = clinic;
     const granted = async (purpose: string) =>
       (
@@ -239,7 +239,7 @@ describe('an export out of the network', () => {
     expect(text).not.toMatch(/Luna|McCullough/);
   });
 
-  it('leaves no half of a file behind, and no file of somebody else’s is overwritten', async () => {
+  it('leaves no partial file behind, and never overwrites an existing one', async () => {
     const file = join(folder, 'out.json');
     await expect(
       writeFileAtomically(file, (write) => {
@@ -290,7 +290,7 @@ describe('phr import and phr export', () => {
     ],
     ['a day that is none', ['upload', '--date', '2026-02-30', 'a.json'], /--date takes year/],
     ['a month that is none', ['export', '--out', 'o', '--from', 'May'], /YYYY-MM/],
-  ])('with %s say so, exit code 2', async (_, words, said) => {
+  ])('report %s with exit code 2', async (_, words, said) => {
     writeFileSync(join(folder, 'a.json'), '{}');
     mkdirSync(join(folder, 'bare'), { recursive: true });
     const { code, err, out } = await phr(words, { cwd: folder });
@@ -299,13 +299,13 @@ describe('phr import and phr export', () => {
     expect(out).toBe('');
   });
 
-  it('say of an empty file that it is empty', async () => {
+  it('report an empty file as empty', async () => {
     writeFileSync(join(folder, 'nothing.csv'), '');
     const { code, err } = await phr(['import', '--node', 'http://x', 'nothing.csv'], { cwd: folder });
     expect(code).toBe(2);
     expect(err).toMatch(/nothing\.csv is empty/);
 
-    // Beside others it keeps none of them out.
+    // It does not stop the other files.
     writeFileSync(join(folder, 'pulse.csv'), 'date,pulse\n2026-02-03,62\n');
     const both = ['import', '--dry-run', 'nothing.csv', 'pulse.csv'];
     const looked = await phr(both, { cwd: folder });
@@ -313,7 +313,7 @@ describe('phr import and phr export', () => {
     expect(looked.err).toContain('nothing.csv: This is an empty file');
   });
 
-  it('name the people of one file by what another says of them', async () => {
+  it('name the people in one file using the details in another', async () => {
     const [anna, asthma] = [
       { resourceType: 'Patient', id: 'p1', name: [{ given: ['Anna'], family: 'Muster' }] },
       { resourceType: 'Condition', id: 'c1', subject: { reference: 'Patient/p1' }, code: { text: 'Asthma' } },
@@ -325,7 +325,7 @@ describe('phr import and phr export', () => {
     expect(out.match(/about Anna Muster: 1/g)).toHaveLength(2);
   });
 
-  it('answer a node that is away with 4 and its address, and say which file a passphrase does not open', async () => {
+  it('exit with 4 and the address for an unreachable node, and name the file that a passphrase does not open', async () => {
     writeFileSync(join(folder, 'pass'), 'correct horse battery\n');
     writeFileSync(join(folder, 'other'), 'another horse battery\n');
     writeFileSync(join(folder, 'genesis'), clinic.network.genesisBytes);
@@ -355,7 +355,7 @@ describe('phr import and phr export', () => {
 });
 
 describe('the progress display', () => {
-  it('shows share and counts', () => {
+  it('shows the percentage and counts', () => {
     expect(formatProgressLine(25e6, 100e6, '3 records')).toBe(
       '[######------------------]  25 %  25.0 MB  3 records',
     );

@@ -33,9 +33,9 @@ const rounded = (value: number | string | undefined): string =>
     ? String(Number(value.toPrecision(4)))
     : String(value ?? '');
 
-/** What the page makes of the same file, for somebody who is signed in. */
+/** Runs the page's import of the same file, for a signed-in user. */
 const onPage = async (name: string, content: string | Uint8Array, answers: readonly string[]) => {
-  // Nothing is known of who she is.
+  // Her identity is unknown.
   const nobody = {
     people: { find: () => Promise.resolve(undefined) },
     records: { search: () => Promise.resolve({ hits: [] }), openAll: () => Promise.resolve([]) },
@@ -64,7 +64,7 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
 };
 
 it.each(IMPORT_INPUTS)(
-  'takes $name, and says what it leaves out, on the page as at the command line',
+  'imports $name and reports what it skips, on the page and at the command line',
   async (input) => {
     const { file, content, answers = [], stored, leftOut = [] } = input;
     writeFileSync(join(folder, file), content);
@@ -74,7 +74,7 @@ it.each(IMPORT_INPUTS)(
       [what, rounded(value), unit, time, category, month].filter(Boolean).join(' '),
     );
     expect(said).toHaveLength(stored.length);
-    // Each expected word stands there, in this order.
+    // Each expected word must appear, in this order.
     for (const [i, words] of stored.entries()) {
       let at = 0;
       for (const word of words.split(' ')) {
@@ -83,7 +83,7 @@ it.each(IMPORT_INPUTS)(
         at = found;
       }
     }
-    // Programs read it line by line, a file each.
+    // Programs read the output line by line, with one line per file.
     expect(out.trimEnd()).not.toContain('\n');
     const reasons = looked.leftOut.map(({ column, code: reason }) =>
       [column, reason].filter(Boolean).join(' '),
@@ -141,7 +141,7 @@ it('takes the steps of a day from one table of a folder, and from any table alon
   expect(await counts('samsung/tracker.pedometer_step_count.csv')).toEqual([[112, 98]]);
 });
 
-it('writes all of it into a pipe that takes a part at a time', async () => {
+it('writes its whole output to a pipe that accepts only part at a time', async () => {
   const rows = Array.from({ length: 1500 }, (_, i) => `2026-02-03T07:00:00Z,x${i}`);
   writeFileSync(join(folder, 'wrong.csv'), `time,pulse\n${rows.join('\n')}\n`);
   const main = join(import.meta.dirname, '../../../cli/main.ts');

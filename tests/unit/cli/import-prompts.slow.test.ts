@@ -30,7 +30,7 @@ const illness = (person: string, text: string) => ({
 const MARIA = [patient('m', 'María Anna', '1971-03-14'), illness('m', 'Asthma')];
 const NILS = [patient('n', 'Nils', '2020-01-01'), illness('n', 'Measles')];
 
-/** `phr import` of one file, as a program gives it, or by somebody who answers at a terminal. */
+/** Runs `phr import` on one file, either non-interactively or with answers at a terminal. */
 async function importing(
   client: PhrClient,
   content: string | readonly object[],
@@ -89,7 +89,7 @@ async function importing(
   };
 }
 
-it('a program stores the records of the patient, or of the one person whom a file is about, and names everybody', async () => {
+it("a non-interactive run stores the records of the patient or of the file's only person, and names everybody", async () => {
   const client = await registerAndApprove(clinic.network, 'mia', 'patient');
   const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
@@ -104,12 +104,13 @@ it('a program stores the records of the patient, or of the one person whom a fil
       ['m', true],
     ],
   });
-  // What names nobody, or a patient by her number alone, is stored as ever.
+  // Records without a subject, or with only a patient number, are stored as before.
   expect(await importing(client, [illness('x', 'Gout')])).toMatchObject({ failure: undefined, uploaded: 1 });
   const owner = async () => (await client.records.named({ patient: client.keys.id, ...OWNER_RECORD })).hit;
   expect(await owner()).toBeUndefined();
   expect(await importing(client, twoOthers, { about: ['o'] })).toMatchObject({ uploaded: 1, err: '' });
-  // With a stranger in it, the record says whose it is: her doctors can not read the application.
+  // Once it holds a stranger's data, the record must state its owner, since her doctors cannot read the
+  // application.
   const [hers] = await client.records.openAll([(await owner())!]);
   expect(JSON.parse(new TextDecoder().decode(hers!.resource))).toMatchObject({
     name: [{ family: 'Keller', given: ['Maria'] }],
@@ -120,13 +121,13 @@ it('a program stores the records of the patient, or of the one person whom a fil
   expect(await importing(client, MARIA)).toMatchObject({ failure: undefined, err: '' });
 });
 
-it('a table that names whom it is about is stored, and the report says the name', async () => {
+it('a table that names its person is stored, and the report gives the name', async () => {
   const client = await registerAndApprove(clinic.network, 'ida', 'patient');
   const { uploaded, taken } = await importing(client, 'User,Date,SYS,DIA\nPapa,2026-02-03,118,74\n');
   expect({ uploaded, taken }).toEqual({ uploaded: 1, taken: [['Papa', true]] });
 });
 
-it('a run that goes on reads the file by what was answered at the terminal before', async () => {
+it('a resumed run reads the file with the answers given earlier at the terminal', async () => {
   const client = await registerAndApprove(clinic.network, 'mona', 'patient');
   const rows = Array.from(
     { length: 300 },
@@ -147,7 +148,7 @@ it('a run that goes on reads the file by what was answered at the terminal befor
   expect({ failure, resumed, rejected }).toEqual({ failure: undefined, resumed: true, rejected: {} });
 });
 
-it('a terminal asks about somebody else by the name, and takes nothing without a yes', async () => {
+it('a terminal asks about another person by name, and imports nothing without confirmation', async () => {
   const client = await registerAndApprove(clinic.network, 'moira', 'patient');
   const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
@@ -159,7 +160,7 @@ it('a terminal asks about somebody else by the name, and takes nothing without a
   expect((await importing(client, NILS, { reply: 'y' })).out).toMatch(/uploaded +2/);
 });
 
-it('a doctor’s import compares with the record where the application is closed to her', async () => {
+it("a doctor's import compares with the record if she cannot read the application", async () => {
   const { alice, maria } = clinic;
   const into = { patient: Buffer.from(maria.keys.id).toString('hex') };
   expect(await importing(alice, MARIA, into)).toMatchObject({ uploaded: 2 });

@@ -5,7 +5,7 @@ import { openLedgerStore, type LedgerStore, type StateRow } from '#storage';
 import { createNodeKeyFile } from '../../../node/node-key.ts';
 import type { FakeNetwork } from '../sdk/support/fake-network.ts';
 
-/** The files of a node that joined a made-up network, in a directory that is there. Gives where they are. */
+/** Writes the files of a node of a fake network into an existing directory, and returns their paths. */
 export function writeNodeFiles(network: FakeNetwork, directory: string, port = 7401) {
   const config = join(directory, 'config.json');
   const peers = [{ node: '0'.repeat(64), peerId: 'peer-0', addresses: ['/ip4/127.0.0.1/tcp/7410'] }];
@@ -18,8 +18,10 @@ export function writeNodeFiles(network: FakeNetwork, directory: string, port = 7
 }
 
 /**
- * The chain of the network on a disk. The rows of its present state are dealt out over the blocks, so it has the root of the head.
- * @param changesAt further rows of a block
+ * Writes the network's chain to disk. The rows of its current state are distributed over the blocks, so the
+ * result has the head's root.
+ *
+ * @param changesAt additional rows for a block
  */
 export function writeLedgerFiles(
   network: FakeNetwork,

@@ -1,7 +1,7 @@
 import { runCli, type CliIo, type StartNode } from '#cli';
 
 const noNode: StartNode = () => Promise.reject(new Error('no node in this test'));
-/** Runs one command line and collects what it says. */
+/** Runs one command line and collects its output. */
 export async function phr(words: string[], options: Partial<CliIo> & { startNode?: StartNode } = {}) {
   let out = '';
   let err = '';

@@ -85,7 +85,7 @@ describe('phr setup', () => {
     expect(readFileSync(join(cwd, 'node', 'phr-node.service'), 'utf8')).toContain('AmbientCapabilities');
   });
 
-  it('asks for what the flags leave open, and again after an answer that does not fit', async () => {
+  it('prompts for missing flags, and asks again after an invalid answer', async () => {
     const answers = [
       'North Clinic',
       'north',
@@ -152,14 +152,14 @@ describe('phr setup', () => {
     ['one port for two things', [...FLAGS, '--port', '7402'], /--port 7402 is also/],
     ['an origin without TLS', [...FLAGS, '--public-origin', 'http://x.example'], /--public-origin: .*https/],
     ['a certificate that would end the line', [...FLAGS, '--certificate', 'x; }'], /certificate paths/],
-  ])('makes nothing with %s', async (_, words, issue) => {
+  ])('creates nothing with %s', async (_, words, issue) => {
     expect(await phr(words, { cwd })).toMatchObject({ code: 2, err: expect.stringMatching(issue) as string });
     expect(existsSync(join(cwd, 'node'))).toBe(false);
   });
 });
 
 describe('the service files', () => {
-  it('keep folders with blanks and signs whole, and programs in a home within reach', () => {
+  it('quote folders with spaces and special characters, and can reach programs in a home directory', () => {
     const directory = '/srv/our node 100%';
     const init = {
       program: ['/usr/bin/node', '/opt/phr'],
@@ -179,7 +179,7 @@ describe('the service files', () => {
     ).toContain('ProtectHome=read-only');
   });
 
-  it('pass on a name with its port as browsers send it', () => {
+  it('forward the host name with its port, as browsers send it', () => {
     const files = { apiPort: 7401, certificate: '/c.pem', certificateKey: '/k.pem' };
     const site = nginxSite({ publicOrigin: 'https://phr.example:8443', ...files });
     expect(site).toContain('listen 8443 ssl');

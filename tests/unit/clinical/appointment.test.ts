@@ -12,8 +12,8 @@ const entry = {
   note: 'Come without breakfast',
 };
 
-describe('an appointment that is written by hand', () => {
-  it('is one of FHIR R4, and says again what the form said', () => {
+describe('an appointment that is entered by hand', () => {
+  it("is valid FHIR R4, and converts back to the form's values", () => {
     const made = appointmentResource(entry, by);
     expect(requireValidResource(made, 'Appointment')).toMatchObject({
       status: 'booked',
@@ -28,7 +28,7 @@ describe('an appointment that is written by hand', () => {
     expect(toAppointmentEntry({ resourceType: 'Encounter' })).toBeUndefined();
   });
 
-  it('keeps what the form does not have, and is booked again when it was cancelled', () => {
+  it('keeps members that the form lacks, and is booked again if it was cancelled', () => {
     const stored = {
       resourceType: 'Appointment',
       id: 'x',

@@ -205,6 +205,6 @@ const wearable: VitalSignsObservation[] = [
   }),
 ];
 
-/** One or more of everything that we write. */
+/** At least one of every kind of resource that we write. */
 export const AUTHORED_RESOURCES = [...vitals, ...others];
 export const AUTHORED_READINGS = wearable;

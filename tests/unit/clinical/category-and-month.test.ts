@@ -9,7 +9,7 @@ const tally = (values: readonly string[]): Record<string, number> => {
 };
 
 describe('categoryOf', () => {
-  it('sorts Luna as her types and observation categories say', () => {
+  it("classifies Luna's resources by type and observation category", () => {
     expect(
       tally(readBundleEntries(SYNTHEA_BUNDLES[0].url).map(({ resource }) => categoryOf(resource))),
     ).toEqual({
@@ -28,14 +28,14 @@ describe('categoryOf', () => {
     });
   });
 
-  it('leaves only the one Observation of unknown code and no category as other', () => {
+  it('classifies only the one Observation with an unknown code and no category as other', () => {
     const others = SYNTHEA_BUNDLES.flatMap(({ url }) => readBundleEntries(url)).filter(
       ({ resource }) => categoryOf(resource) === 'other',
     );
     expect(others.map(({ resource }) => resource['category'])).toEqual([undefined]);
   });
 
-  it('knows a vital sign without a category by its LOINC code', () => {
+  it('recognises a vital sign without a category by its LOINC code', () => {
     const code = { coding: [{ system: 'http://loinc.org', code: '8867-4' }] };
     expect(categoryOf({ resourceType: 'Observation', code })).toBe('vital-signs');
     const foreign = { coding: [{ system: 'http://example.org', code: '8867-4' }] };
@@ -51,11 +51,11 @@ describe('categoryOf', () => {
     {},
     { resourceType: 'constructor' },
     { resourceType: '__proto__' },
-  ])('makes nothing of %j', (value) => {
+  ])('falls back to the default for %j', (value) => {
     expect(categoryOf(value)).toBe('other');
   });
 
-  it('sorts an imaging report apart from a laboratory report', () => {
+  it('distinguishes an imaging report from a laboratory report', () => {
     const report = (code: string) => ({
       resourceType: 'DiagnosticReport',
       category: [{ coding: [{ system: 'http://terminology.hl7.org/CodeSystem/v2-0074', code }] }],
@@ -95,7 +95,7 @@ describe('clinicalMonthOf', () => {
     expect(clinicalMonthOf({ resourceType: 'Observation', effectiveDateTime })).toBe('2026-03');
   });
 
-  it('puts what happened before what was written down', () => {
+  it('prefers the clinical date to the recording date', () => {
     const condition = { resourceType: 'Condition', onsetDateTime: '2019-02-03', recordedDate: '2026-01-01' };
     expect(clinicalMonthOf(condition)).toBe('2019-02');
   });
@@ -119,7 +119,7 @@ describe('clinicalMonthOf', () => {
 });
 
 describe('monthsBetween', () => {
-  it('runs over the turn of the year', () => {
+  it('crosses the end of a year', () => {
     expect(monthsBetween('2025-11', '2026-02')).toEqual(['2025-11', '2025-12', '2026-01', '2026-02']);
   });
   it('refuses a backward, malformed or endless range', () => {

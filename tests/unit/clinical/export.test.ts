@@ -22,7 +22,7 @@ async function joined(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
 
 describe('a bundle of everything', () => {
   it.each(SYNTHEA_BUNDLES)(
-    'of $name opens elsewhere and gives every resource back byte for byte',
+    'of $name opens in other tools and returns every resource byte for byte',
     async ({ url }) => {
       const entries = readBundleEntries(url);
       const bytes = await joined(bundleOf(entries, { timeMs }));
@@ -35,13 +35,13 @@ describe('a bundle of everything', () => {
     },
   );
 
-  it('keeps number forms and odd white space, and is FHIR when it is empty', async () => {
+  it('keeps number formats and unusual white space, and is valid FHIR when empty', async () => {
     const odd = '{ "resourceType":"Observation",\n "value": 1.50e+0 }';
     expect(text(await joined(bundleOf([{ bytes: utf8(odd) }], { timeMs })))).toContain(odd);
     expect(JSON.parse(text(await joined(bundleOf([], { timeMs }))))).not.toHaveProperty('entry');
   });
 
-  it('gives entries the URLs under which their references to each other lead somewhere', async () => {
+  it('gives entries URLs under which their references resolve', async () => {
     const entries = [
       '{"resourceType":"Patient","id":"12"}',
       '{"resourceType":"Condition","id":"c","subject":{"reference":"Patient/12"}}',
@@ -61,7 +61,7 @@ describe('a bundle of everything', () => {
     expect(`${base}${condition?.resource.subject?.reference}`).toBe(patient?.fullUrl);
   });
 
-  it('names a URL once, and refuses what is no resource', async () => {
+  it('uses each URL once, and refuses an entry that is not a resource', async () => {
     const one = { bytes: utf8('{"resourceType":"Basic"}'), fullUrl: 'urn:uuid:1' };
     const bundle = JSON.parse(text(await joined(bundleOf([one, one], { timeMs })))) as {
       entry: { fullUrl: string }[];
@@ -106,7 +106,7 @@ const exported = async (resources: readonly Resource[]) => {
 };
 
 describe('an export for research', () => {
-  it('of both real bundles has no name, address, number, note or date below the year in it', async () => {
+  it('of both real bundles contains no name, address, number, note, or date more precise than a year', async () => {
     const all = SYNTHEA_BUNDLES.flatMap(({ url }) => readBundleEntries(url).map(({ resource }) => resource));
     const { report, lines, resources } = await exported(all);
     expect(report.refused).toEqual([]);
@@ -135,7 +135,7 @@ describe('an export for research', () => {
     for (const resource of resources) expect(safeHarborFindings(resource)).toEqual([]);
   });
 
-  it('lets samples of a wearable pass, the day cut to the year, and nothing that hides among them', async () => {
+  it("keeps a wearable's samples with the date reduced to the year, and drops text hidden among them", async () => {
     const sampled = (data: string) => ({
       resourceType: 'Observation',
       status: 'final',
@@ -161,7 +161,7 @@ describe('an export for research', () => {
     expect(safeHarborFindings({ attachment: { data: '12 13' } })).toHaveLength(1);
   });
 
-  it('leaves out what would say something else without the extension that turned it around', async () => {
+  it('omits a resource whose meaning depends on a removed extension', async () => {
     const diagnosis = (letter: string) => ({
       resourceType: 'Condition',
       subject: { reference: 'Patient/abc' },
@@ -212,7 +212,7 @@ describe('an export for research', () => {
     expect(seen.size).toBe(2);
   });
 
-  it('turns no statement into another one by what it leaves behind', async () => {
+  it("changes no statement's meaning by what it removes", async () => {
     const coding = [{ system: 'http://loinc.org', code: '8867-4' }];
     const reading = { resourceType: 'Observation', status: 'final', code: { coding } };
     const drug = {
@@ -234,19 +234,19 @@ describe('an export for research', () => {
     expect(report.leftOut).toEqual({ Observation: 3 });
   });
 
-  it('takes no pseudonym for a telephone number', () => {
+  it('does not mistake a pseudonym for a telephone number', () => {
     const reference = `Patient/${'00123456789'.padEnd(24, 'a')}`;
     expect(safeHarborFindings({ subject: { reference } })).toEqual([]);
     expect(safeHarborFindings({ subject: { reference: '00123456789' } })).toHaveLength(1);
   });
 
-  it('cuts birth years that tell of an age over 89', async () => {
+  it('caps birth years that imply an age over 89', async () => {
     const born = (birthDate: string) => ({ resourceType: 'Patient', id: birthDate, birthDate });
     const { resources } = await exported([born('1937-06-01'), born('1936-06-01'), born('1899')]);
     expect(resources.map(({ birthDate }) => birthDate)).toEqual(['1937', '1936', '1936']);
   });
 
-  it('leaves local codes, texts and members that nobody listed behind', async () => {
+  it('drops local codes, free text and unlisted members', async () => {
     const { resources } = await exported([
       {
         resourceType: 'Observation',
@@ -269,7 +269,7 @@ describe('an export for research', () => {
     });
   });
 
-  it('refuses what the second look finds, and says where without saying what', async () => {
+  it('refuses what the Safe Harbor check finds, and reports the path but not the content', async () => {
     const { report, lines } = await exported([
       {
         resourceType: 'Observation',
@@ -312,7 +312,7 @@ describe('an export for research', () => {
   });
 });
 
-describe('the second look', () => {
+describe('the Safe Harbor check', () => {
   it.each([
     [{ name: [] }, 'identifying member'],
     [{ a: { b: [{ telecom: 1 }] } }, 'identifying member'],

@@ -29,8 +29,8 @@ interface LooseValidator {
 const fhir = new fhirPackage.Fhir() as unknown as LooseValidator;
 
 /**
- * HL7's profile of each vital sign that has one. Pressures are tested under the common profile of vital signs: this
- * validator cannot follow the nested slices of the profile `bp`, and refuses HL7's own example under it.
+ * HL7's profile for each vital sign that has one. Blood pressures are tested against the general vital signs
+ * profile, because this validator cannot follow the nested slices of `bp` and rejects HL7's own example.
  */
 const PROFILES: Readonly<Record<string, string>> = {
   '8867-4': 'heartrate',
@@ -43,7 +43,7 @@ const PROFILES: Readonly<Record<string, string>> = {
   '9279-1': 'resprate',
 };
 
-/** What the validator of the package `fhir` objects to. */
+/** The errors reported by the validator of the `fhir` package. */
 export function fhirPackageErrors(resource: unknown): string[] {
   const { messages } = fhir.validate(resource, { errorOnUnexpected: true });
   return messages
@@ -51,7 +51,10 @@ export function fhirPackageErrors(resource: unknown): string[] {
     .map(({ location, message }) => `${location}: ${message}`);
 }
 
-/** What Medplum's validator objects to, under the base definition and, for a vital sign, under HL7's profile. */
+/**
+ * The errors reported by Medplum's validator, against the base definition and, for a vital sign, HL7's
+ * profile.
+ */
 export function medplumErrors(resource: unknown): string[] {
   const checked = resource as Parameters<typeof validateResource>[0];
   const coded = resource as { code?: { coding?: { code?: string }[] }; valueSampledData?: unknown };

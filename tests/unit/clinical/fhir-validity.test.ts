@@ -55,8 +55,11 @@ function entryTypes(resource: Resource): string[] {
   return entry.map((one) => one.resource.resourceType);
 }
 
-/** Broken in ways that the one or the other must see: a validator that says yes to all would pass the tests above. */
-describe('the outside validators', () => {
+/**
+ * Invalid resources that at least one validator must reject. A validator that accepted everything would pass
+ * the tests above.
+ */
+describe('the external validators', () => {
   const [heartRate] = resources;
   it.each([
     ['a status that there is not', { status: 'splendid' }],
@@ -109,7 +112,7 @@ describe('our own schemas', () => {
     ['no subject', { subject: undefined }],
     ['a time without zone', { effectiveDateTime: '2026-11-22T08:00:00' }],
     ['a missing category', { category: undefined }],
-  ])('refuse %s, and say nothing of the content', (_, change) => {
+  ])('refuse %s without quoting the content', (_, change) => {
     const broken = { ...reading, ...change } as Parameters<typeof encodeResource>[0];
     expect(() => encodeResource(broken)).toThrow(expect.objectContaining({ message: 'profile-violated' }));
   });
@@ -148,7 +151,7 @@ describe('exports of grants and audit lines', () => {
     expect(consentOf(SAMPLE_GRANT_FACTS, SAMPLE_GRANT_FACTS.expiresAtMs).status).toBe('inactive');
   });
 
-  /** https://github.com/IHE/ITI.BasicAudit, input/fsh: how often what may stand there. */
+  /** The cardinalities are from https://github.com/IHE/ITI.BasicAudit, input/fsh. */
   it.each([
     ['access.request', null, 'PatientRead', 'R', '110152', 2],
     ['access.report', 'search', 'PatientQuery', 'E', '110153', 1],
@@ -208,7 +211,7 @@ describe('a patient summary', () => {
     expect(find('Vital signs')).toBeDefined();
   });
 
-  it('refers in each section to the types alone that the IPS allows there, and loses no entry', () => {
+  it('refers in each section only to the types that the IPS allows there, and loses no entry', () => {
     const about = { reference: 'Patient/p1' };
     const resources: Resource[] = [
       { resourceType: 'Device', status: 'active', type: { text: 'Pacemaker' }, patient: about },
@@ -229,14 +232,14 @@ describe('a patient summary', () => {
     expect(found).toContainEqual(['Alerts', ['Flag']]);
     expect(found).toContainEqual(['Coded entries', ['DetectedIssue', 'Device']]);
     expect(entry).toHaveLength(5);
-    // Patient-uv-ips: a name and a date of birth, or the word that nobody knows them.
+    // Patient-uv-ips requires a name and a birth date, or a marker that they are unknown.
     expect(entry[1]?.resource).toMatchObject({
       name: [{ _text: { extension: [{ valueCode: 'unknown' }] } }],
       _birthDate: { extension: [{ valueCode: 'unknown' }] },
     });
   });
 
-  it('makes no markup of what stands in a record', () => {
+  it("escapes markup in a record's text", () => {
     const { entry } = sampleSummaryBundle() as {
       entry: { resource: { section: { text: { div: string } }[] } }[];
     };

@@ -11,9 +11,9 @@ import {
 import { readBundleEntries, SYNTHEA_BUNDLES } from './synthea.ts';
 
 /**
- * What the profiles Bundle-uv-ips, Composition-uv-ips, Patient-uv-ips and those of the entries demand
- * (https://github.com/HL7/fhir-ips, input/fsh): sections with the types that each may name, and elements that there must
- * be once.
+ * The requirements of the profiles Bundle-uv-ips, Composition-uv-ips, Patient-uv-ips and those of the entries
+ * (https://github.com/HL7/fhir-ips, input/fsh): the types that each section may refer to, and the required
+ * elements.
  */
 const SECTIONS: Readonly<Record<string, RegExp>> = {
   '11450-4': /^Condition$/,
@@ -125,7 +125,7 @@ it.each(SYNTHEA_BUNDLES)(
   },
 );
 
-/** Without the full URLs, which are drawn anew: each stands as the place where it is first named. */
+/** Replaces each random full URL with the position of its first use. */
 function comparable(record: ReturnType<typeof linkSummaryEntries>): unknown {
   const [documentId, compositionId] = [`urn:uuid:${crypto.randomUUID()}`, `urn:uuid:${crypto.randomUUID()}`];
   const init = { documentId, compositionId, author: record.patient.fullUrl, timeMs: Date.UTC(2026, 10, 22) };
@@ -139,7 +139,7 @@ function comparable(record: ReturnType<typeof linkSummaryEntries>): unknown {
   );
 }
 
-it('a summary of a long life is the same when little of it is in memory at a time', async () => {
+it('a summary of a long record is the same when it is read in small batches', async () => {
   const [nowMs, unknown] = [Date.UTC(2026, 10, 22), { resourceType: 'Patient' }];
   const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
   const [hers, his] = SYNTHEA_BUNDLES.map(({ url }) =>
@@ -157,7 +157,8 @@ it('a summary of a long life is the same when little of it is in memory at a tim
     valueQuantity: { value: 60 + (i % 40), system: 'http://unitsofmeasure.org', code: '/min' },
     ...more,
   });
-  // He has more records than she but for her pulses. Of these the newest was struck much later, and the next is of a fetus.
+  // Apart from her pulses, he has more records than she does. Her newest pulse was later marked as an error,
+  // and the next is a fetus's.
   const all = [
     ...his,
     pulse(0),

@@ -76,7 +76,7 @@ describe('keywordsOf', () => {
     }
   });
 
-  it('says nothing of names, addresses, identifiers and billing', () => {
+  it('does not index names, addresses, identifiers or billing', () => {
     const [patient] = readBundleEntries(SYNTHEA_BUNDLES[0].url);
     expect(keywordsOf(patient?.resource, { category: 'demographics', month: 'all' })).toEqual([
       '*',
@@ -124,7 +124,7 @@ describe('keywordsOf', () => {
     }
   });
 
-  it('finds Hindi words whole, vowel signs and conjuncts included, with and without joiners', () => {
+  it('finds whole Hindi words, including vowel signs and conjuncts, with and without joiners', () => {
     const code = {
       coding: [{ system: LOINC, code: '8867-4', display: 'हृदय गति' }],
       text: 'रक्तचाप (सिस्टोलिक)',
@@ -134,7 +134,7 @@ describe('keywordsOf', () => {
     expect(searchKeywordsOf('रक्\u200dतचाप')).toEqual(['रक्तचाप']);
   });
 
-  it('takes translations of a display', () => {
+  it('indexes translations of a display', () => {
     const translation = {
       extension: [
         {
@@ -152,7 +152,7 @@ describe('keywordsOf', () => {
     );
   });
 
-  it('cuts words first when there are too many, never codes or the listing keyword', () => {
+  it('drops words first when there are too many, and never codes or the listing keyword', () => {
     const coding = Array.from({ length: 30 }, (_, i) => ({
       system: LOINC,
       code: `${i}-0`,
@@ -164,7 +164,7 @@ describe('keywordsOf', () => {
     for (let i = 0; i < 30; i += 1) expect(found).toContain(`loinc:${i}-0`);
   });
 
-  it('survives anything that is no resource', () => {
+  it('tolerates input that is not a resource', () => {
     for (const value of [
       undefined,
       null,
@@ -179,7 +179,7 @@ describe('keywordsOf', () => {
   });
 });
 
-describe('what is outside the usual', () => {
+describe('an abnormal flag', () => {
   const quantity = (value: number, code = '/min') => ({
     valueQuantity: { value, system: 'http://unitsofmeasure.org', code },
   });
@@ -190,11 +190,11 @@ describe('what is outside the usual', () => {
     [50, []],
     [100, []],
     [101, ['high']],
-  ])('is for a heart rate of %i as the adult table has it', (value, expected) => {
+  ])('follows the adult table for a heart rate of %i', (value, expected) => {
     expect(flags(observation(quantity(value)))).toEqual(expected);
   });
 
-  it('is not said when the unit is another one', () => {
+  it('is not set if the unit is a different one', () => {
     expect(flags(observation(quantity(300, '/h')))).toEqual([]);
   });
 
@@ -205,7 +205,7 @@ describe('what is outside the usual', () => {
     expect(flags(warm(98.6))).toEqual([]);
   });
 
-  it('follows the reference range before the table, and the interpretation before both', () => {
+  it('prefers the reference range to the table, and the interpretation to both', () => {
     const referenceRange = [{ low: { value: 40 }, high: { value: 120 } }];
     expect(flags(observation({ ...quantity(110), referenceRange }))).toEqual([]);
     const interpretation = [{ coding: [{ code: 'N' }] }];
@@ -216,7 +216,7 @@ describe('what is outside the usual', () => {
     ]);
   });
 
-  it('is said of several ranges only when all say so, and reads one in another unit', () => {
+  it('is set for several ranges only if they all agree, and converts a range in another unit', () => {
     const ranges = (...highs: number[]) => highs.map((value) => ({ high: { value } }));
     expect(flags(observation({ ...quantity(99), referenceRange: ranges(90, 95) }))).toEqual(['high']);
     expect(flags(observation({ ...quantity(99), referenceRange: ranges(90, 105) }))).toEqual([]);
@@ -225,7 +225,7 @@ describe('what is outside the usual', () => {
     expect(flags(observation({ ...quantity(121), referenceRange: hertz }))).toEqual(['high']);
   });
 
-  it('depends on age: 62 is slow for a newborn, and 135 usual', () => {
+  it('depends on age: 62 is slow for a newborn, and 135 is normal', () => {
     const patient = { resourceType: 'Patient', birthDate: new Date().toISOString().slice(0, 10) };
     const keywords = (value: number) =>
       keywordsOf(observation(quantity(value)), { ...context, patient }).join(' ');
@@ -233,7 +233,7 @@ describe('what is outside the usual', () => {
     expect(keywords(135)).not.toContain('flag:');
   });
 
-  it('is not said of what was entered in error, or of a fetus', () => {
+  it('is not set for an entry made in error, or for a fetus', () => {
     for (const members of [{ status: 'entered-in-error' }, { focus: [{ display: 'Fetus' }] }]) {
       const found = keywordsOf(observation({ ...quantity(158), ...members }), context).join(' ');
       expect(found).not.toMatch(/flag:|range:/);
@@ -249,41 +249,37 @@ describe('what is outside the usual', () => {
 });
 
 describe('searchTermsOf', () => {
-  it.each(SYNTHEA_BUNDLES)(
-    'finds all records of a kind in $name by a word that people have for it',
-    ({ url }) => {
-      const resources = readBundleEntries(url).map(({ resource }) => resource);
-      for (const [typed, type] of [
-        ['Vaccinations', 'Immunization'],
-        ['bills', 'Claim'],
-        ['hospital', 'Organization'],
-        ['زيارة', 'Encounter'],
-      ] as const) {
-        const terms = searchTermsOf(typed);
-        const unfound = resources.filter((resource) => {
-          const keywords = keywordsOf(resource, context);
-          return (
-            resource.resourceType === type &&
-            !terms.every((term) => term.some((one) => keywords.includes(one)))
-          );
-        });
-        expect(unfound).toEqual([]);
-      }
-    },
-  );
+  it.each(SYNTHEA_BUNDLES)('finds all records of a kind in $name by an everyday word for it', ({ url }) => {
+    const resources = readBundleEntries(url).map(({ resource }) => resource);
+    for (const [typed, type] of [
+      ['Vaccinations', 'Immunization'],
+      ['bills', 'Claim'],
+      ['hospital', 'Organization'],
+      ['زيارة', 'Encounter'],
+    ] as const) {
+      const terms = searchTermsOf(typed);
+      const unfound = resources.filter((resource) => {
+        const keywords = keywordsOf(resource, context);
+        return (
+          resource.resourceType === type && !terms.every((term) => term.some((one) => keywords.includes(one)))
+        );
+      });
+      expect(unfound).toEqual([]);
+    }
+  });
 });
 
 describe('searchKeywordsOf', () => {
-  it('leaves labelled keywords whole and cuts the rest into words', () => {
+  it('keeps labelled keywords whole and splits the rest into words', () => {
     expect(searchKeywordsOf('loinc:8867-4  Heart rate, *')).toEqual(['loinc:8867-4', 'heart', 'rate', '*']);
   });
   it('writes a FHIR token as the writer did', () => {
     expect(searchKeywordsOf('http://loinc.org|8867-4')).toEqual(['loinc:8867-4']);
   });
-  it('gives nothing for nothing', () => {
+  it('returns nothing for an empty query', () => {
     expect(searchKeywordsOf(' ... 12 a of ')).toEqual([]);
   });
-  it.each(SYNTHEA_BUNDLES)('finds again what was extracted from $name', ({ url }) => {
+  it.each(SYNTHEA_BUNDLES)('finds the keywords that were extracted from $name', ({ url }) => {
     for (const { resource } of readBundleEntries(url).slice(0, 60)) {
       for (const keyword of keywordsOf(resource, context))
         expect(searchKeywordsOf(keyword)).toEqual([keyword]);
@@ -303,8 +299,8 @@ describe('wordsOf', () => {
   });
 });
 
-describe('what a person types', () => {
-  it('is a month where it is a date in any usual form, and a year only where it stands alone', () => {
+describe('a typed query', () => {
+  it('matches a month for a date in any common format, and a year only on its own', () => {
     for (const date of [
       '2026-12-02',
       '2026-12',
@@ -318,7 +314,7 @@ describe('what a person types', () => {
     expect(searchTermsOf('vitamin 2000')).toEqual([['vitamin']]);
   });
 
-  it('is like the words that it is a part of, or one slip away from, and never like their opposites', () => {
+  it('suggests words that contain it or are one typo away, but never their opposites', () => {
     const known = ['creatinine', 'creatine', 'potassium', 'hypertension', 'œdème', 'anämie', 'flu'];
     const like = (typed: string): string => similarWords(typed, known).join();
     expect(['creat', 'cr', 'tension', 'anamie'].map(like)).toEqual([
@@ -332,7 +328,7 @@ describe('what a person types', () => {
     expect(['hypotension', 'fly', 'ss'].map(like)).toEqual(['', '', '']);
   });
 
-  it('is completed by the words of notes and messages too, and by no code', () => {
+  it('is also completed from the words of notes and messages, but not from codes', () => {
     const note = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('Palpitations') };
     const message = { resourceType: 'Communication', payload: [{ contentString: 'With milk?' }] };
     expect(searchableWords(note)).toContain('palpitations');

@@ -59,12 +59,12 @@ describe('parseBundle', () => {
     ]);
   });
 
-  it('reads escaped member names as what they mean', () => {
+  it('decodes escaped member names', () => {
     const bundle = '{"resourceType":"Bundle","\\u0065ntry":[{"r\\u0065source":{"resourceType":"Patient"}}]}';
     expect(parseBundle(utf8(bundle)).entries).toHaveLength(1);
   });
 
-  it('takes a byte order mark, an empty list and entries without a resource', () => {
+  it('accepts a byte order mark, an empty list and entries without a resource', () => {
     const marked = new Uint8Array([0xef, 0xbb, 0xbf, ...utf8('{"resourceType":"Bundle","entry":[]}')]);
     expect(parseBundle(marked).entries).toEqual([]);
     expect(parseBundle(utf8('{"resourceType":"Bundle"}')).entries).toEqual([]);
@@ -100,7 +100,7 @@ describe('parseBundle', () => {
     expect(codeOf(() => parseBundle(new Uint8Array([0x7b, 0xff, 0x7d])))).toBe('not-json');
   });
 
-  it('says nothing of the content in its errors', () => {
+  it('does not quote the content in its errors', () => {
     const secret = 'CANARY-7731';
     try {
       parseBundle(utf8(`{"resourceType":"Bundle","note":"${secret}",}`));

@@ -24,7 +24,7 @@ const context = { subject: 'Patient/1', effective: '2026-11-22T08:00:00Z' };
 const keywords = (observation: unknown): string[] =>
   keywordsOf(observation, { category: 'vital-signs', month: '2026-11' });
 const heartRate = (value: number) => measure(HEART_RATE, { value }, context);
-/** As the client does it: a record is found when any keyword of the range is one of its own. */
+/** As in the client, a record matches if it has any keyword of the range. */
 const finds = (query: string, observation: unknown): boolean => {
   const own = new Set(keywords(observation));
   return searchTermsOf(query).every((term) => term.some((keyword) => own.has(normaliseKeyword(keyword))));
@@ -47,7 +47,7 @@ describe('numeric ranges as keywords', () => {
     }
   });
 
-  it('find a superset between steps, which the opened reading makes exact', () => {
+  it('find a superset between steps, which filtering the opened readings makes exact', () => {
     const warm = measure(TEMPERATURE, { value: 37.96 }, context);
     expect(finds('8310-5>=37.98', warm)).toBe(true);
     expect(isInRange('8310-5>=37.98', warm)).toBe(false);
@@ -75,13 +75,13 @@ describe('numeric ranges as keywords', () => {
     expect(keywords(pressure).length).toBeLessThanOrEqual(64);
   });
 
-  it('join with words and codes: every term must match', () => {
+  it('combine with words and codes, where every term must match', () => {
     expect(finds('heart 8867-4>=100', heartRate(120))).toBe(true);
     expect(finds('heart 8867-4>=100', heartRate(80))).toBe(false);
     expect(finds('weight 8867-4>=100', heartRate(120))).toBe(false);
   });
 
-  it('take few keywords: ten for a value, for a range at most two a level and as many for rows of samples', () => {
+  it('use few keywords: ten per value, and at most two per level for a range and as many for sampled data', () => {
     expect(keywords(heartRate(72)).filter((keyword) => keyword.startsWith('range:'))).toHaveLength(10);
     for (let bound = 0; bound < 1100; bound += 13)
       for (const query of [`8867-4>=${bound}`, `8867-4=${bound}..${bound + 77}`]) {
@@ -91,7 +91,7 @@ describe('numeric ranges as keywords', () => {
       }
   });
 
-  it('say nothing of a value with a comparator, of another unit, and of codes without a table', () => {
+  it('are not created for a value with a comparator, another unit or an unknown code', () => {
     const quantity = { value: 5, system: 'http://unitsofmeasure.org', code: '/min' };
     const reading = (code: string, extra: object) => ({
       resourceType: 'Observation',
@@ -129,12 +129,12 @@ const restAndRun = (top: number): number[] => [
 ];
 
 describe('a query with ranges', () => {
-  it('leaves out of what was opened what the buckets took in beside the range', () => {
+  it('drops opened records that matched a bucket but are outside the range', () => {
     const warm = measure(TEMPERATURE, { value: 37.96 }, context);
     expect(isInRangesOf('temperature 8310-5>=37.98', warm)).toBe(false);
     expect(isInRangesOf('temperature 8310-5>=37.9', warm)).toBe(true);
     expect(isInRangesOf(['8310-5>=37.9', 'loinc:8310-5<37.95'], warm)).toBe(false);
-    // A range is about what was measured: a text that names it is not in it.
+    // A range matches only measured values, not a text that mentions one.
     expect(isInRangesOf('8310-5>=37', { resourceType: 'DocumentReference', description: '38' })).toBe(false);
     expect(isInRangesOf('8310-5>=37', undefined)).toBe(false);
     for (const query of ['*', 'fever', 'loinc:8310-5', ''])
@@ -158,7 +158,7 @@ describe('a query with ranges', () => {
     ['temperature < -5', 'range-form'],
     ['=37.5', 'range-form'],
     ['1234-5>=3', 'range-code'],
-  ])('says of %s that it is a %s', (query, fault) => {
+  ])('reports %s as %s', (query, fault) => {
     expect(rangeFaultOf(query)).toBe(fault);
   });
 
@@ -174,13 +174,13 @@ describe('a query with ranges', () => {
     '<unknown>',
     '<x-s>37</x-s><img src=/x onerror=y()>',
     '->',
-  ])('says nothing of %s', (query) => {
+  ])('reports no fault in %s', (query) => {
     expect(rangeFaultOf(query)).toBeUndefined();
   });
 });
 
-describe('rows of samples', () => {
-  it('are found by a range that holds one of a day of samples, and not by one that holds none', () => {
+describe('sampled data', () => {
+  it("is found by a range that contains one of a day's samples, and not by one that contains none", () => {
     const ran = day('8867-4', [...restAndRun(130), 155]);
     const rested = day('8867-4', restAndRun(130));
     expect(finds('8867-4=150..160', ran)).toBe(true);
@@ -190,15 +190,15 @@ describe('rows of samples', () => {
     expect(finds('8867-4>=150', rested)).toBe(false);
     expect(finds('8867-4<40', ran)).toBe(false);
     expect([ran, rested].map((one) => isInRange('8867-4=150..160', one))).toEqual([true, false]);
-    // Two bounds as two terms are about the day, not about one sample: this is why there is `..`.
+    // Two separate terms can match different samples of the day, which is why `..` exists.
     expect(finds('8867-4>=140 8867-4<=148', ran)).toBe(true);
     expect(finds('8867-4=136..143', ran)).toBe(false);
-    // 130 lies in the same bucket as 132: found, and not in the range once it is opened.
+    // 130 is in the same bucket as 132, so it is found, and then filtered out after opening.
     expect(finds('8867-4=132..143', ran)).toBe(true);
     expect(isInRange('8867-4=132..143', ran)).toBe(false);
   });
 
-  it('reach each part of a pressure under its own code, within the keywords of one record', () => {
+  it("indexes each blood pressure component under its own code, within one record's keywords", () => {
     const pressures = day('85354-9', [118, 121, 135, 171]);
     expect(finds('8480-6=170..180', pressures)).toBe(true);
     expect(finds('8462-4=170..180', pressures)).toBe(false);
@@ -216,7 +216,7 @@ describe('rows of samples', () => {
     near: fc.option(fc.nat(), { nil: undefined }),
   });
 
-  it('are never missed, and found wrongly only when a sample lies within a bucket of the range', () => {
+  it('is never missed, and is a false positive only if a sample lies within one bucket of the range', () => {
     fc.assert(
       fc.property(rows, ({ code, steps, low, width, near }) => {
         const step = signs[code as keyof typeof signs];
@@ -243,7 +243,7 @@ describe('rows of samples', () => {
     );
   });
 
-  it('take the finest level that fits: exact for a few values, eight beats for a day of them', () => {
+  it('uses the finest level that fits: exact for a few values, and eight beats for a whole day', () => {
     const level = (values: number[]): string[] => [
       ...new Set(numeric(day('8867-4', values)).flatMap((one) => /^span:[^/]+\/(\d)/.exec(one)?.[1] ?? [])),
     ];
@@ -254,7 +254,7 @@ describe('rows of samples', () => {
     expect(level(Array.from({ length: 1024 }, (_, i) => i))).toEqual(['6']);
   });
 
-  it('never make a single value be found outside its range', () => {
+  it('never causes a single value to be found outside its range', () => {
     for (let bound = 0; bound <= 200; bound += 7) {
       const found = [60, 61, 62, 100, 155].filter((value) =>
         finds(`8867-4=${bound}..${bound + 5}`, heartRate(value)),
@@ -263,7 +263,7 @@ describe('rows of samples', () => {
     }
   });
 
-  it('say nothing of samples without a sign, of another unit or shape, and of a range turned round', () => {
+  it('gets no keywords without a known sign, unit or shape, and neither does a reversed range', () => {
     const row = day('8867-4', [150, 151]) as unknown as Record<string, Record<string, unknown>>;
     const changed = (change: object) => ({
       ...row,
@@ -294,7 +294,7 @@ describe('convertUnit', () => {
     [90, 'mg/dL', 'mmol/L', 4.995_670_419],
     [16, 'kPa', 'mm[Hg]', 120.009_869],
     [1.5, 'Hz', '/min', 90],
-  ])('%f %s is in %s %f', (value, from, to, expected) => {
+  ])('%f %s converted to %s is %f', (value, from, to, expected) => {
     expect(convertUnit(value, ucumOf(from), to)).toBeCloseTo(expected, 6);
   });
   it('does not convert between quantities', () => {
@@ -302,7 +302,7 @@ describe('convertUnit', () => {
     expect(convertUnit(1, 'constructor', 'cm')).toBeUndefined();
     expect(convertUnit(1, 'kg', '__proto__')).toBeUndefined();
   });
-  it('serves the readings', () => {
+  it('is applied to readings', () => {
     expect(measure(GLUCOSE, { value: 90.078, unit: 'mg/dl' }, context).valueQuantity?.value).toBeCloseTo(
       5,
       9,

@@ -24,7 +24,7 @@ const pulse = {
 };
 const patient = { resourceType: 'Patient', id: 'p1', gender: 'female', birthDate: '1958-03-14' };
 
-/** A Patient and a reading with this text wherever FHIR, or somebody in a hurry, puts such a thing. */
+/** A Patient and a reading with this text in every place where FHIR, or a careless user, would put it. */
 const with_ = (secret: string): Resource[] => [
   {
     ...patient,
@@ -87,12 +87,12 @@ describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
     expect(text).not.toContain(secret);
     for (const word of secret.split(/[ @]/).filter((part) => part.length > 4))
       expect(text).not.toContain(word);
-    // What a study is made for is there.
+    // The data that the study needs is still there.
     expect(report.written).toBeGreaterThanOrEqual(2);
     expect(text).toContain('"value":71');
   });
 
-  it('no age above 89: not by birth, by an older illness, by a number, or by the range of an age', async () => {
+  it('no age above 89, whether from a birth date, an old illness, a number or an age range', async () => {
     const years = (value: number, unit = 'a') => ({
       value,
       unit,
@@ -128,7 +128,7 @@ describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
     expect(text).not.toMatch(/193[0-5]|\b95\b|1140/);
     expect(text.match(/"1936"/g)).toHaveLength(4);
     expect(report.leftOut).toEqual({ Observation: 3 });
-    // Others keep theirs.
+    // Younger people keep their age.
     const young = await exported([
       { ...patient, birthDate: '1938-05-01' },
       age({ valueQuantity: years(88) }),
@@ -144,8 +144,8 @@ describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
   });
 });
 
-describe('a study that may have days', () => {
-  it('gets those of each person moved alike, and no birthday, hour or great age', async () => {
+describe('a study with shifted dates', () => {
+  it("gets each person's dates shifted equally, and no birthday, time of day or age over 89", async () => {
     const on = (effectiveDateTime: string, who = 'p1'): Resource => ({
       ...pulse,
       subject: { reference: `Patient/${who}` },
@@ -169,7 +169,7 @@ describe('a study that may have days', () => {
     expect(Date.parse(second) - Date.parse(first)).toBe(10 * 24 * 3_600_000);
     expect(first < '2026-03-13' && first >= '2025-03-13' && other !== first).toBe(true);
     expect(report.refused).toEqual([]);
-    // Whoever did not ask for it gets none past the second look.
+    // Without that option, the Safe Harbor check rejects such dates.
     expect(resources.flatMap((one) => safeHarborFindings(one))).toHaveLength(3);
   });
 });
@@ -187,7 +187,7 @@ describe('the table of a cohort', () => {
     valueQuantity: { ...pulse.valueQuantity, ...more },
   });
 
-  it('sums up single values and rows of samples, under the pseudonym and with the year alone', async () => {
+  it('summarises single values and sampled data by pseudonym, with only the year', async () => {
     const { valueQuantity, ...rest } = pulse;
     const origin = { ...valueQuantity, value: 0 };
     const sampled = { ...rest, valueSampledData: { origin, period: 1000, dimensions: 1, data: '60 E 109' } };
@@ -206,7 +206,7 @@ describe('the table of a cohort', () => {
     expect(lines.slice(1)).toEqual([71, 60, 109].map((value) => `${head},${value},"Heart rate",`));
   });
 
-  it('mixes no units, counts no limit as a value, and nothing that was struck out', async () => {
+  it('does not mix units, count a bound as a value, or include entries made in error', async () => {
     const struck = { ...valued({ value: 200 }), status: 'entered-in-error' };
     const limit = valued({ value: 20, comparator: '<' });
     const { rows, lines } = await tableOf(pulse, struck, limit, valued({ value: 1.2, code: '/s' }));
@@ -269,7 +269,7 @@ describe('the table of a cohort', () => {
     expect((await exported(given, 'moved')).text).not.toMatch(/T\d\d:|extension/);
   });
 
-  it('gives a spreadsheet no formula', async () => {
+  it('escapes spreadsheet formulas', async () => {
     const { lines } = await tableOf(valued({ code: '=A1,"x"', value: -1 }));
     expect(lines[1]).toMatch(/,"'=A1,""x""",2026,,-1,"Heart rate",$/);
   });

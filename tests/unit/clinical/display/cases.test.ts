@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { phr } from '../../cli/run-phr.ts';
 import { SAMPLE_NOW } from './sample-resources.ts';
 
-/** A record, and what one view of it must and must never say; a bar stands between phrases of which one is enough. */
+/** A record, and what one of its views must and must not say. A `|` separates alternative phrases. */
 interface Case {
   shows: string;
   view: 'banner' | 'list' | 'values' | 'curve' | 'emergency' | 'summary';
@@ -23,7 +23,7 @@ const CASES = readdirSync(FIXTURES)
   .flatMap((name) => readFileSync(new URL(name, FIXTURES), 'utf8').trim().split('\n'))
   .map((line) => JSON.parse(line) as Case);
 
-/** Whatever its case, never inside a longer word or number. */
+/** Matches case-insensitively, and never inside a longer word or number. */
 function says(text: string, phrase: string): boolean {
   return phrase.split('|').some((one) => {
     const words = one.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`).replaceAll(/\s+/g, String.raw`\s+`);
@@ -49,7 +49,7 @@ describe('phr read', () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
   it.each(CASES.map((one, i) => ({ ...one, i })))(
-    'shows in $view $shows',
+    'in $view, shows $shows',
     ({ view, about, says: must, never, i }) => {
       const lines = (shown[i]?.[view] ?? []).filter((line) => about === undefined || says(line, about));
       const text = lines.join('\n');
@@ -64,7 +64,7 @@ describe('phr read', () => {
     },
   );
 
-  it('would notice what is missing and what must not be there', () => {
+  it('would detect missing and forbidden text', () => {
     expect(says('Allergies: none known', 'known allergy|none')).toBe(true);
     expect(says('Weight 154.5 kg, abnormal', '154|normal|5 kg')).toBe(false);
   });

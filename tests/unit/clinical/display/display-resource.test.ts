@@ -12,7 +12,7 @@ import {
 import { readBundleEntries, SYNTHEA_BUNDLES } from '../synthea.ts';
 import { SAMPLE_NOW, sampleCondition, sampleObservation, samplePatient } from './sample-resources.ts';
 
-/** The list of a record as somebody reads it in English. */
+/** A record's list as rendered in English. */
 function listOf(resources: readonly unknown[], init: { isOneSource?: boolean } = {}): string[] {
   const context = createRecordContext(resources, { nowMs: Date.parse(SAMPLE_NOW), ...init });
   return resources
@@ -20,12 +20,12 @@ function listOf(resources: readonly unknown[], init: { isOneSource?: boolean } =
     .map((one) => renderDisplayLine(displayResource(one, context), ENGLISH_DISPLAY_MESSAGES));
 }
 
-describe('a reading', () => {
-  it('says no more of a plain finding than the record does', () => {
+describe('a displayed resource', () => {
+  it('adds nothing to a plain finding', () => {
     expect(listOf([sampleCondition('Asthma')])).toEqual(['Asthma']);
   });
 
-  it('has a corrected value once, and a withdrawn one as withdrawn, in whatever order they came', () => {
+  it('shows a corrected value once and a withdrawn one as withdrawn, in any order', () => {
     const version = (value: number, versionId: string, status: string) =>
       sampleObservation('Potassium', {
         id: 'k',
@@ -42,7 +42,7 @@ describe('a reading', () => {
     ]);
   });
 
-  it('takes two names for one person in a record that several hospitals wrote, and for two in one file', () => {
+  it('treats two names as one person in a record from several hospitals, and as two within one file', () => {
     const record = [
       samplePatient(),
       sampleCondition('Gout'),
@@ -52,7 +52,7 @@ describe('a reading', () => {
     expect(listOf(record, { isOneSource: true }).at(-1)).toBe('Somebody else: Asthma');
   });
 
-  it('of a document in one resource is its title and day, and not the whole text', () => {
+  it('shows a document bundle by its title and date, not its whole text', () => {
     const composition = {
       resourceType: 'Composition',
       title: 'Patient summary',
@@ -64,7 +64,7 @@ describe('a reading', () => {
     expect(listOf([composition])).toEqual(['Patient summary: Allergies: Penicillin, 01-Dec-2026']);
   });
 
-  it('of a message says that it is one, what stands in it, and who sent it', () => {
+  it('shows a message as a message, with its text and sender', () => {
     const message = {
       resourceType: 'Communication',
       status: 'completed',
@@ -79,7 +79,7 @@ describe('a reading', () => {
     expect(performerOf(message, createRecordContext([message], { nowMs: 0 }))).toBe('Dr Osei');
   });
 
-  it('of appointments to come has when, with whom, where and whether, and nothing that is over or was a mistake', () => {
+  it('shows upcoming appointments with time, participants, place and status, and omits past and erroneous ones', () => {
     const appointment = (id: string, members: object) => ({
       resourceType: 'Appointment',
       id,
@@ -116,7 +116,7 @@ describe('a reading', () => {
     );
   });
 
-  it('keeps the words of the record apart, so that another language needs ours alone', () => {
+  it("keeps the record's text separate, so that a translation needs only our messages", () => {
     const words: DisplayMessages = {
       ...ENGLISH_DISPLAY_MESSAGES,
       language: 'de',
@@ -133,7 +133,7 @@ describe('a reading', () => {
   });
 
   it.each(SYNTHEA_BUNDLES)(
-    'has one plain line for every entry of $name, and survives a message to a page',
+    'has one plain line for every entry of $name, and can be posted to a page',
     ({ url }) => {
       const resources = readBundleEntries(url).map(({ resource }) => resource);
       const context = createRecordContext(resources, { nowMs: Date.parse(SAMPLE_NOW) });
@@ -155,7 +155,7 @@ describe('a reading', () => {
     {},
     { resourceType: 7 },
     { resourceType: 'Observation', code: [null], component: [[]] },
-  ])('of %j is no error', (value) => {
+  ])('does not fail on %j', (value) => {
     expect(() => renderDisplayLine(displayResource(value), ENGLISH_DISPLAY_MESSAGES)).not.toThrow();
   });
 });

@@ -66,14 +66,14 @@ describe('series of readings', () => {
     ]);
   });
 
-  it('shows a day in the stead of the segments that it covers, and a new version in the stead of the old', () => {
+  it('shows a daily record instead of the segments that it covers, and a new version instead of the old', () => {
     const records = [
       record('01', row([60])),
       record('02', row([60, 61], covering('01')), { isAmended: true }),
       record('03', row([60, 61, 62], covering('01'))),
     ];
     expect(seriesOf(records)[0]!.readings.map(({ value }) => value)).toEqual([60, 61, 62]);
-    // The control: without the cover the segment is there twice.
+    // Control: without the cover, the segment appears twice.
     expect(seriesOf([records[0]!, record('03', row([60, 61, 62]))])[0]!.readings).toHaveLength(4);
   });
 
@@ -86,7 +86,7 @@ describe('series of readings', () => {
     ).toEqual([60, 61]);
   });
 
-  it('keeps the flags of the gateway and knows gaps, factors and limits of foreign rows', () => {
+  it("keeps the gateway's flags, and handles gaps, factors and limits in other systems' sampled data", () => {
     const foreign = row([], {
       meta: {
         tag: [
@@ -134,13 +134,13 @@ const lab = (day: string, value: number, more: object = {}) => ({
   ...more,
 });
 
-describe('results of a laboratory', () => {
+describe('laboratory results', () => {
   const of = (...resources: object[]) => {
     const records = resources.map((resource, i) => record(String(i), resource));
     return labResultSeries(records, createRecordContext(resources, { nowMs: START_MS }));
   };
 
-  it('are one trend, in order of time, within the newest range that was given', () => {
+  it('form one trend in time order, with the newest reference range', () => {
     const range = (low: number, high: number) => ({
       referenceRange: [{ low: { value: low }, high: { value: high } }],
     });
@@ -160,7 +160,7 @@ describe('results of a laboratory', () => {
     ]);
   });
 
-  it('are apart by a unit that cannot be converted, and by name where there is no code, also in a panel', () => {
+  it('are separated by unconvertible units, and by name if they have no code, even within a panel', () => {
     const named = (text: string, unit: string) => ({ code: { text }, valueQuantity: { value: 1, unit } });
     const panel = { code: { text: 'Blood count' }, component: [named('Platelets', 'G/L')] };
     const found = of(

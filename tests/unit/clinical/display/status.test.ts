@@ -44,7 +44,7 @@ const FINDING: Table = {
 const BILL: Table = { current: 'active', proposed: 'draft', 'not-done': 'cancelled' };
 const USE: Table = { current: 'active', ended: 'inactive' };
 
-/** What each status makes of a statement; `entered-in-error` makes all of them void. */
+/** The standing for each status; `entered-in-error` always means void. */
 const STANDINGS: Readonly<Record<string, Table>> = {
   'AllergyIntolerance.clinicalStatus': { current: 'active', ended: 'inactive resolved' },
   'AllergyIntolerance.verificationStatus': { current: 'unconfirmed confirmed', excluded: 'refuted' },
@@ -165,7 +165,7 @@ const STANDINGS: Readonly<Record<string, Table>> = {
 
 describe('a status', () => {
   it.each(Object.entries(STANDINGS))(
-    '%s has every code of HL7’s definition read as what it is',
+    "of %s is interpreted correctly for every code in HL7's definition",
     (path, table) => {
       const [type = '', member = ''] = path.split('.');
       const codes = codesOf(type, member);

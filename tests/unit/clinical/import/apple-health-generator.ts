@@ -13,7 +13,7 @@ const stamp = (timeMs: number): string =>
 const recordOf = (type: string, unit: string, value: number, timeMs: number): string =>
   ` <Record type="HKQuantityTypeIdentifier${type}" sourceName="Maria’s Apple Watch" sourceVersion="11.1" device="&lt;&lt;HKDevice: 0x301c5a3f0&gt;, name:Apple Watch, manufacturer:Apple Inc., model:Watch, hardware:Watch6,2, software:11.1&gt;" unit="${unit}" creationDate="${stamp(timeMs + 4000)}" startDate="${stamp(timeMs)}" endDate="${stamp(timeMs + 1000)}" value="${value}"/>\n`;
 
-/** An export of the shape that the phone writes, from a seed: `count` moments, each a record; every 20th a pressure. */
+/** Generates a seeded export in the phone's format, with `count` records. Every 20th is a blood pressure. */
 export function generateAppleHealthExport(count: number, { seed = 0, isFragment = false } = {}): string {
   const startMs = Date.UTC(2020, 0, 1) + seed * count * 60_000;
   const parts: string[] = isFragment
@@ -39,7 +39,7 @@ export function generateAppleHealthExport(count: number, { seed = 0, isFragment 
   return [...parts, ...pressures.flat(), ...(isFragment ? [] : ['</HealthData>\n'])].join('');
 }
 
-/** The bytes in pieces of one size, as a slow file or network gives them. */
+/** Splits bytes into chunks of one size, as a slow file or network would. */
 export function* inChunks(bytes: Uint8Array, size: number): Generator<Uint8Array> {
   for (let i = 0; i < bytes.length; i += size) yield bytes.subarray(i, i + size);
 }

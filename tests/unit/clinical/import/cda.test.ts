@@ -43,7 +43,7 @@ async function shownOf(document: string): Promise<Shown> {
 }
 const textOf = async (document: string): Promise<string> =>
   decoded((await shownOf(document)).content[0]?.attachment.data);
-/** Without title and person. */
+/** The text without the title and the patient. */
 const bodyOf = async (...each: readonly string[]): Promise<string> =>
   (await textOf(sections(...each))).split('\n\n').slice(1).join('\n\n');
 
@@ -60,7 +60,7 @@ describe('a clinical document', () => {
     );
   });
 
-  it('is read in the encoding that it names, without characters that XML forbids', async () => {
+  it('is read in its declared encoding, without the characters that XML forbids', async () => {
     const text = sections(sectionOf('Uczulenia', '\u000Bg\u00B1bka')).replace(
       '?>',
       ' encoding="ISO-8859-2"?>',
@@ -72,7 +72,7 @@ describe('a clinical document', () => {
     expect(decoded(String(original?.['data']))).toMatch(/^<\?xml version="1.0" encoding="UTF-8"\?>.*gąbka/s);
   });
 
-  it('names whose it is, and reads as somebody else’s in the record of her mother', async () => {
+  it("names its patient, and is shown as somebody else's in her mother's record", async () => {
     const items = await itemsOf(sections(sectionOf('Allergies', 'Peanut')));
     const [letter] = items.flatMap((item) => (item.kind === 'record' ? [item.resource] : []));
     const count = new ImportOverviewBuilder('Patient/1');
@@ -93,7 +93,7 @@ describe('a clinical document', () => {
     expect(lineFor(owner('Ana', '1962-03-14'))).toMatch(/^Discharge letter/);
   });
 
-  it('is left out with its original when only others were asked for', async () => {
+  it('is skipped with its original if only other people were selected', async () => {
     const init = { name: 'letter.xml', subject: 'Patient/1', people: ['Rui Lima'] };
     const { items } = await openRecords([new TextEncoder().encode(documentOf('<structuredBody/>'))], init);
     const kinds: string[] = [];
@@ -101,7 +101,7 @@ describe('a clinical document', () => {
     expect(kinds).toEqual(['reject', 'reject', 'reject']);
   });
 
-  it('makes no record of an entry, whatever it says', async () => {
+  it('creates no separate records from its entries', async () => {
     const entries = [
       '<act moodCode="EVN"><observation negationInd="true"><value displayName="Allergy to substance"/></observation></act>',
       '<substanceAdministration moodCode="INT"><doseQuantity value="81" unit="mg"/></substanceAdministration>',
@@ -118,7 +118,7 @@ describe('a clinical document', () => {
     expect(await bodyOf(sectionOf('Results', table, entry))).toBe('Results\n\n| Troponin | 0.01 ng/mL |');
   });
 
-  it('says of a part without text that there is more', async () => {
+  it('notes that a section without text has more content', async () => {
     const negated = '<entry><observation negationInd="true"><text>Penicillin</text></observation></entry>';
     expect(await bodyOf(sectionOf('Allergies', '', negated), sectionOf('Medicines', 'None'))).toBe(
       'Allergies\n(This part has no text, but entries: 1. They are in the original.)\n\nMedicines\nNone',
@@ -171,13 +171,13 @@ describe('a clinical document', () => {
     ['2026', '2026', 'all'],
     ['20260231', undefined, 'all'],
     ['-08', undefined, 'all'],
-  ])('takes the time %s as precisely as it is written', async (made, time, month) => {
+  ])('keeps the precision of the time %s', async (made, time, month) => {
     const shown = await shownOf(documentOf('<structuredBody/>', made));
     expect(shown.date ?? shown.context?.period.start).toBe(time);
     expect(clinicalMonthOf(shown)).toBe(month);
   });
 
-  it('hands over the file that a document wraps', async () => {
+  it('extracts the file that a document wraps', async () => {
     const wrapped = (text: string): string => documentOf(`<nonXMLBody>${text}</nonXMLBody>`);
     const data = Buffer.from('%PDF-1.4').toString('base64');
     const pdf = (content: string): string =>
@@ -197,7 +197,7 @@ describe('a clinical document', () => {
   it.each([
     ['breaks-off', sections(sectionOf('Plan', 'Rest')).slice(0, -40)],
     ['too-large', documentOf('<component>'.repeat(300) + '</component>'.repeat(300))],
-  ])('is refused whole: %s', async (code, document) => {
+  ])('is refused entirely: %s', async (code, document) => {
     await expect(itemsOf(document)).rejects.toSatisfy(
       (error) => error instanceof RecordsError && error.code === code,
     );

@@ -3,7 +3,7 @@ import { csvText, latin1Bytes, type ImportTestCase } from './table-inputs.ts';
 const ZONE = ['--zone', 'Europe/Berlin'] as const;
 const AT = '2026-02-03T07:00:00+01:00';
 
-/** Both pressures, a pulse and a weight under the headings of a language. */
+/** Both blood pressures, a pulse and a weight, with headings in the given language. */
 const inLanguage = (
   name: string,
   headings: string,
@@ -17,7 +17,7 @@ const inLanguage = (
   stored: [`Blood pressure 118/74 mmHg ${AT}`, `Heart rate 62 beats/minute ${AT}`, ...more],
 });
 
-/** Tables as people keep them themselves, and as apps write them in the languages of their users. */
+/** Tables that people keep by hand, and that apps write in their users' languages. */
 export const DIARY_INPUTS: readonly ImportTestCase[] = [
   inLanguage(
     'French',

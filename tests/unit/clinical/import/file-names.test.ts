@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '#client/clinical';
 
-it('cuts a long name between characters, never in one', () => {
+it('truncates a long name without splitting a character', () => {
   const name = `${'b'.repeat(FILE_TITLE_LENGTH_MAX - 1)}\u{1F600}.txt`;
   expect(titleFromPath(`/letters/${name}`)).toBe('b'.repeat(FILE_TITLE_LENGTH_MAX - 1));
   expect(titleFromPath('/letters/letter.txt')).toBe('letter.txt');
 });
 
-it('knows the pictures that a record shows, in any case', () => {
+it('recognises displayable image types in upper and lower case', () => {
   expect(['scan.gif', 'scan.WEBP', 'scan.png'].map(mediaTypeFromPath)).toEqual([
     'image/gif',
     'image/webp',

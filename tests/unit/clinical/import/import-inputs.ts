@@ -253,7 +253,7 @@ const RECORDS: readonly ImportTestCase[] = [
   },
 ];
 
-/** The same archive with the mark of a password at its first file. */
+/** The same archive with its first file marked as password-protected. */
 const locked = (archive: Uint8Array): Uint8Array => archive.with(6, 1);
 
 const ARCHIVES: readonly ImportTestCase[] = [
@@ -300,7 +300,7 @@ const ARCHIVES: readonly ImportTestCase[] = [
   },
 ];
 
-/** Every file that people bring, with what is to come out of it. */
+/** All the test files, with their expected results. */
 export const IMPORT_INPUTS: readonly ImportTestCase[] = [
   ...TABLE_INPUTS,
   ...DIARY_INPUTS,

@@ -14,7 +14,7 @@ const imported = async (megabytes: number) => {
 it('imports a phone’s export in memory that does not grow with the file', async () => {
   const [small, large] = [await imported(8), await imported(64)];
   expect(large.records).toBeGreaterThan(7 * small.records);
-  // 56 MB more of file are 1.7 MB more of digests.
+  // Another 56 MB of file adds 1.7 MB of digests.
   expect(large.heldMiB - small.heldMiB).toBeLessThan(8);
   // Measured: 114 MiB, nearly all of it garbage and heap that V8 has reserved.
   expect(large.grownMiB).toBeLessThan(160);

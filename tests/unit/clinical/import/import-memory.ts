@@ -1,7 +1,7 @@
 /**
- * Imports so many megabytes of Apple Health as `phr import` does and prints by how many MiB what the process holds grew,
- * and by how many the process. What it holds is read behind a full collection: when the collector comes by itself is
- * a matter of the machine's load.
+ * Imports the given number of megabytes of Apple Health data as `phr import` does, and prints the growth of
+ * the retained heap and of the process, in MiB. The retained heap is read after a full collection, since
+ * automatic collection depends on the machine's load.
  */
 import process from 'node:process';
 import { importAppleHealth } from '#client/clinical';

@@ -68,7 +68,7 @@ const every = (
 ).map(([format, bytes, run]) => ({ format, bytes, run }));
 
 describe.each(every)('every importer: $format', ({ bytes, run }) => {
-  it('finds the same whatever pieces the file comes in', async () => {
+  it('gives the same result however the file is chunked', async () => {
     const whole = await all(run([bytes], {}));
     expect(whole.length).toBeGreaterThan(3);
     const plain = (items: readonly ImportItem[]) => items.map((item) => ({ ...item, bytesRead: 0 }));
@@ -78,7 +78,7 @@ describe.each(every)('every importer: $format', ({ bytes, run }) => {
     }
   });
 
-  it('goes on after any checkpoint, with nothing twice and nothing left out', async () => {
+  it('resumes from any checkpoint without repeating or skipping anything', async () => {
     const whole = await all(run([bytes], {}));
     const cuts = [0, 1, Math.floor(whole.length / 2), whole.length - 1];
     for (const cut of cuts) {
@@ -99,7 +99,7 @@ describe.each(every)('every importer: $format', ({ bytes, run }) => {
     expect(await codeOf(run([bytes], { checkpoint: format }))).toBe('checkpoint-mismatch');
   });
 
-  it('ends when it is told to', async () => {
+  it('stops when aborted', async () => {
     const ended = AbortSignal.abort(new Error('enough'));
     await expect(all(run([bytes], { signal: ended }))).rejects.toThrow('enough');
   });
@@ -120,7 +120,7 @@ describe('importBundle', () => {
 
   it('keeps the examples of HL7 byte for byte, of whatever type', async () => {
     expect(HL7_EXAMPLES.length).toBeGreaterThanOrEqual(20);
-    // Of a bundle and of a server's remark it is what they hold that is kept.
+    // For a bundle or a server's message, the contained resources are what is kept.
     const sources = HL7_EXAMPLES.map(({ url }) => readFileSync(url, 'utf8').trim()).filter(
       (source) => !/^\{\s*"resourceType"\s*:\s*"(?:Bundle|OperationOutcome)"/.test(source),
     );
@@ -130,7 +130,7 @@ describe('importBundle', () => {
     expect(items).toHaveLength(sources.length);
   });
 
-  it('reports bad entries and duplicates with their lines, and goes on', async () => {
+  it('reports bad entries and duplicates with their lines, and continues', async () => {
     const bundle = [
       '{"resourceType":"Bundle","entry":[',
       '{"resource":{"resourceType":"Patient"}},',
@@ -163,7 +163,7 @@ describe('importBundle', () => {
 });
 
 describe('importNdjson', () => {
-  it('takes CRLF, a byte order mark, empty lines and a last line without its end', async () => {
+  it('accepts CRLF, a byte order mark, empty lines and an unterminated last line', async () => {
     const source = '\uFEFF{"resourceType":"A"}\r\n\r\n  \n{"resourceType":"B"}';
     const items = await all(importNdjson([utf8(source)]));
     expect(said(items)).toEqual([
@@ -176,7 +176,7 @@ describe('importNdjson', () => {
     ]);
   });
 
-  it('reports what is no resource and what comes twice, with lines', async () => {
+  it('reports non-resources and duplicates with their lines', async () => {
     const source = [
       '{"resourceType":"A"}',
       '[1]',
@@ -195,7 +195,7 @@ describe('importNdjson', () => {
     ]);
   });
 
-  it('reports a line beyond the limit without keeping it, and goes on', async () => {
+  it('reports an overlong line without keeping it, and continues', async () => {
     const huge = function* (): Generator<Uint8Array> {
       yield utf8('{"resourceType":"A"}\n');
       for (let i = 0; i < 40; i += 1) yield new Uint8Array(1 << 19).fill(0x20);
@@ -210,7 +210,7 @@ describe('importNdjson', () => {
 });
 
 describe('importCsv', () => {
-  it('makes Observations in our units, and reports what it cannot take with its row', async () => {
+  it('creates Observations in our units, and reports rejected values with their rows', async () => {
     const items = await all(importCsv([utf8(CSV)], { subject }));
     expect(said(items)).toEqual([
       ...Array.from({ length: 4 }, () => [2, 'record']),
@@ -237,12 +237,12 @@ describe('importCsv', () => {
     ]);
   });
 
-  it('reads days as numbers where one beginning puts them into the future', async () => {
+  it('reads serial dates if one of the two epochs would put them in the future', async () => {
     const days = (year: number) =>
       importCsv([utf8('Date,Pulse\n46094,62\n')], { subject, nowMs: Date.UTC(year, 4) });
     const [item] = records(await all(days(2026)));
     expect(item?.resource['effectiveDateTime']).toBe('2026-03-13');
-    // Later 13 March 2030 could be meant as well.
+    // At a later date, 13 March 2030 is possible too.
     expect(await all(days(2031))).toMatchObject([{ kind: 'reject', code: 'date-number' }]);
   });
 
@@ -251,7 +251,7 @@ describe('importCsv', () => {
     ['heart rate\n71', 'no-table'],
     ['a,b,c\n1,2,3', 'no-time-column'],
     ['time,remark\n', 'no-measure-column'],
-  ])('refuses a table without its headings, and says which: %j', async (table, code) => {
+  ])('refuses a table with missing headings, and says which: %j', async (table, code) => {
     expect(await codeOf(importCsv([utf8(table)], { subject }))).toBe(code);
   });
 });
@@ -266,7 +266,7 @@ describe('importAppleHealth', () => {
       }),
     );
 
-  it('makes Observations of a generated export, pressures joined and correlations not doubled', async () => {
+  it('creates Observations from a generated export, pairing blood pressures without duplicating correlations', async () => {
     const items = await all(
       importAppleHealth(inChunks(utf8(generateAppleHealthExport(200)), 999), { subject }),
     );
@@ -280,7 +280,7 @@ describe('importAppleHealth', () => {
     ).toBeGreaterThan(5);
   });
 
-  it('converts units, shares and zones', async () => {
+  it('converts units, fractions and time zones', async () => {
     const items = await importOf(
       record('unit="%" value="0.969"', 'OxygenSaturation'),
       record('unit="degF" value="98.6"', 'BodyTemperature'),
@@ -296,7 +296,7 @@ describe('importAppleHealth', () => {
     expect(records(items)[4]?.resource['effectivePeriod']).toBeDefined();
   });
 
-  it('reports what it cannot take with its line', async () => {
+  it('reports rejected values with their lines', async () => {
     const items = await importOf(
       record('unit="count/min" value="71"'),
       record('unit="count/min" value="71"'),
@@ -332,7 +332,7 @@ describe('importAppleHealth', () => {
     expect(await codeOf(importAppleHealth([utf8(source)], { subject }))).toBe(code);
   });
 
-  it('refuses an element without end before it fills the memory', async () => {
+  it('refuses an unterminated element before it fills memory', async () => {
     const endless = function* (): Generator<Uint8Array> {
       yield utf8('<HealthData><Record type="');
       for (let i = 0; i < 200; i += 1) yield new Uint8Array(1 << 16).fill(0x61);
@@ -340,7 +340,7 @@ describe('importAppleHealth', () => {
     expect(await codeOf(importAppleHealth(endless(), { subject }))).toBe('too-large');
   });
 
-  it('does not grow with the file', async () => {
+  it('uses constant memory', async () => {
     const before = process.memoryUsage().rss;
     let count = 0;
     let bytesRead = 0;

@@ -6,7 +6,7 @@ const maria = {
   name: [{ family: 'Müller', given: ['José María'] }],
   birthDate: '1971-03-14',
 };
-/** Who is taken without a word out of a Bundle with these Patients, into the record of `known`. */
+/** The people imported by default from a Bundle with these Patients, into the record of `known`. */
 const takenOf = async (people: readonly object[], known: readonly object[] = [maria]) => {
   const entry = people.map((one) => ({ resource: { resourceType: 'Patient', ...one } }));
   const bytes = new TextEncoder().encode(
@@ -32,18 +32,18 @@ it.each([
   ['a husband without a birth date', [named('a', 'Peter')], []],
   ['somebody without a name', [{ id: 'a' }], ['a']],
   ['herself among others', [named('a', 'Nils', '2020-01-01'), named('b', 'María'), { id: 'c' }], ['b']],
-])('of a file about %s takes what is the patient’s', async (_, people, taken) => {
+])("imports only the patient's records from a file about %s", async (_, people, taken) => {
   expect(await takenOf(people)).toEqual(taken);
 });
 
-it('takes one person where nobody knows who the patient is, and nobody of several', async () => {
+it("imports a file's only person if the patient's identity is unknown, and nobody if there are several", async () => {
   expect(await takenOf([named('a', 'Nils', '2020-01-01')], [])).toEqual(['a']);
   const twice = [named('a', 'Nils', '2020-01-01'), named('b', 'Nils', '2020-01-01')];
   expect(await takenOf(twice, [])).toEqual(['a', 'b']);
   expect(await takenOf([...twice, named('c', 'Ida', '2020-01-01')], [])).toEqual([]);
 });
 
-it('knows a Patient by the address that her Bundle gives her', async () => {
+it('identifies a Patient by its full URL in the Bundle', async () => {
   const subject = { reference: 'urn:uuid:4a3c0d7e-0000-4000-8000-000000000001' };
   const entry = [
     { resource: { resourceType: 'Condition', id: 'c', code: { text: 'Asthma' }, subject } },

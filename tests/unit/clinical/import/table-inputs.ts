@@ -1,12 +1,12 @@
 /**
- * Files as people bring them, small and with invented people. `stored` has a line for each record, `leftOut` for each
- * reason, both as `phr import --dry-run --json` says them.
+ * Small, realistic files with fictional people. `stored` has a line for each record and `leftOut` one for
+ * each reason, both as `phr import --dry-run --json` reports them.
  */
 export interface ImportTestCase {
   readonly name: string;
   readonly file: string;
   readonly content: string | Uint8Array;
-  /** Options of the command line, which are the answers on the page. */
+  /** Command-line options, which correspond to the answers on the page. */
   readonly answers?: readonly string[];
   readonly stored: readonly string[];
   readonly leftOut?: readonly string[];

@@ -1,7 +1,7 @@
 import { strToU8, zipSync } from 'fflate';
 import { csvText, type ImportTestCase } from './table-inputs.ts';
 
-/** A text, or a number with the format in which it is shown: `FORMATS`. */
+/** A text, or a number with its display format from `FORMATS`. */
 type Cell = string | readonly [number, keyof typeof FORMATS];
 const FORMATS = { plain: 0, day: 14, moment: 22, clock: 20, percent: 9, own: 164 } as const;
 
@@ -19,7 +19,7 @@ const sheetOf = (rows: readonly (readonly Cell[])[], merged: string): string => 
   return `<worksheet><sheetData>${body.join('')}</sheetData>${merged && `<mergeCells><mergeCell ref="${merged}"/></mergeCells>`}</worksheet>`;
 };
 
-/** A workbook as Excel keeps it, with the parts that matter. */
+/** A minimal workbook in Excel's format. */
 export function workbook(
   sheets: Readonly<Record<string, readonly (readonly Cell[])[]>>,
   settings = '',
