@@ -20,7 +20,7 @@ export async function followTutorial({ signIn, capture }: TutorialDriver): Promi
   await select(alice, 'Save');
   await alice.getByText('Saved to the record').first().waitFor();
 
-  await select(alice, 'Back to the record', 'Share');
+  await select(alice, 'Done', 'Share');
   const colleague = await alice.locator('option', { hasText: /Petrova/i }).getAttribute('value');
   await alice.getByLabel('Share with', { exact: true }).selectOption(colleague);
   await capture(alice, 'share');

@@ -1,10 +1,11 @@
 /** The form for a set of vital signs taken at one time, and its confirmation. */
+import '../alerts/alerts.css';
 import './observations-form.css';
 import {
   fieldErrorIf,
   Link,
   Literal,
-  Notice,
+  Panel,
   ResultFlags,
   TextField,
   UncheckedNote,
@@ -43,6 +44,7 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
     upgradeReadingDraft,
   );
   const { when } = form.values;
+  const isLay = chart.reader !== 'doctor';
   return (
     <DraftForm
       form={form}
@@ -63,12 +65,13 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
     >
       <p class="hint">{t('patient.reading.lead')}</p>
       <div class="observation-fields">
+        {isLay ? <p>{measurementName(BLOOD_PRESSURE)}</p> : null}
         {MANUAL_MEASURES.map(({ field, code, unit }) => (
           <TextField
             key={field}
             {...form.bind(field)}
             label={
-              field === 'systolic' || field === 'diastolic'
+              isLay && (field === 'systolic' || field === 'diastolic')
                 ? t(`patient.reading.${field}`)
                 : measurementName(code)
             }
@@ -129,12 +132,13 @@ function Assessment({ input }: { input: ObservationsInput }) {
         return (
           <>
             {urgent.length === 0 ? null : (
-              <div role="alert">
-                <Notice
-                  tone="halt"
+              <div class="urgent-box" role="alert">
+                <Panel
                   title={t('patient.reading.urgent', { values: listText(urgent.map(valueText), '; ') })}
-                  text={t('patient.reading.urgent.text')}
-                />
+                  icon="urgent"
+                >
+                  <p>{t('patient.reading.urgent.text')}</p>
+                </Panel>
               </div>
             )}
             <ul class="lines">

@@ -31,23 +31,21 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
   const [round, setRound] = useState(0);
   const [files, setFiles] = useState<File[]>([]);
   const [fileDate, setFileDate] = useState<string | null>(null);
-  // Files cannot be kept in a draft. There is one title for each file, and one before any is chosen.
+  // Files cannot be kept in a draft. `titles` has what was typed, by the position of the file; the default is its name.
   const form = useDraft(`document:${chart.chartRef.patient}`, {
-    titles: [''] as readonly string[],
+    titles: {} as Readonly<Record<number, string>>,
     date: null as string | null,
   });
-  const titles = form.values.titles.slice(0, Math.max(1, files.length));
-  const setTitles = (next: readonly string[]): void => form.set({ titles: next });
+  const typed = form.values.titles;
+  const titles = (files.length === 0 ? [''] : files.map(titleOf)).map((name, i) => typed[i] ?? name);
   const date = form.values.date ?? fileDate;
   const [problems, setProblems] = useState<FieldError[]>([]);
   const [only] = files;
   const choose = (chosen: File[]): void => {
     setFiles(chosen);
     setProblems([]);
-    // Each title defaults to the file's name, unless the user has already typed one for a single file.
-    const [typed = ''] = titles;
-    const isTyped = chosen.length === 1 && typed !== '' && (only === undefined || typed !== titleOf(only));
-    setTitles(isTyped || chosen.length === 0 ? [typed] : chosen.map(titleOf));
+    // A typed title is kept only while it belongs to a single file.
+    if (chosen.length > 1 || files.length > 1) form.set({ titles: {} });
     // Use the file's own date, so that choosing it again finds an interrupted upload in the same month.
     if (chosen[0] !== undefined) setFileDate(dayOf(chosen[0].lastModified));
   };
@@ -91,7 +89,11 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
         isMultiple
         onChoose={choose}
       />
-      <Titles files={files} titles={titles} onChange={setTitles} />
+      <Titles
+        files={files}
+        titles={titles}
+        onChange={(i, title) => form.set({ titles: { ...typed, [i]: title } })}
+      />
       <NowField
         name="date"
         label={t('patient.document.date')}
@@ -111,7 +113,7 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
 function Titles(props: {
   files: readonly File[];
   titles: readonly string[];
-  onChange: (titles: readonly string[]) => void;
+  onChange: (index: number, title: string) => void;
 }) {
   const { files, titles, onChange } = props;
   return titles.map((title, i) => (
@@ -124,7 +126,7 @@ function Titles(props: {
       )}
       {...(i === 0 ? { hint: t('patient.document.name.hint') } : {})}
       value={title}
-      onInput={(next) => onChange(titles.with(i, next))}
+      onInput={(next) => onChange(i, next)}
       lengthMax={TITLE_LENGTH_MAX}
     />
   ));

@@ -227,12 +227,12 @@ describe('during the cut', () => {
       expect(await shown(ward, 'doctor.note.done').count()).toBe(0);
     }
     await navigateAndWait(ward, `${chartOf(maria)}?form=reading`);
-    await ward.getByLabel(uiText('patient.reading.systolic')).fill('225');
-    await ward.getByLabel(uiText('patient.reading.diastolic')).fill('130');
+    await ward.locator('#systolic').fill('225');
+    await ward.locator('#diastolic').fill('130');
     await press(ward, uiText('patient.reading.add'));
     await shown(ward, 'outbox.urgent').waitFor();
     await shown(ward, 'outbox.count', { count: 3 }).waitFor();
-    expect(await shown(ward, 'patient.reading.added').count()).toBe(0);
+    expect(await shown(ward, 'patient.reading.recorded', { time: '' }).count()).toBe(0);
     expect(await axeViolations(ward)).toEqual([]);
     for (const _ of [1, 2])
       expect(await phr('outbox', 'add', 'pulse.json', '--patient', toHex(maria.keys.id))).toMatchObject({

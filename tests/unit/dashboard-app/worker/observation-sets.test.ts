@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { measure, measureBloodPressure, measuredSignOf, seriesOf } from '#client/clinical';
+import { observationSets } from '../../../../dashboard/app/worker/record/measurements/observation-sets.ts';
+
+const [NIGHT, MORNING] = ['2026-03-01T02:00:00Z', '2026-03-01T08:00:00Z'];
+const [PULSE, OXYGEN] = ['8867-4', '2708-6'];
+
+const taken = (effective: string) => ({ id: crypto.randomUUID(), subject: 'Patient/p', effective });
+const reading = (code: string, value: number, effective: string) =>
+  measure(measuredSignOf(code)!, { value }, taken(effective));
+
+const setsOf = (resources: readonly object[]) =>
+  observationSets(
+    seriesOf(
+      resources.map((resource, i) => ({ recordId: String(i), writer: 'w', isAmended: false, resource })),
+    ),
+  );
+const numbersOf = (resources: readonly object[]) =>
+  setsOf(resources).map(({ values }) =>
+    values.map(({ numbers }) => numbers.map((one) => one?.value).join('/')),
+  );
+
+it('groups readings by their time, newest first and in the order of the tiles', () => {
+  const resources = [
+    reading(OXYGEN, 84, NIGHT),
+    reading(PULSE, 70, MORNING),
+    measureBloodPressure({ value: 128 }, { value: 82 }, taken(NIGHT)),
+  ];
+  expect(numbersOf(resources)).toEqual([['70'], ['128/82', '84']]);
+  expect(setsOf(resources)[1]?.values[1]).toMatchObject({ code: OXYGEN, record: '0' });
+});
+
+it('keeps both values of a sign that was entered twice for one time', () => {
+  const resources = [reading(OXYGEN, 96, NIGHT), reading(PULSE, 70, NIGHT), reading(OXYGEN, 84, NIGHT)];
+  expect(numbersOf(resources)).toEqual([['84'], ['70', '96']]);
+});
+
+it('leaves out readings from a device and those entered in error', () => {
+  const resources = [
+    { ...reading(PULSE, 60, NIGHT), device: { reference: 'Device/d' } },
+    { ...reading(PULSE, 190, MORNING), status: 'entered-in-error' },
+    reading(OXYGEN, 96, NIGHT),
+  ];
+  expect(numbersOf(resources)).toEqual([['96']]);
+});
