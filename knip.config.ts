@@ -7,7 +7,7 @@ export default {
     '.': {
       entry: [
         'tests/fixtures/released/*/program.ts',
-        '{crypto,consensus,storage,dashboard}/index.ts',
+        '{base,crypto,consensus,storage,dashboard}/index.ts',
         'consensus/{pbft,ledger}/index.ts',
         '{node,client}/*/index.ts',
         'cli/{index,main}.ts',

@@ -17,6 +17,7 @@ const INPUTS = [
   'dashboard/build-chunks.ts',
   'dashboard/assets.ts',
   'dashboard/build-manifest.ts',
+  'base',
   'crypto',
   'consensus',
   'node/api',

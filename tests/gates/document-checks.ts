@@ -3,7 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './planted-tree.ts';
 
-const SOURCE_FOLDER = /^(?:crypto|consensus|storage|node|client|cli|dashboard|scripts|tests|docs|\.ci)\//;
+const SOURCE_FOLDER =
+  /^(?:base|crypto|consensus|storage|node|client|cli|dashboard|scripts|tests|docs|\.ci)\//;
 const ROOT_FILE = /^[\w.-]+\.(?:md|json|ts|cjs)$|^LICENSE$/;
 
 /** Paths in code marks and link targets; a path may end in `/` or in `*`, which is taken off. */

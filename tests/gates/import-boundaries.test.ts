@@ -6,8 +6,9 @@ import { describe, expect, it } from 'vitest';
 import { importViolations, parseImports, reachableModules } from './import-graph.ts';
 import { plantedFiles, ROOT } from './planted-tree.ts';
 
-const FOLDERS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
+const FOLDERS = ['base', 'crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
 const BROWSER_ENTRIES = [
+  'base/index.ts',
   'crypto/index.ts',
   'consensus/index.ts',
   'consensus/pbft/index.ts',
@@ -40,8 +41,10 @@ describe('where imports lead', () => {
     for (const path of sources) expect.soft(importViolations(path, read(path)), path).toEqual([]);
   });
 
-  const planted = sourcesPlanted.filter(({ expected }) =>
-    IMPORT_RULES.some((rule) => expected.includes(rule)),
+  const planted = sourcesPlanted.filter(
+    ({ path, expected }) =>
+      // Only the linter looks at the names that are imported.
+      path !== 'consensus/sleep.ts' && IMPORT_RULES.some((rule) => expected.includes(rule)),
   );
   it.each(planted)('finds the planted import of $path', ({ path }) => {
     expect(importViolations(path, read(join('tests/gates/planted', path)))).not.toEqual([]);

@@ -26,6 +26,7 @@ const SDK = ['crypto', 'node/api', 'client/sdk', 'client/clinical'];
 
 /** Each package with the others that it may import. A file belongs to the first path that matches. */
 const PACKAGES: { path: string; mayImport: string[] }[] = [
+  { path: 'base', mayImport: [] },
   { path: 'crypto/backend/native', mayImport: ['crypto'] },
   { path: 'crypto/native.ts', mayImport: ['crypto', 'crypto/backend/native'] },
   { path: 'crypto', mayImport: [] },
@@ -57,6 +58,7 @@ const PACKAGES: { path: string; mayImport: string[] }[] = [
   { path: 'cli', mayImport: [...DAEMON, ...SDK, 'client/gateway', 'client/fhir', 'client/hl7', 'dashboard'] },
 ];
 const BROWSER_SAFE_PACKAGES = [
+  'base',
   'crypto',
   'consensus/pbft',
   'consensus/ledger',
@@ -114,6 +116,8 @@ export function resolveImport(from: string, specifier: string): string | undefin
 function mayImport(from: string, target: string): boolean {
   const [here, there] = [packageOf(from), packageOf(target)];
   if (here === there) return true;
+  // `crypto/` stays self-contained, so that it can be audited alone.
+  if (there === 'base') return !here.startsWith('crypto');
   return PACKAGES.find(({ path }) => path === here)?.mayImport.includes(there) ?? false;
 }
 

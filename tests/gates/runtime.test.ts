@@ -76,9 +76,12 @@ it('refuses an unsafe SQLite when the program is started without a launcher', ()
 
 // Node warns that this can crash a process or lose data. The linter's lists would need the ban once for each folder.
 it('sets no V8 flag in a running process', () => {
-  const sources = globSync('{cli,client,consensus,crypto,dashboard,node,scripts,storage}/**/*.{ts,cjs}', {
-    cwd: ROOT,
-  });
+  const sources = globSync(
+    '{base,cli,client,consensus,crypto,dashboard,node,scripts,storage}/**/*.{ts,cjs}',
+    {
+      cwd: ROOT,
+    },
+  );
   expect(sources).toContain('cli/main.ts');
   expect(
     sources.filter((file) => readFileSync(join(ROOT, file), 'utf8').includes('setFlagsFromString')),

@@ -13,7 +13,7 @@ import { buildPractice, buildWard, type RealisticWorld } from './realistic-world
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDER = join(ROOT, 'node_modules/.cache/worlds');
 const SOURCES = [
-  '{crypto,consensus,node/api,node/proxy,client/sdk,client/clinical}/**/*.ts',
+  '{base,crypto,consensus,node/api,node/proxy,client/sdk,client/clinical}/**/*.ts',
   'tests/unit/sdk/support/*.ts',
   'tests/unit/sdk/scale/{realistic-world,direct-writer,stay-records}.ts',
 ];

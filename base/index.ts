@@ -1,0 +1,6 @@
+/** #base: small mechanisms that every folder except `crypto/` may use. They run in browsers and import nothing. */
+export { BoundedMap, BoundedSet } from './bounded-map.ts';
+export { CodedError } from './coded-error.ts';
+export { DAY_MS, HOUR_MS, MINUTE_MS } from './durations.ts';
+export { KeyedQueue, SerialQueue } from './serial-queue.ts';
+export { sleep } from './sleep.ts';

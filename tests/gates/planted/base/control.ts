@@ -1,0 +1,2 @@
+// expected: nothing
+export { thing } from './thing.ts';

@@ -1,0 +1,81 @@
+import { getEventListeners } from 'node:events';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { BoundedMap, BoundedSet, CodedError, KeyedQueue, SerialQueue, sleep } from '#base';
+
+describe('BoundedMap and BoundedSet', () => {
+  it('drop the oldest entry, even if it was read or replaced since', () => {
+    const map = new BoundedMap<string, number>(2).set('a', 1).set('b', 2).set('a', 3);
+    expect([map.get('a'), map.size]).toEqual([3, 2]);
+    expect([...map.set('c', 4).keys()]).toEqual(['b', 'c']);
+    expect([...new BoundedSet(2).add('a').add('b').add('a').add('c')]).toEqual(['b', 'c']);
+  });
+
+  it('stay bounded when the oldest key is undefined', () => {
+    expect([...new BoundedSet(1).add(undefined).add(0)]).toEqual([0]);
+  });
+});
+
+describe('SerialQueue', () => {
+  it('starts a task only after the one before it has ended, even by failing', async () => {
+    const [queue, first] = [new SerialQueue(), Promise.withResolvers<void>()];
+    const started: number[] = [];
+    const failed = queue.run(() => (started.push(1), first.promise));
+    void queue.run(() => started.push(2));
+    expect(started).toEqual([]);
+    await sleep(0);
+    expect(started).toEqual([1]);
+    first.reject(new Error('first'));
+    await expect(failed).rejects.toThrow('first');
+    await queue.drained();
+    expect(started).toEqual([1, 2]);
+  });
+});
+
+describe('KeyedQueue', () => {
+  it('holds back only the tasks with the same key, and continues after a failure', async () => {
+    const [queue, first] = [new KeyedQueue(), Promise.withResolvers<void>()];
+    const ended: string[] = [];
+    const failed = queue.run('a', () => first.promise);
+    void queue.run('a', async () => ended.push('a'));
+    await queue.run('b', async () => ended.push('b'));
+    expect(ended).toEqual(['b']);
+    first.reject(new Error('first'));
+    await expect(failed).rejects.toThrow('first');
+    await queue.drained();
+    expect(ended).toEqual(['b', 'a']);
+  });
+});
+
+describe('sleep', () => {
+  afterEach(() => void vi.useRealTimers());
+
+  it('waits for the whole time and then releases the signal', async () => {
+    vi.useFakeTimers();
+    const [{ signal }, woken] = [new AbortController(), vi.fn()];
+    void sleep(100, signal).then(woken);
+    await vi.advanceTimersByTimeAsync(99);
+    expect(woken).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(woken).toHaveBeenCalled();
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
+  });
+
+  it('rejects when aborted before or during the wait, and leaves no timer', async () => {
+    vi.useFakeTimers();
+    const controller = new AbortController();
+    const waiting = sleep(100, controller.signal);
+    controller.abort(new Error('stopped'));
+    await expect(waiting).rejects.toThrow('stopped');
+    await expect(sleep(100, controller.signal)).rejects.toThrow('stopped');
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});
+
+describe('CodedError', () => {
+  it('has facts and a cause only if they are given', () => {
+    const bare = new CodedError('full', { cause: undefined });
+    expect([bare.message, 'facts' in bare, 'cause' in bare]).toEqual(['full', false, false]);
+    const init = { message: 'The disk is full.', facts: { bytes: 0 }, cause: bare };
+    expect(new CodedError('full', init)).toMatchObject({ code: 'full', ...init });
+  });
+});
