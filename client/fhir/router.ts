@@ -1,5 +1,5 @@
+import { SerialQueue } from '#base';
 import { buildPatientBanner, createRecordContext, textOf, type Resource } from '#client/clinical';
-import { SerialQueue } from '#client/sdk';
 import { AccessScopes } from './auth/access.ts';
 import type { AccountHolder } from './account/account.ts';
 import { discloseAmong } from './account/disclosure.ts';

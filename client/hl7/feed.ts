@@ -3,10 +3,10 @@
  * the two it is filed again, which changes nothing.
  */
 import { setTimeout } from 'node:timers/promises';
+import { SerialQueue } from '#base';
 import type { JsonObject } from '#client/clinical';
 import { Hl7Conflict, parseMessage, type Hl7Error, type PatientMessage } from '#client/clinical/hl7';
 import { toFhirError } from '#client/fhir';
-import { SerialQueue } from '#client/sdk';
 import { Census } from './census.ts';
 import { ErasedPatients } from './erased-patients.ts';
 import { codeOf, type Hl7FeedInit } from './feed-init.ts';

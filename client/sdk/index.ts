@@ -195,7 +195,7 @@ export type { SharedOpening } from './sharing/open-shared.ts';
 export type { GrantPart } from './sharing/received-grant.ts';
 export { purposeCommitment } from './sharing/sealed-note.ts';
 export type { CallOptions, KnownValue, Progress } from './transport/call-options.ts';
-export { mapConcurrently, SerialQueue } from './transport/concurrency.ts';
+export { mapConcurrently } from './transport/concurrency.ts';
 export { isLoopback, isSecureOrigin } from './transport/secure-origin.ts';
 export type { Arrival, ArrivalConfirmation, ArrivalList } from './teams/arrivals.ts';
 export type { AwaitedConsent, CardStatus } from './teams/card-status.ts';

@@ -5,10 +5,10 @@ import { BaseBlockstore } from 'blockstore-core';
 import type { InputPair, Pair } from 'interface-blockstore';
 import { NotFoundError } from 'interface-store';
 import type { CID } from 'multiformats/cid';
+import { KeyedQueue } from '#base';
 import type { DamageListener } from '../damage.ts';
 import { syncDirectory } from '../files/durable-file.ts';
 import { isDiskFull } from '../files/file-errors.ts';
-import { KeyedQueue } from '../keyed-queue.ts';
 import { LegacyBlocks } from './legacy-blocks.ts';
 import {
   BLOCK_BYTES_MAX,
@@ -103,7 +103,7 @@ export class DurableBlockstore extends BaseBlockstore {
 
   /** Waits for writes under way. */
   async close(): Promise<void> {
-    await this.#maintenance.idle();
+    await this.#maintenance.drained();
     await this.#store.close();
   }
 

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { KeyedQueue } from '../keyed-queue.ts';
+import { KeyedQueue } from '#base';
 import { decodeSection, type PackBlock } from './pack-format.ts';
 import { IndexDamage, isIndexDamage, needsWriteAccess, PACK_INDEX_FILE, PackIndex } from './pack-index.ts';
 import { isAt, PackSet, RecoveryNeeded, type Copy, type PackSetOptions } from './pack-set.ts';

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { SerialQueue } from '#base';
 import { replaceFile, syncDirectoryNow } from '../files/durable-file.ts';
 import { encodeGroup, scanJournal, type JournalScan } from './journal-format.ts';
 import { InlineSyncBudget, withPreallocation } from '../files/inline-sync.ts';
@@ -79,7 +80,7 @@ class GroupJournal implements Journal {
   #size: number;
   #sequence: number;
   #group: Group = newGroup();
-  #tail: Promise<void> = Promise.resolve();
+  readonly #writes = new SerialQueue();
   #failure: unknown;
   #closed = false;
 
@@ -106,7 +107,7 @@ class GroupJournal implements Journal {
     this.#assertUsable();
     const group = this.#group;
     if (group.records.length === 0) {
-      await this.#tail;
+      await this.#writes.drained();
       this.#assertNotFailed();
       return;
     }
@@ -136,7 +137,7 @@ class GroupJournal implements Journal {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#tail;
+    await this.#writes.drained();
     if (this.#fd !== undefined && this.#failure === undefined) ftruncateSync(this.#fd, this.#bytes);
     this.#release();
   }
@@ -147,7 +148,7 @@ class GroupJournal implements Journal {
   }
 
   async #enqueue(task: () => Promise<void>): Promise<void> {
-    const run = this.#tail.then(async () => {
+    await this.#writes.run(async () => {
       this.#assertNotFailed();
       try {
         await task();
@@ -156,8 +157,6 @@ class GroupJournal implements Journal {
         this.#assertNotFailed();
       }
     });
-    this.#tail = run.catch(() => undefined);
-    await run;
   }
 
   async #writeGroup(records: readonly Uint8Array[]): Promise<void> {

@@ -1,3 +1,4 @@
+import { SerialQueue } from '#base';
 import { equalBytes, fromHex, toHex } from '#crypto';
 import {
   CATEGORIES,
@@ -94,7 +95,7 @@ export class ChartCache {
   readonly #known = new Map<ChartScope, Known>();
   #keys: ErasureMemory['keys'];
   #erased: readonly ResourceView[];
-  #refreshed: Promise<unknown> = Promise.resolve();
+  readonly #refreshes = new SerialQueue();
   #checkedMs: number;
   /** Here, so far. */
   #writes = 0;
@@ -118,7 +119,7 @@ export class ChartCache {
 
   /** Makes the next view check for erased records at once. */
   expectErasure(): void {
-    this.#refreshed = this.#refreshed.then(() => (this.#checkedMs = 0));
+    void this.#refreshes.run(() => (this.#checkedMs = 0));
   }
 
   /** Records that are held here. */
@@ -130,9 +131,7 @@ export class ChartCache {
   view(scope: ChartScope, options: CallOptions, ageMs = 0): Promise<ChartView> {
     const known = this.#known.get(scope);
     if (known !== undefined && performance.now() - known.atMs < ageMs) return Promise.resolve(known.chart);
-    const mine = this.#refreshed.then(() => this.#refresh(scope, options));
-    this.#refreshed = mine.catch(() => undefined);
-    return mine;
+    return this.#refreshes.run(() => this.#refresh(scope, options));
   }
 
   /** Notes a write of this process. Without `bytes`, the record is opened when it is next needed. */

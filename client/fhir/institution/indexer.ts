@@ -1,5 +1,6 @@
 /** Keeps a `PatientIndex` in step with the ledger: first who is in care, which is quick, and then what their records hold. */
-import { ClientError, SerialQueue, type CallOptions, type PhrClient } from '#client/sdk';
+import { SerialQueue } from '#base';
+import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import type { ChartPool } from '../account/chart-pool.ts';
 import { FhirError } from '../fhir-error.ts';
 import { readChanges, type LedgerChanges } from './ledger-changes.ts';

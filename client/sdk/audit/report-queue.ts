@@ -1,9 +1,9 @@
+import { SerialQueue } from '#base';
 import { isInCharge, readPerson, RULES, rulesAt, standing, STATE, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { AccessReport, ReportSender } from './report-sender.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 import { uniqueIds } from '../collections.ts';
 import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
 import { followState } from '../ledger/follow-state.ts';

@@ -1,4 +1,5 @@
 /** The records behind a chart, and its one cache of those that were opened. */
+import { SerialQueue } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
@@ -8,7 +9,6 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import { withTextMatches } from '../search/document-text.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 import { recordGaps, type ChartGap } from './gaps.ts';
 import { ShareSource } from './share-source.ts';
 import type { ChartSource, FoundRecords, OpenedRecords, RecordQuery } from './source.ts';

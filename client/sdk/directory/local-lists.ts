@@ -1,3 +1,4 @@
+import { SerialQueue } from '#base';
 import { toHex } from '#crypto';
 import { isKnownTransaction } from '#consensus/ledger';
 import { CertifiedBlocks, decodeAnyCertified } from '../ledger/certified-blocks.ts';
@@ -11,7 +12,6 @@ import {
   type ListHead,
 } from '#node/api';
 import type { DirectoryListSource, ListPage, ListPageRequest } from './remote-lists.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 
 interface LocalList {
   readonly lines: Uint8Array[];

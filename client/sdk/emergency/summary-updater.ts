@@ -4,6 +4,7 @@
  * The ledger says what is left to do, so whatever a crash interrupts is finished by the next reader who writes. Until then
  * `SummaryStatus` tells a doctor in an emergency that the summary is behind.
  */
+import { KeyedQueue } from '#base';
 import { toHex } from '#crypto';
 import { EMERGENCY_READER } from '#consensus/ledger';
 import { RecordsError } from '#client/clinical';
@@ -42,8 +43,8 @@ type DeferredStep = (options: CallOptions) => Promise<void>;
 export class EmergencySummaryUpdater {
   readonly parts: EmergencyDependencies;
   readonly #writer: SummaryWriter;
-  /** The last task for each patient, by hex id. No task may call `loadToSeal`: its follow-up step would wait for that task. */
-  readonly #queues = new Map<string, Promise<unknown>>();
+  /** Tasks by patient (hex). No task may call `loadToSeal`: its follow-up step would wait for that task. */
+  readonly #queues = new KeyedQueue();
   /** Patients whose summary had no audience when keys were last loaded for writing. */
   readonly #off = new Set<string>();
   /** See `withoutRenewals`. */
@@ -228,14 +229,7 @@ export class EmergencySummaryUpdater {
 
   /** One task at a time for a patient: two that both found no summary would both write a first one. */
   async inTurn<T>(patient: Uint8Array, task: () => Promise<T>): Promise<T> {
-    const name = toHex(patient);
-    const mine = (this.#queues.get(name) ?? Promise.resolve()).then(task, task);
-    this.#queues.set(name, mine);
-    try {
-      return await mine;
-    } finally {
-      if (this.#queues.get(name) === mine) this.#queues.delete(name);
-    }
+    return await this.#queues.run(toHex(patient), task);
   }
 }
 

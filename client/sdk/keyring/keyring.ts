@@ -1,3 +1,4 @@
+import { SerialQueue } from '#base';
 import {
   deriveCompartment,
   equalBytes,
@@ -88,7 +89,7 @@ export class Keyrings {
   #isDevice: boolean | undefined;
   /** Whether the rules in force have `keyring.start`. */
   #canCommit = false;
-  #renewed: Promise<unknown> = Promise.resolve();
+  readonly #renewals = new SerialQueue();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -320,9 +321,7 @@ export class Keyrings {
    * @throws ClientError `no-access` until this person has confirmed a patient who began anew
    */
   async loadToSeal(patient: Uint8Array, options: CallOptions = {}): Promise<VaultKeyring> {
-    const renewed = this.#renewed.then(() => this.#loadAndRepair(patient, options));
-    this.#renewed = renewed.catch(() => undefined);
-    const mine = await renewed;
+    const mine = await this.#renewals.run(() => this.#loadAndRepair(patient, options));
     if (mine.seeds.length > 0 && !this.status(patient).cannotRenew)
       await this.#reconciler.runSteps(this.#reconciled(mine), options);
     return mine;

@@ -1,3 +1,4 @@
+import { SerialQueue } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { roundInTerm } from '#consensus';
 import { applyTransactions, genesisState, validatorsAt, type LedgerState } from '#consensus/ledger';
@@ -6,7 +7,6 @@ import { eventDetails, type ReplayedEvent } from './event-details.ts';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 
 /**
  * The maximum number of events that a replay keeps in memory. Audit a longer chain with `phr audit` and your

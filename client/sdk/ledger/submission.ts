@@ -1,3 +1,4 @@
+import { SerialQueue } from '#base';
 import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
 import {
   hashTransaction,
@@ -25,7 +26,7 @@ import { journalBody, journalRecords, type JournalRecord } from '../restart/jour
 import { isTransientError, withRetry } from '../transport/retry.ts';
 import { submitBatch, type BatchSender } from './submit-batch.ts';
 import { fetchInclusionProof } from './inclusion-proof.ts';
-import { mapConcurrently, SerialQueue } from '../transport/concurrency.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
 
 /**
  * A transaction expires unless it is committed within this many blocks, so it cannot take effect unexpectedly

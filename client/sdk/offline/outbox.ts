@@ -1,3 +1,4 @@
+import { SerialQueue } from '#base';
 import { CryptoError, draftSlot, recordIdOf, toHex } from '#crypto';
 import { faultBound } from '#consensus';
 import { ClientError, errorFor, ledgerRefusalOf } from '#node/api';
@@ -7,7 +8,6 @@ import type { PhrClient } from '../client.ts';
 import type { Connection } from '../connection.ts';
 import type { UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 import { SealedTable, type OfflineStore } from './offline-store.ts';
 
 /** The argument of `outbox.save`. */

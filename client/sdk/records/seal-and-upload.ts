@@ -1,4 +1,5 @@
 /** Seals records, stores their blocks at the node and anchors them on the ledger, in batches. */
+import { SerialQueue } from '#base';
 import {
   BODY_BLOCK_BYTES_MAX,
   isLink,
@@ -32,7 +33,6 @@ import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import { LaneCounters, nextLanePositions, type LanePositions } from './lane-counters.ts';
 import { LaneKeywords, type LaneKeyword } from './lane-keywords.ts';
 import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 
 /** An anchor stays well below the ledger's 256 KiB, receipts and envelope included. */
 const ANCHOR_BYTES_MAX = 192 * 1024;

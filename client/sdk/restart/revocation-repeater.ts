@@ -1,9 +1,9 @@
+import { SerialQueue } from '#base';
 import { STATE } from '#consensus/ledger';
 import { ClientError, ledgerRefusalOf } from '#node/api';
 import type { ClientCore } from '../client.ts';
 import { uniqueIds } from '../collections.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 import { isAbandoned, isLater } from '../ledger/position.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { inspectRevocation, isJobChange, isOpposite } from './revocations.ts';

@@ -1,3 +1,4 @@
+import { SerialQueue } from '#base';
 import { equalBytes, recordIdOf, SEARCH_TAG_BYTES, toHex } from '#crypto';
 import type { AnchoredRecord } from '#consensus/ledger';
 import {
@@ -17,7 +18,6 @@ import { WHOLE_LOG, type LaneLog, type LogRecord, type LogWindow } from './lane-
 import { LogStore } from './log-store.ts';
 import { PatientLog } from './patient-log.ts';
 import { LogBatcher } from './log-batcher.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
 
 interface LogCacheEntry {
   readonly log: PatientLog;

@@ -1,4 +1,5 @@
 /** Reads and writes the encrypted entries of the teams' rosters. */
+import { SerialQueue } from '#base';
 import { openRosterEntry, sealRosterEntry, toHex } from '#crypto';
 import {
   findReceptionist,
@@ -18,7 +19,7 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import { tryParseResource } from '../records/resource-record.ts';
 import type { UploadInit } from '../records/seal-and-upload.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { mapConcurrently, SerialQueue } from '../transport/concurrency.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import {
   currentPatients,

@@ -24,19 +24,3 @@ export async function mapConcurrently<T, R>(
   await Promise.all(Array.from({ length: Math.min(limit, items.length) }, work));
   return results;
 }
-
-/** Runs tasks one at a time, in the order of the calls. A failure does not stop the next task. */
-export class SerialQueue {
-  #last: Promise<unknown> = Promise.resolve();
-
-  run<T>(task: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(task);
-    this.#last = result.catch(() => undefined);
-    return result;
-  }
-
-  /** Resolves when the tasks queued so far have ended. */
-  async drained(): Promise<void> {
-    await this.#last;
-  }
-}

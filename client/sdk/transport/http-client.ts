@@ -1,4 +1,5 @@
 import type * as z from 'zod/mini';
+import { sleep } from '#base';
 import {
   API_PREFIX,
   RULES_MEDIA_TYPE,
@@ -154,7 +155,7 @@ export class NodeHttpClient {
         if (!isClosedConnection(error)) throw error;
         // Wait one turn of the event loop, so that the runtime notices any other connections that were closed
         // meanwhile.
-        await new Promise((resolve) => setTimeout(resolve));
+        await sleep(0);
         return await this.#fetch(url, whole);
       });
       // The node gave up on a connection that this busy client had opened but not used yet (RFC 9110, 15.5.9).

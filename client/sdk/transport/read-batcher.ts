@@ -1,3 +1,4 @@
+import { sleep } from '#base';
 import type { CallOptions } from './call-options.ts';
 
 /** The most requests in flight. Reads that arrive meanwhile are sent together when one of them is answered. */
@@ -36,7 +37,7 @@ export class ReadBatcher<T> {
 
   async #send(names: Set<string>, options: CallOptions): Promise<T> {
     // Let the other callers in this turn of the event loop add their names.
-    await new Promise((resolve) => setTimeout(resolve));
+    await sleep(0);
     while (this.#inFlight >= BATCHES_IN_FLIGHT_MAX)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#open = this.#open.filter((one) => one.names !== names);

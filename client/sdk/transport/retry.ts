@@ -1,3 +1,4 @@
+import { sleep } from '#base';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { CallOptions } from './call-options.ts';
 
@@ -76,15 +77,9 @@ function retryAfterMsOf(error: unknown): number {
 
 /** @throws ClientError `aborted` */
 async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  if (signal?.aborted) throw new ClientError('aborted');
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, ms);
-  const onAbort = (): void => reject(new ClientError('aborted'));
-  signal?.addEventListener('abort', onAbort, { once: true });
   try {
-    await promise;
-  } finally {
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', onAbort);
+    await sleep(ms, signal);
+  } catch {
+    throw new ClientError('aborted');
   }
 }

@@ -1,4 +1,5 @@
 /** Random access to a file, which a zip archive needs because its directory is at the end. */
+import { SerialQueue } from '#base';
 import type { ByteSource } from '../import-item.ts';
 import { joinBytes } from './byte-reader.ts';
 
@@ -67,13 +68,6 @@ export async function seekable(open: () => ByteSource, knownSize?: number): Prom
     );
   };
   // There is one position in the stream, so reads take turns.
-  let turn: Promise<unknown> = Promise.resolve();
-  return {
-    size,
-    read: (start, end) => {
-      const bytes = turn.then(() => read(start, end));
-      turn = bytes.catch(() => undefined);
-      return bytes;
-    },
-  };
+  const reads = new SerialQueue();
+  return { size, read: (start, end) => reads.run(() => read(start, end)) };
 }

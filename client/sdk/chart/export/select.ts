@@ -1,4 +1,5 @@
 /** Chooses the records of an export. It holds only their hits and ids, because a wearable's records do not fit in memory. */
+import { sleep } from '#base';
 import { toHex } from '#crypto';
 import { isListEntry, versionKeyOf } from '#client/clinical';
 import { ClientError } from '#node/api';
@@ -123,6 +124,6 @@ async function* openUnreplaced(
 
 /** Returns to the event loop, because an abort cannot arrive while records come from the spool. */
 export async function allowAbort(options: CallOptions): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve));
+  await sleep(0);
   throwIfAborted(options);
 }
