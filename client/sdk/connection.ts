@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { useSha256, type Backend, type PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
 import type { LocalCodes, UnmappedCode } from '#client/clinical';
@@ -17,6 +18,9 @@ import type { OfflineStore } from './offline/offline-store.ts';
 import type { ReportStore } from './audit/report-queue.ts';
 import type { RevocationRepeater } from './restart/revocation-repeater.ts';
 import { vaultJournalStore, WriteJournal } from './restart/write-journal.ts';
+
+/** The oldest are forgotten first. */
+const UNANSWERED_NONCES_MAX = 10_000;
 
 /** The argument of `createClient`. */
 export interface ConnectionInit {
@@ -130,7 +134,8 @@ export class Connection {
     this.session = new Session(this);
     this.api.onUnauthorized = (options) => this.session.renew(options);
     this.evidence = previous?.evidence ?? new ClientEvidenceStore();
-    this.unansweredNonces = previous?.unansweredNonces ?? new Map<string, Uint8Array>();
+    this.unansweredNonces =
+      previous?.unansweredNonces ?? new BoundedMap<string, Uint8Array>(UNANSWERED_NONCES_MAX);
     const store = init.journalStore ?? init.offlineStore ?? vaultJournalStore(vault);
     this.#journal = init.keys && (previous?.journal ?? new WriteJournal(store, this.chainId, init.keys));
     const { members } = init;

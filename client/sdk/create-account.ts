@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import {
   CryptoError,
   derivePersonKeys,
@@ -36,9 +37,9 @@ export interface CreatedAccount {
   readonly recoveryCode: string;
 }
 
-/** The recovery codes of calls that failed, by a hash of their input. The oldest are forgotten first. */
-const interrupted = new Map<string, string>();
 const INTERRUPTED_MAX = 1000;
+/** The recovery codes of calls that failed, by a hash of their input. The oldest are forgotten first. */
+const interrupted = new BoundedMap<string, string>(INTERRUPTED_MAX);
 
 /**
  * Creates keys and registers an account at the node's institution. The account is pending until the institution's
@@ -81,8 +82,6 @@ export async function createAccount(
     return { client, recoveryCode: client.account.recoveryCode() };
   } catch (error) {
     if (chosen === undefined) interrupted.set(attempt, code);
-    const [oldest = ''] = interrupted.keys();
-    if (interrupted.size > INTERRUPTED_MAX) interrupted.delete(oldest);
     throw error;
   }
 }

@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { ROUNDS_PER_TERM, termOf } from '../block.ts';
 import { Ballots } from './ballots.ts';
 import { heightOf } from './verify.ts';
@@ -34,7 +35,7 @@ export class Height<B> {
   readonly refused = new Set<BlockHash>();
   /** Own votes by kind and round; null between `sign` and `signed`. */
   readonly #casts = new Map<string, Message<B> | null>();
-  readonly #validated = new Map<BlockHash, Proposal<B>>();
+  readonly #validated = new BoundedMap<BlockHash, Proposal<B>>(VALIDATED_KEPT_MAX);
   readonly #fetched = new Map<BlockHash, Proposal<B>>();
 
   constructor(height: number, rules: Rules, term = 0) {
@@ -108,8 +109,6 @@ export class Height<B> {
 
   markValid(block: Proposal<B>): void {
     this.#validated.set(block.hash, block);
-    const [oldest] = this.#validated.keys();
-    if (this.#validated.size > VALIDATED_KEPT_MAX && oldest !== undefined) this.#validated.delete(oldest);
   }
 
   /** Keeps a fetched body that was asked for. */

@@ -1,3 +1,4 @@
+import { BoundedSet } from '#base';
 import { fromBase64Url, sha256, toBase64Url, toHex, type Backend } from '#crypto';
 import { SESSION_COOKIE, type SessionInfo } from '#node/api';
 import type { Clock } from '#node/services';
@@ -50,7 +51,7 @@ export class Sessions {
   readonly #byHash = new Map<string, Session>();
   readonly #byAccount = new Map<string, Set<string>>();
   /** Token hashes of the sessions that were closed last, for pages that had no stream at that moment. */
-  readonly #closed = new Set<string>();
+  readonly #closed = new BoundedSet<string>(CLOSED_REMEMBERED_MAX);
   /**
    * Called with the id of every session that ends, and whether its account or key has lost the right to a
    * session.
@@ -229,8 +230,7 @@ export class Sessions {
   #remove(hash: string, session: Session, isClosed = false): void {
     this.#byHash.delete(hash);
     session.wrappingKey.forget();
-    if (isClosed && this.#closed.add(hash).size > CLOSED_REMEMBERED_MAX)
-      this.#closed.delete(this.#closed.values().next().value ?? '');
+    if (isClosed) this.#closed.add(hash);
     this.onEnd(session.id, isClosed);
     const own = this.#byAccount.get(session.account);
     own?.delete(hash);

@@ -1,3 +1,4 @@
+import { BoundedSet } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { decodeCertificate, termOf, verifyCertificate, type CommitCertificate } from '#consensus';
 import type { BlockBody, Proposal } from '#consensus/pbft';
@@ -41,7 +42,7 @@ export interface BlockGossipInit {
 export class BlockGossip {
   readonly #init: BlockGossipInit;
   /** Hash and term of recently verified blocks, oldest first. */
-  readonly #seen = new Set<string>();
+  readonly #seen = new BoundedSet<string>(SEEN_MAX);
   /** Blocks whose parent is not committed yet. */
   readonly #verified: GossipedBlock[] = [];
   /** Blocks whose validators are not known yet. Each peer has its own allowance, so none can crowd out another. */
@@ -119,8 +120,7 @@ export class BlockGossip {
   }
 
   #remember(certificate: CommitCertificate): void {
-    const [oldest] = this.#seen.add(identityOf(certificate));
-    if (oldest !== undefined && this.#seen.size > SEEN_MAX) this.#seen.delete(oldest);
+    this.#seen.add(identityOf(certificate));
   }
 
   #deliverInOrder(block: GossipedBlock): void {

@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import type { ValidatorSet } from '#consensus';
 import type { Seat } from '#consensus/pbft';
@@ -19,7 +20,7 @@ export class ValidatorIndex {
   readonly #ids: Uint8Array[] = [];
   readonly #numbers = new Map<string, number>();
   /** Cached sets of recently requested heights. Every vote needs one, and a known set never changes. */
-  readonly #sets = new Map<number, ValidatorSet>();
+  readonly #sets = new BoundedMap<number, ValidatorSet>(SETS_MAX);
   /** Caches keyed by object identity, since every vote comes with the same id and set objects. */
   readonly #sameIds = new WeakMap<Uint8Array, number>();
   readonly #peers = new WeakMap<ValidatorSet, readonly number[]>();
@@ -103,7 +104,6 @@ export class ValidatorIndex {
     let set = this.#sets.get(height);
     if (set !== undefined) return set;
     set = this.#ports.application.validatorsAt(height);
-    if (this.#sets.size >= SETS_MAX) this.#sets.clear();
     if (height <= this.knownHeight) this.#sets.set(height, set);
     return set;
   }

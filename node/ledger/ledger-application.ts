@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { equalBytes, toHex, type Backend } from '#crypto';
 import {
   BLOCK_EVIDENCE_MAX,
@@ -103,7 +104,7 @@ export class LedgerApplication {
   readonly #init: LedgerApplicationInit;
   readonly #verified = new VerifiedCache();
   readonly #decoder = new TransactionDecoder();
-  #overlays = new Map<string, Applied>();
+  readonly #overlays = new BoundedMap<string, Applied>(OVERLAYS_MAX);
   readonly #newest: RecentBlockCache;
   /** The last block whose header and last commit passed validation, so that they are not checked again. */
   #judged: Block | undefined;
@@ -145,7 +146,7 @@ export class LedgerApplication {
     this.#stateStore = new StateStore(this.#init);
     this.#state = this.#restored();
     this.#checkRestored();
-    this.#overlays = new Map();
+    this.#overlays.clear();
     this.mempool.recheckAll();
     this.evidence.settle();
   }
@@ -335,7 +336,7 @@ export class LedgerApplication {
     this.#header = block.header;
     this.#certificate = certificate;
     this.#hash = certificate.blockHash;
-    this.#overlays = new Map();
+    this.#overlays.clear();
     this.mempool.committed(block.header.height, included);
     this.evidence.settle();
     for (const listener of this.#listeners) listener({ block, certificate, events: overlay.events });
@@ -399,10 +400,6 @@ export class LedgerApplication {
   }
 
   #remember(hash: Uint8Array, { state, changes, events }: Applied): void {
-    if (this.#overlays.size >= OVERLAYS_MAX) {
-      const oldest = this.#overlays.keys().next();
-      if (!oldest.done) this.#overlays.delete(oldest.value);
-    }
     this.#overlays.set(toHex(hash), { state, changes, events });
   }
 

@@ -1,5 +1,6 @@
 /** Fetches a record's header and verifies it against its anchor before the proxy converts it. */
 
+import { BoundedSet } from '#base';
 import {
   decodeRecordHeader,
   equalBytes,
@@ -30,11 +31,10 @@ export const VERIFIED_HEADERS_MAX = 4096;
  * result never becomes stale.
  */
 export class VerifiedHeaderCache {
-  readonly #names = new Set<string>();
-  readonly #max: number;
+  readonly #names: Set<string>;
 
   constructor(max: number = VERIFIED_HEADERS_MAX) {
-    this.#max = max;
+    this.#names = new BoundedSet(max);
   }
 
   /** Returns true if `verify` succeeds now or succeeded before. Failures are not cached. */
@@ -42,8 +42,6 @@ export class VerifiedHeaderCache {
     const isKnown = this.#names.delete(name);
     if (!isKnown && !verify()) return false;
     this.#names.add(name);
-    const [oldest] = this.#names;
-    if (this.#names.size > this.#max && oldest !== undefined) this.#names.delete(oldest);
     return true;
   }
 }

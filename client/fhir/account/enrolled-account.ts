@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { DOMAIN, prf, recordIdOf, sha256, toHex } from '#crypto';
 import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
 import type { FhirAccount, LedgerRecordStatus } from './account.ts';
@@ -125,12 +126,10 @@ export class EnrolledAccount implements FhirAccount {
     const resource = bytes && tryParseStoredResource(bytes);
     if (resource === undefined) return;
     if (this.#written.size === 0) this.#term = this.clientFor(patient).vault.term;
-    const written = this.#written.get(patient) ?? new Map<string, StoredResource>();
+    const written = this.#written.get(patient) ?? new BoundedMap<string, StoredResource>(REMEMBERED_MAX);
     this.#written.set(patient, written);
     const id = toHex(recordId);
     written.set(id, { id, versions: [{ resource, timeMs: Date.now() }] });
-    const [oldest] = written.keys();
-    if (written.size > REMEMBERED_MAX && oldest !== undefined) written.delete(oldest);
   }
 
   /** This account opens nothing: all that it shows, it wrote itself. */

@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import {
   KEYRING_PLACES,
@@ -64,7 +65,7 @@ export class Care {
   readonly #keyrings: Keyrings;
   readonly #writeName: (options: CallOptions) => Promise<void>;
   readonly #limits: LimitsStore;
-  readonly #standingHints = new Map<string, Set<string>>();
+  readonly #standingHints = new BoundedMap<string, Set<string>>(HINTED_STANDINGS_MAX);
 
   constructor(
     connection: Connection,
@@ -91,7 +92,6 @@ export class Care {
     { person = this.#connection.keys.id, ...options }: CallOptions & { readonly person?: Uint8Array } = {},
   ): Promise<Standing> {
     const name = pairOf({ patient, doctor: person });
-    if (this.#standingHints.size > HINTED_STANDINGS_MAX) this.#standingHints.clear();
     const hints =
       this.#standingHints.get(name) ?? new Set(readerKeys(patient, person).map((key) => toHex(key)));
     this.#standingHints.set(name, hints);

@@ -1,4 +1,5 @@
 /** Loads and stores checkpoints. What goes into one is decided in `upkeep.ts`. */
+import { BoundedMap } from '#base';
 import { equalBytes, toHex, type CID } from '#crypto';
 import {
   readChartHead,
@@ -67,7 +68,7 @@ export class Checkpoints {
    * The last block that was fetched or written for each patient (hex). It is cached sealed, so it is
    * unreadable once the keys are wiped.
    */
-  readonly #blocks = new Map<string, { readonly link: CID; readonly bytes: Uint8Array }>();
+  readonly #blocks = new BoundedMap<string, { readonly link: CID; readonly bytes: Uint8Array }>(CACHED_MAX);
 
   constructor(connection: Connection, keyrings: Keyrings) {
     this.#connection = connection;
@@ -106,18 +107,13 @@ export class Checkpoints {
       ? cached.bytes
       : await fetchIfStored(this.#connection, entry.block, options);
     if (bytes instanceof ClientError) return undefined;
-    this.#remember(patient, entry.block, bytes);
+    this.#blocks.set(toHex(patient), { link: entry.block, bytes });
     const { decryptCheckpoint } = await import('./long-charts.ts').catch(throwUnreachable);
     const contents = decryptCheckpoint(generation, bytes);
     // A checkpoint that claimed a later block than its own would make readers skip what was written after it.
     if (contents === undefined || contents.height >= entry.height || contents.timeMs >= entry.timeMs)
       return undefined;
     return { ...contents, patient, author: entry.author };
-  }
-
-  #remember(patient: Uint8Array, link: CID, bytes: Uint8Array): void {
-    if (this.#blocks.size >= CACHED_MAX) this.#blocks.clear();
-    this.#blocks.set(toHex(patient), { link, bytes });
   }
 
   /**
@@ -162,6 +158,6 @@ export class Checkpoints {
     const bytes = encryptCheckpoint(backend, generation, contents);
     const block = await blocks.putRaw(bytes, options);
     await submission.submit('checkpoint.set', { patient, kitSerial, erasures, block }, options);
-    this.#remember(patient, block, bytes);
+    this.#blocks.set(toHex(patient), { link: block, bytes });
   }
 }

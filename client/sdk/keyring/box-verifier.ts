@@ -1,4 +1,5 @@
 /** The ledger shows that a reader has a box, but not what is in it. A holder of the secret can check that. */
+import { BoundedSet } from '#base';
 import { toHex, verifyKeyBox, verifyLockedBox, type CID } from '#crypto';
 import type { LockedBox, LockedReader, Person } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
@@ -15,7 +16,7 @@ const VERIFIED_MAX = 20_000;
 
 export class BoxVerifier {
   readonly #connection: Connection;
-  readonly #verified = new Set<string>();
+  readonly #verified = new BoundedSet<string>(VERIFIED_MAX);
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -36,7 +37,6 @@ export class BoxVerifier {
     for (const { link, name, verify } of candidates) {
       const box = await fetchIfStored(this.#connection, link, options);
       if (!(box instanceof Uint8Array && verify(box))) continue;
-      if (this.#verified.size >= VERIFIED_MAX) this.#verified.clear();
       this.#verified.add(name);
       return true;
     }

@@ -1,4 +1,5 @@
 /** The lines of a patient's audit log that say who got the keys of her newest generation. */
+import { BoundedMap } from '#base';
 import { toHex } from '#crypto';
 import {
   readAudit,
@@ -56,7 +57,7 @@ interface CachedLog extends GenerationLog {
 export class GenerationLogs {
   readonly #connection: Connection;
   /** By patient (hex). Audit lines never change, so a later write reads only the new ones. */
-  readonly #cache = new Map<string, CachedLog>();
+  readonly #cache = new BoundedMap<string, CachedLog>(CACHED_PATIENTS_MAX);
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -91,7 +92,6 @@ export class GenerationLogs {
     }
     lines.push(...(known?.lines ?? []));
     const log = { sinceHeight, lines, isWhole: true, lineCount, serial, auditCount };
-    if (this.#cache.size >= CACHED_PATIENTS_MAX) this.#cache.clear();
     this.#cache.set(toHex(patient), log);
     return log;
   }

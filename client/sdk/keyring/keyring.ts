@@ -1,4 +1,4 @@
-import { SerialQueue } from '#base';
+import { BoundedMap, SerialQueue } from '#base';
 import {
   deriveCompartment,
   equalBytes,
@@ -77,7 +77,7 @@ export class Keyrings {
    * Cache of derived compartments. Each costs a scalar multiplication, and a search over years needs
    * hundreds.
    */
-  readonly #compartments = new Map<string, Compartment>();
+  readonly #compartments = new BoundedMap<string, Compartment>(COMPARTMENTS_MAX);
   readonly #seedListLoader: SeedListLoader;
   readonly #reconciler: Reconciler;
   /** As of the last `load` or sealing, by patient (hex). */
@@ -290,7 +290,6 @@ export class Keyrings {
     const known = this.#compartments.get(name);
     if (known) return known;
     const derived = deriveCompartment(this.#connection.backend, seed, { category, generation, period });
-    if (this.#compartments.size >= COMPARTMENTS_MAX) this.#compartments.clear();
     this.#compartments.set(name, derived);
     return derived;
   }

@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { equalBytes, fromBase64Url, fromHex, toHex, type Backend } from '#crypto';
 import {
   decodeCertificate,
@@ -91,7 +92,7 @@ const getter =
  */
 export class ProvenState {
   readonly #parts: ProvenStateParts;
-  readonly #heads = new Map<number, EncodedHead & { readonly hash: Uint8Array }>();
+  readonly #heads = new BoundedMap<number, EncodedHead & { readonly hash: Uint8Array }>(HEADS_REMEMBERED);
   /** The head that was verified last, or is being verified. */
   #last: (EncodedHead & { readonly verified: Promise<Header> }) | undefined;
   readonly #reads = new ReadBatcher((names, options) => this.#readAll(names, options));
@@ -249,8 +250,6 @@ export class ProvenState {
     const known = this.#heads.get(header.height);
     if (known && !equalBytes(known.hash, head.hash)) return await this.#forked(known, head, options);
     if (!known) this.#heads.set(header.height, head);
-    const oldest = this.#heads.keys().next().value;
-    if (this.#heads.size > HEADS_REMEMBERED && oldest !== undefined) this.#heads.delete(oldest);
     return header;
   }
 

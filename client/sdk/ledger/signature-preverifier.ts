@@ -1,3 +1,4 @@
+import { BoundedSet } from '#base';
 import { toHex, type Backend } from '#crypto';
 import { goodSignatures, type SignatureCheck } from '#crypto/words';
 
@@ -14,7 +15,7 @@ export class SignaturePreverifier {
   /** False for a backend whose own verification is fast. */
   readonly isEnabled: boolean;
   /** Cache keys of valid signatures, the newest last. */
-  readonly #good = new Set<string>();
+  readonly #good = new BoundedSet<string>(REMEMBERED_MAX);
 
   constructor(backend: Backend) {
     const { signatures } = backend;
@@ -35,10 +36,6 @@ export class SignaturePreverifier {
     const open = new Map(checks.map((check) => [cacheKey(check), check]));
     for (const name of open.keys()) if (this.#good.has(name)) open.delete(name);
     for (const one of await goodSignatures([...open.values()])) this.#good.add(cacheKey(one));
-    for (const oldest of this.#good) {
-      if (this.#good.size <= REMEMBERED_MAX) break;
-      this.#good.delete(oldest);
-    }
   }
 }
 

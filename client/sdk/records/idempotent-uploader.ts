@@ -6,9 +6,6 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { Uploader, type QueuedRecord, type UploadedRecord, type UploadInit } from './seal-and-upload.ts';
 
-/** The oldest are forgotten first. */
-const REMEMBERED_MAX = 10_000;
-
 interface FingerprintedRecord {
   record: QueuedRecord;
   /** A hash of the content. Undefined if the caller is responsible for sending it only once. */
@@ -61,16 +58,10 @@ export class IdempotentUploader {
       const key = toHex(sha256(utf8(`${content}/${time}`)));
       const known = this.#nonces.get(key);
       const own = known ?? backend.random(RECORD_NONCE_BYTES);
-      this.#remember(key, own);
+      this.#nonces.set(key, own);
       const doubtful = known && recordIdOf(patient, keys.id, known);
       return { record: { ...record, nonce: own }, key, doubtful };
     });
-  }
-
-  #remember(key: string, nonce: Uint8Array): void {
-    this.#nonces.set(key, nonce);
-    const [oldest] = this.#nonces.keys();
-    if (this.#nonces.size > REMEMBERED_MAX && oldest !== undefined) this.#nonces.delete(oldest);
   }
 
   async #anchored(

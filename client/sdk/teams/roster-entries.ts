@@ -1,5 +1,5 @@
 /** Reads and writes the encrypted entries of the teams' rosters. */
-import { SerialQueue } from '#base';
+import { BoundedMap, SerialQueue } from '#base';
 import { openRosterEntry, sealRosterEntry, toHex } from '#crypto';
 import {
   findReceptionist,
@@ -58,9 +58,9 @@ export class RosterEntries {
   readonly #connection: Connection;
   readonly #keys: RosterKeyring;
   /** By team, patient and the link of the block. */
-  readonly #opened = new Map<string, PatientDetails>();
+  readonly #opened = new BoundedMap<string, PatientDetails>(REMEMBERED_MAX);
   /** What was last compared with the rosters after a reading, by patient (hex). */
-  readonly #compared = new Map<string, PatientDetails>();
+  readonly #compared = new BoundedMap<string, PatientDetails>(REMEMBERED_MAX);
   /** One update at a time, so that two of them do not write the same entry. */
   readonly #updates = new SerialQueue();
 
@@ -100,7 +100,7 @@ export class RosterEntries {
       if (block instanceof ClientError) return 'unavailable';
       const content = openRosterEntry({ chainId, team, number: entry.keyNumber }, key, patient, block);
       const details = content && decodeDetails(content);
-      if (details !== undefined) remember(this.#opened, name, details);
+      if (details !== undefined) this.#opened.set(name, details);
       return details ?? 'no-entry';
     });
   }
@@ -223,7 +223,7 @@ export class RosterEntries {
       const details = patient && ownerDetails(patient, currentPatients(group));
       const compared = this.#compared.get(name);
       if (!patient || !details || (compared && isSameDetails(compared, details))) return [];
-      remember(this.#compared, name, details);
+      this.#compared.set(name, details);
       return { patient, details };
     });
     if (known.length === 0) return;
@@ -234,9 +234,4 @@ export class RosterEntries {
     const timer = setTimeout(waited.resolve, UPDATE_WAIT_MS);
     await Promise.race([updating, waited.promise]).finally(() => clearTimeout(timer));
   }
-}
-
-function remember(map: Map<string, PatientDetails>, name: string, details: PatientDetails): void {
-  if (map.size >= REMEMBERED_MAX) map.clear();
-  map.set(name, details);
 }

@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import { DOMAIN, encode, equalBytes, hash, utf8 } from '#crypto';
 import { bytesToText } from '../map/tree.ts';
 import { decodeShape, listShape, type Fields, type Given, type ValuesOf } from '../shape.ts';
@@ -112,7 +113,7 @@ function listCodec<F extends Fields>(label: string, bytesMax: number, fields: F)
  * frozen together with its lists.
  */
 export function remembering<T extends object>(codec: Codec<T>, max: number): Codec<T> {
-  const known = new Map<string, T>();
+  const known = new BoundedMap<string, T>(max);
   // Lookup by identity is safe: `readsOf` returns the same array for each read of an entry, and callers never modify
   // it.
   const same = new WeakMap<Uint8Array, T>();
@@ -123,10 +124,6 @@ export function remembering<T extends object>(codec: Codec<T>, max: number): Cod
     const value = codec.decode(bytes);
     for (const part of Object.values(value)) if (Array.isArray(part)) Object.freeze(part);
     known.set(text, Object.freeze(value));
-    if (known.size > max) {
-      const oldest = known.keys().next();
-      if (!oldest.done) known.delete(oldest.value);
-    }
     return value;
   };
   return {
