@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { CryptoError, derivePersonKeys, unwrapRoot, type Backend, type PersonKeys } from '#crypto';
 import {
   ClientError,
@@ -86,7 +87,7 @@ export const RETRY_OPTION = {
   '--patience <minutes>': `how long to wait for a node that is down or busy; 0 does not wait (default: ${RETRY_MINUTES})`,
 };
 export const retryTimeoutOption = (options: Options): number =>
-  (options.integer('patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * 60_000;
+  (options.integer('patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * MINUTE_MS;
 
 /**
  * Connects the user's client to her own node. Keys stay in this process. The node must be in the genesis, or

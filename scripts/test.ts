@@ -10,6 +10,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { setPriority, tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { DAY_MS } from '#base';
 import { ensureBuilt } from '#dashboard/build';
 import { requireBrowsers } from './browser.ts';
 import { environmentForDate, futureTestDays, parseDateArgument } from './test-dates.ts';
@@ -98,7 +99,7 @@ async function vitest(args: string[], environment: NodeJS.ProcessEnv, priority =
 /** Runs files again on a future date in another time zone. The choice among the dates changes daily. */
 async function onFutureDate(files: string[], environment: NodeJS.ProcessEnv): Promise<TestTally> {
   const days = futureTestDays(Date.now());
-  const ahead = days[Math.floor(Date.now() / 86_400_000) % days.length];
+  const ahead = days[Math.floor(Date.now() / DAY_MS) % days.length];
   if (ahead === undefined) return EMPTY_TALLY;
   const { name, day, zone } = ahead;
   say(`\nonce more, ${name} (to repeat it: TZ=${zone} npm test -- --date ${day} <file>)`);

@@ -16,6 +16,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { MINUTE_MS } from '#base';
 
 const COMMIT = 'ee7b4f7';
 const UPSTREAM = `https://raw.githubusercontent.com/C2SP/wycheproof/${COMMIT}/testvectors_v1`;
@@ -39,7 +40,7 @@ const SHA256 = {
   'mlkem_768_test.json': 'c2bc0264a150c3a4399da72701d154672e9f708420cff8f01340ef0b1f17f4f7',
 };
 const FOLDER = join(import.meta.dirname, '../node_modules/.cache/wycheproof');
-const TIMEOUT_MS = 5 * 60_000;
+const TIMEOUT_MS = 5 * MINUTE_MS;
 
 /** The folder with the vectors. Throws unless every file has its pinned checksum. */
 export function findWycheproof(): string {

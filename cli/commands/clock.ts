@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MINUTE_MS } from '#base';
 import { ClientError, type NodeStatus } from '#client/sdk';
 import { loadConfig, type Config } from '#node/config';
 import { confirmClock } from '#node/consensus/clock-jump-files.ts';
@@ -12,7 +13,7 @@ import { memberRow, problemRow } from './status.ts';
 
 const STATUS_TIMEOUT_MS = 5_000;
 /** Leaves time to read a watch and type the command. */
-const TYPED_TIME_OFFSET_MS_MAX = 5 * 60_000;
+const TYPED_TIME_OFFSET_MS_MAX = 5 * MINUTE_MS;
 const POLL_MS = 250;
 const POLLS_MAX = 60;
 

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import { EMERGENCY_REASONS, EMERGENCY_VERDICTS, verdictOf } from '#consensus/ledger';
 import {
@@ -23,7 +24,6 @@ import {
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
 import { PATIENT_OPTION } from '../filter-options.ts';
 
-const MINUTE_MS = 60_000;
 const MINUTES_DEFAULT = 120;
 const MINUTES_MAX = 72 * 60;
 /** Decrypted records are readable only by their owner. */

@@ -1,4 +1,5 @@
 import { existsSync, statSync } from 'node:fs';
+import { MINUTE_MS } from '#base';
 import {
   EXIT,
   jsonLine,
@@ -117,7 +118,7 @@ async function run(args: CommandArgs): Promise<ExitCode> {
     ...broker,
     localCodes,
     ...(segmentSeconds === undefined ? {} : { segmentMs: segmentSeconds * 1000 }),
-    ...(quietMinutes === undefined ? {} : { quietMs: quietMinutes * 60_000 }),
+    ...(quietMinutes === undefined ? {} : { quietMs: quietMinutes * MINUTE_MS }),
     open: (name) => openGatewayEnrolment({ ...place, backend, name }),
     onEnrolment: ({ kind, ...facts }) =>
       say(kind, 'error' in facts ? { enrolment: facts.enrolment, ...failureLogFields(facts.error) } : facts),

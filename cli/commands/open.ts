@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { MINUTE_MS } from '#base';
 import {
   listAttachedFiles,
   type AttachedFile,
@@ -22,7 +23,7 @@ import { formatProgressLine, withProgress } from '../terminal/progress.ts';
 import { gapWarning, readSelection, SELECTION_OPTIONS } from '../filter-options.ts';
 import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
-const RETRY_TIMEOUT_MS = 5 * 60_000;
+const RETRY_TIMEOUT_MS = 5 * MINUTE_MS;
 
 export const openCommand: Command = {
   name: 'open',

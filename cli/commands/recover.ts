@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { TERM_MAX } from '#consensus';
 import { membershipMajority, readPerson, stateKeys } from '#consensus/ledger';
@@ -30,7 +31,6 @@ const STATUS_TIMEOUT_MS = 10_000;
 const POLL_MS = 250;
 /** How long the last approval waits for the first block, before it leaves that to `phr status`. */
 const FIRST_BLOCK_TIMEOUT_MS = 60_000;
-const DAY_MS = 86_400_000;
 /** How far above its own choice a member follows another's term. Without a limit, one member could use up all terms. */
 const TERM_SLACK = 8;
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { DAY_MS } from '#base';
 import { fromBase64Url, toBase64Url, toHex, type Backend, type NodeKeys } from '#crypto';
 import {
   applicantId,
@@ -35,7 +36,7 @@ export type MemberApplication = z.infer<typeof applicationSchema>;
 
 const ADMINISTRATORS_MIN = 2;
 /** Time for the members to decide. */
-const APPLICATION_LIFETIME_MS = 45 * 24 * 3_600_000;
+const APPLICATION_LIFETIME_MS = 45 * DAY_MS;
 
 /** @throws EntryError `entry-keys-invalid`, `entries-conflict` for fewer than two administrators */
 function applicantFrom(backend: Backend, entry: InstitutionEntry, expiresAtMs: number): Applicant {

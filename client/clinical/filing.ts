@@ -4,6 +4,7 @@
  * Most resources describe an event and are filed under its month. An allergy, medicine or condition describes the present.
  * Filed under its onset, an allergy since 2010 would never reach a colleague whose share began this year.
  */
+import { DAY_MS } from '#base';
 import { clinicalMonthOf } from './clinical-month.ts';
 import { displayResource } from './display/display-resource.ts';
 import { createRecordContext } from './display/record-context.ts';
@@ -34,7 +35,7 @@ export function isCurrentListEntry(input: unknown, nowMs: number): boolean {
 export const monthAt = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
 /** Covers time zones, and an entry that waited in the outbox. */
-const JUST_RECORDED_MS = 31 * 86_400_000;
+const JUST_RECORDED_MS = 31 * DAY_MS;
 
 /**
  * Returns the month under which a resource is filed if it is entered at `nowMs`. That is the month of entry for a current

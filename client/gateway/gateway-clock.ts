@@ -1,7 +1,9 @@
+import { MINUTE_MS } from '#base';
+
 /** The most that a correct clock can be behind the ledger's time. */
-const BEHIND_MS_MAX = 2 * 60_000;
+const BEHIND_MS_MAX = 2 * MINUTE_MS;
 /** The maximum age of a block that has just been committed. */
-const AHEAD_MS_MAX = 10 * 60_000;
+const AHEAD_MS_MAX = 10 * MINUTE_MS;
 
 export interface ClockSources {
   /** The machine's clock, Unix milliseconds; may be wrong and may jump. */

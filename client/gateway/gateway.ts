@@ -1,5 +1,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
+import { HOUR_MS, MINUTE_MS } from '#base';
 import { equalBytes, type Backend } from '#crypto';
 import type { LocalCodes } from '#client/clinical';
 import { ClientError, ledgerRefusalOf } from '#client/sdk';
@@ -23,16 +24,16 @@ import { enrolmentOfLane, QUEUE_FILE, QueueDatabase } from './queue/database.ts'
 import { RoundRobin } from './upload/round-robin.ts';
 
 /** The time between segments while a doctor is viewing the patient. */
-export const SEGMENT_MS_DEFAULT = 2 * 60_000;
+export const SEGMENT_MS_DEFAULT = 2 * MINUTE_MS;
 /**
  * The time between segments while nobody is. With its day object, a day of one stream costs the ledger four
  * keys and under 5 kB.
  */
-export const QUIET_MS_DEFAULT = 6 * 60 * 60_000;
+export const QUIET_MS_DEFAULT = 6 * HOUR_MS;
 const TICK_MS = 1_000;
 /** Staggers the lanes' first requests, because each signs in and a node limits sign-ins per address. */
 const SIGN_IN_MS = 100;
-export const GRACE_MS_DEFAULT = 60 * 60_000;
+export const GRACE_MS_DEFAULT = HOUR_MS;
 const UPKEEP_MS = 15_000;
 /**
  * Client numbers below this belong to gateways with an older, 24-character MQTT client id. A strict broker

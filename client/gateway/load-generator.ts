@@ -1,12 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
+import { MINUTE_MS } from '#base';
 import { MESSAGE_READINGS_MAX, type DeviceReading } from './intake/device-reading.ts';
 import { simulateSource } from './simulated-source.ts';
 
 const RETRY_MS = 250;
 const REQUEST_TIMEOUT_MS = 10_000;
 /** The run is abandoned if the gateway is unreachable for this long. */
-const AWAY_MS_MAX = 5 * 60_000;
+const AWAY_MS_MAX = 5 * MINUTE_MS;
 
 const answerSchema = z.object({ accepted: z.number(), flagged: z.number(), next: z.number() });
 const refusalSchema = z.object({

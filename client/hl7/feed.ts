@@ -3,7 +3,7 @@
  * the two it is filed again, which changes nothing.
  */
 import { setTimeout } from 'node:timers/promises';
-import { SerialQueue } from '#base';
+import { DAY_MS, SerialQueue } from '#base';
 import type { JsonObject } from '#client/clinical';
 import { Hl7Conflict, parseMessage, type Hl7Error, type PatientMessage } from '#client/clinical/hl7';
 import { toFhirError } from '#client/fhir';
@@ -26,7 +26,6 @@ const RETRY_MS = { min: 2_000, max: 600_000, urgentMax: 10_000 };
 /** How often an idle feed looks for patients who have entered care. Without an index, that takes a request for each. */
 const CENSUS_MS = { indexed: 2_000, unindexed: 30_000 };
 const UPKEEP_MS = 600_000;
-const DAY_MS = 86_400_000;
 
 type Pending = Reading & { readonly message: PatientMessage };
 type Outcome = readonly [Reading, HoldReason | null];

@@ -1,10 +1,11 @@
 /** What the inbox remembers of patients after their care has ended, when the server's index has forgotten them. */
+import { DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import type { InboxFile } from './inbox-file.ts';
 
 const PATIENT_NAME = 'patient';
 /** Cultures and pathology can be reported weeks after a discharge. */
-const LATE_RESULT_MS_MAX = 31 * 86_400_000;
+const LATE_RESULT_MS_MAX = 31 * DAY_MS;
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS identities (identity TEXT PRIMARY KEY, slot TEXT NOT NULL, patient BLOB NOT NULL) STRICT;

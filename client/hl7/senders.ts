@@ -1,11 +1,12 @@
 /** When each sender was last heard. This outlives a restart, which would otherwise hide a silent sender. */
+import { DAY_MS } from '#base';
 import type { InboxFile } from './inbox-file.ts';
 
 /** Each is a label of a metric, and anybody who can connect can invent names. */
 const SENDERS_MAX = 64;
 const OTHERS = 'others';
 /** A sender that has been silent for this long counts as retired. */
-const SILENCE_MS_MAX = 7 * 86_400_000;
+const SILENCE_MS_MAX = 7 * DAY_MS;
 
 export class Senders {
   readonly #file: InboxFile;

@@ -1,4 +1,5 @@
 /** Who is on a live ward now, according to ADT messages. */
+import { DAY_MS } from '#base';
 import { utf8 } from '#crypto';
 import { objectsOf, type JsonObject } from '#client/clinical';
 import type { PatientMessage } from '#client/clinical/hl7';
@@ -6,7 +7,6 @@ import type { InboxFile } from './inbox-file.ts';
 import type { Place } from './skim.ts';
 
 const VISITS_MAX = 10_000;
-const DAY_MS = 86_400_000;
 /** How long a visit is remembered after its last event. Senders often report no end of an outpatient's visit. */
 const KEPT_MS = { inpatient: 92 * DAY_MS, other: DAY_MS };
 

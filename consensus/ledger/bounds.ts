@@ -1,3 +1,5 @@
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
+
 /** The ledger's limits. A transaction that exceeds one is refused and changes nothing. */
 export const TRANSACTION_BYTES_MAX = 256 * 1024;
 /** A transaction may name an expiry height at most this far above the block that takes it. */
@@ -13,9 +15,9 @@ export const SEATS_MAX = 255;
 /** A consortium that started with at least this many members never drops below it, because three tolerate no fault. */
 export const MEMBERS_MIN = 4;
 /** A proposal to change the consortium is void after this much block time. */
-export const PROPOSAL_LIFETIME_MS = 30 * 24 * 3_600_000;
+export const PROPOSAL_LIFETIME_MS = 30 * DAY_MS;
 /** How long an applicant's signed request to join can stay valid, in block time. */
-export const ADMISSION_LIFETIME_MS_MAX = 60 * 24 * 3_600_000;
+export const ADMISSION_LIFETIME_MS_MAX = 60 * DAY_MS;
 /** Maximum rules version, far higher than any network will reach. */
 export const RULES_VERSION_MAX = 65_535;
 /** How many blocks ahead a proposal may schedule its change. */
@@ -31,12 +33,12 @@ export const ADMINISTRATORS_MAX = 16;
  */
 export const SUSPENDED_ADMINISTRATORS_MAX = 64;
 /** How long a member can object to new administrators, in block time from the proposal. */
-export const APPOINTMENT_WINDOW_MS = 7 * 24 * 3_600_000;
+export const APPOINTMENT_WINDOW_MS = 7 * DAY_MS;
 /**
  * How long a member can object to a new node key or address. This is shorter than for administrators, because the
  * member itself must agree and its node may be down.
  */
-export const NODE_UPDATE_WINDOW_MS = 24 * 3_600_000;
+export const NODE_UPDATE_WINDOW_MS = DAY_MS;
 /** Maximum number of open member updates that one institution may have proposed. */
 export const OPEN_UPDATES_MAX = 4;
 /** Maximum number of replaced node keys in a network. Each stays in the state, so that it cannot be used again. */
@@ -84,7 +86,7 @@ export const BARRED_TEAMS_MAX = 64;
 /** Number of a patient's most recent card uses that can be found without reading her whole audit list. */
 export const CARD_USES_MAX = 8;
 /** How long care lasts after the last consent of the patient or her card. */
-export const CARE_LIFETIME_MS_MAX = 92 * 24 * 3_600_000;
+export const CARE_LIFETIME_MS_MAX = 92 * DAY_MS;
 /** Maximum number of boxes with two locks in one generation, in all and for one reader and scope. */
 export const LOCKED_BOXES_MAX = 160;
 export const READER_BOXES_MAX = 4;
@@ -95,14 +97,14 @@ export const LATE_REPORT_GENERATIONS = 16;
 /** Maximum number of generations that a patient's teams may start within `GENERATION_AGE_MS`. */
 export const TEAM_STARTS_MAX = 32;
 /** The age from which a discharge or a departure makes a generation stale. */
-export const GENERATION_AGE_MS = 24 * 3_600_000;
+export const GENERATION_AGE_MS = DAY_MS;
 /** How long the desk may write for a patient whom it has enrolled. */
-export const ENROLMENT_WINDOW_MS = 3_600_000;
+export const ENROLMENT_WINDOW_MS = HOUR_MS;
 /** How long a joint act waits for its second sender. */
-export const JOINT_ACT_LIFETIME_MS = 7 * 24 * 3_600_000;
+export const JOINT_ACT_LIFETIME_MS = 7 * DAY_MS;
 export const JOINT_ACT_BYTES_MAX = 2048;
 /** How long an erasure waits when the patient has no account with which to object. */
-export const UNCLAIMED_ERASURE_WINDOW_MS = 30 * 24 * 3_600_000;
+export const UNCLAIMED_ERASURE_WINDOW_MS = 30 * DAY_MS;
 export const ANCHOR_RECORDS_MAX = 64;
 export const RECORD_TAGS_MAX = 64;
 /**
@@ -110,7 +112,7 @@ export const RECORD_TAGS_MAX = 64;
  */
 export const PROVISIONAL_RECORDS_MAX = 1024;
 /** A grant lasts at most five years. Longer access needs a new grant. */
-export const GRANT_LIFETIME_MS_MAX = 5 * 366 * 24 * 3_600_000;
+export const GRANT_LIFETIME_MS_MAX = 5 * 366 * DAY_MS;
 /** Maximum number of a patient's live running grants. Whoever starts a generation must extend all of them. */
 export const RUNNING_GRANTS_MAX = 64;
 /** Maximum number of grants, of 64 compartments each, that a running grant may use for one generation. */
@@ -122,7 +124,7 @@ export const PATIENT_EXTENSIONS_MAX = 8192;
 export const ACCESS_ITEMS_MAX = 64;
 export const KEY_REQUEST_ITEMS_MAX = 64;
 /** Nodes answer a key request for this long, in block time. */
-export const KEY_REQUEST_LIFETIME_MS = 10 * 60_000;
+export const KEY_REQUEST_LIFETIME_MS = 10 * MINUTE_MS;
 export const REPORT_RECORDS_MAX = 64;
 export const ACKNOWLEDGE_RECORDS_MAX = 64;
 /**
@@ -158,36 +160,36 @@ export const KIT_GRACE_HEIGHTS = 256;
 /** Maximum number of key changes for one person. All former keys stay in the state. */
 export const KEY_CHANGES_MAX = 64;
 /** A recovery can be finished this long after its start, in block time. */
-export const RECOVERY_WINDOW_MS = 7 * 24 * 3_600_000;
+export const RECOVERY_WINDOW_MS = 7 * DAY_MS;
 /**
  * How long a patient's move waits before the new institution can receive her, unless her old one has left the network.
  */
-export const MOVE_WINDOW_MS = 3 * 24 * 3_600_000;
+export const MOVE_WINDOW_MS = 3 * DAY_MS;
 export const COVER_DOCTORS_MAX = 16;
 /** Maximum number of covers for one patient at a time. */
 export const COVERS_MAX = 32;
-export const COVER_LIFETIME_MS_MAX = 92 * 24 * 3_600_000;
+export const COVER_LIFETIME_MS_MAX = 92 * DAY_MS;
 /** Maximum number of guardians for one patient, including past ones. */
 export const GUARDIANS_MAX = 16;
 /** A guardianship must be renewed at least every two years, so that its end date does not reveal a birthday. */
-export const GUARDIANSHIP_LIFETIME_MS_MAX = 2 * 366 * 24 * 3_600_000;
+export const GUARDIANSHIP_LIFETIME_MS_MAX = 2 * 366 * DAY_MS;
 /** How long a guardianship that nobody accepted, or a requested erasure, waits for objections, in block time. */
-export const OBJECTION_WINDOW_MS = 7 * 24 * 3_600_000;
+export const OBJECTION_WINDOW_MS = 7 * DAY_MS;
 /** An erasure request lapses this long after it was made. */
-export const ERASURE_REQUEST_LIFETIME_MS = 37 * 24 * 3_600_000;
+export const ERASURE_REQUEST_LIFETIME_MS = 37 * DAY_MS;
 /** Maximum number of open erasure requests for one patient. */
 export const ERASURE_REQUESTS_MAX = 16;
 /** How long a doctor whom administrators took off a patient's care can still object on her behalf. */
-export const DISMISSED_STANDING_MS = 92 * 24 * 3_600_000;
+export const DISMISSED_STANDING_MS = 92 * DAY_MS;
 /** An emergency request that was not countersigned within this time is void. */
-export const COUNTERSIGN_WINDOW_MS = 3_600_000;
+export const COUNTERSIGN_WINDOW_MS = HOUR_MS;
 /** Maximum number of reviews of one emergency, by institutions and by the patient's side together. */
 export const REVIEWS_MAX = 24;
 /** Number of those reviews that are reserved for the patient and her guardians. */
 export const REVIEWS_OF_PATIENT = 8;
 /** Maximum number of waiting or open emergencies that are tracked for the renewal of a patient's deposit. */
 export const RUNNING_EMERGENCIES_MAX = 32;
-export const EMERGENCY_LIFETIME_MS_MAX = 72 * 3_600_000;
+export const EMERGENCY_LIFETIME_MS_MAX = 72 * HOUR_MS;
 /** Maximum size of two encoded, signed votes. */
 export const EVIDENCE_BYTES_MAX = 1024;
 /** Maximum size of a proxy's signed answer to the largest access request. */

@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import { DAY_MS } from '#base';
 import { inTransaction, openDisposable } from '../sqlite.ts';
 
 /** The limit per person; the oldest views are evicted first. */
@@ -8,7 +9,7 @@ const PERSON_BYTES_MAX = 4 * 1024 * 1024;
 /** The limit for all users together. */
 const ALL_BYTES_MAX = 1024 * 1024 * 1024;
 /** How long views are kept. After a longer absence, the first page loads as slowly as on first use. */
-const KEPT_MS = 30 * 86_400_000;
+const KEPT_MS = 30 * DAY_MS;
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS views (

@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto';
+import { MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import { ServiceError, type Clock } from '#node/services';
 import { RateLimiter } from '../security/rate-limits.ts';
@@ -6,7 +7,7 @@ import type { Subscriber } from './subscriber-store.ts';
 
 /** Maximum verification mails per hour, both for each person and for each address, whoever requests them. */
 export const CODES_PER_HOUR = 3;
-export const CODE_LIFETIME_MS = 30 * 60_000;
+export const CODE_LIFETIME_MS = 30 * MINUTE_MS;
 const TRIES_MAX = 5;
 const PENDING_MAX = 10_000;
 const CODE_DIGITS = 6;

@@ -3,15 +3,16 @@
  * look at and what was sent, on the disk, so that a restart neither loses nor repeats a mail.
  */
 import type { DatabaseSync } from 'node:sqlite';
+import { MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import type { NodeServices, OpenAlert } from '#node/services';
 import { blob, inTransaction, openAccounts } from '../sqlite.ts';
 import type { MailContent } from './templates.ts';
 
 /** After this long without an acknowledgement, everybody is reminded and the doctors' administrators are told. */
-export const ESCALATE_AFTER_MS = 15 * 60_000;
+export const ESCALATE_AFTER_MS = 15 * MINUTE_MS;
 /** Between two mails to one person about one patient, as long as nothing was acknowledged. */
-export const ALERT_MAIL_GAP_MS = 10 * 60_000;
+export const ALERT_MAIL_GAP_MS = 10 * MINUTE_MS;
 
 /** One mail to one person, for all the patients that it is due for. */
 export interface AlertMail {

@@ -1,3 +1,4 @@
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import type { NodeStatus } from '#node/api';
 import {
@@ -17,10 +18,10 @@ import { SlowDeliveries } from './slow-deliveries.ts';
 import { MailError, sendMail, type MailOptions } from './smtp-client.ts';
 
 /** Whoever was told of something new hears of the rest this much later, all in one mail. What is urgent never waits. */
-export const MAIL_DIGEST_DELAY_MS = 3 * 60 * 60_000;
+export const MAIL_DIGEST_DELAY_MS = 3 * HOUR_MS;
 /** Delay before a person's mail is sent again; it doubles with each failure. */
 const RETRY_MS = 60_000;
-const RETRY_MS_MAX = 10 * 60_000;
+const RETRY_MS_MAX = 10 * MINUTE_MS;
 const POLL_INTERVAL_MS = 60_000;
 const BLOCKS_AT_ONCE = 20;
 /** Nothing for anybody: how far that goes is noted now and then. */
@@ -28,7 +29,7 @@ const NOTED_EACH = 1_000;
 const SEND_CONCURRENCY = 50;
 /** A person waits on a page while her code is sent. */
 const CODE_SEND_MS_MAX = 45_000;
-const BOUNCE_REPORTED_MS = 86_400_000;
+const BOUNCE_REPORTED_MS = DAY_MS;
 
 interface MailNotifierInit {
   readonly options: MailOptions;

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Transporter } from 'nodemailer';
+import { MINUTE_MS } from '#base';
 
 /** The institution's own mail relay. */
 export interface MailOptions {
@@ -25,8 +26,8 @@ const CONNECT_MS_MAX = 15_000;
 /** Some servers delay their greeting to deter spam. */
 const GREETING_MS_MAX = 60_000;
 /** RFC 5321, 4.5.3.2.6: a client that gives up earlier on a message that the server has taken sends it twice. */
-const SILENCE_MS_MAX = 10 * 60_000;
-const SEND_MS_MAX = 12 * 60_000;
+const SILENCE_MS_MAX = 10 * MINUTE_MS;
+const SEND_MS_MAX = 12 * MINUTE_MS;
 /**
  * Enhanced status codes that reject the destination address for good (RFC 3463, 3.2; RFC 7505). Servers also answer
  * RCPT TO with 5xx for a missing login, a relay rule or a bad sender (5.1.0, 5.1.7, 5.1.8), which an operator can fix.

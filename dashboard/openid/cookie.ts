@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import {
   CryptoError,
   fromBase64Url,
@@ -16,7 +17,7 @@ export const OPENID_COOKIE = '__Host-phr-openid';
 const ATTRIBUTES = 'Path=/; Secure; HttpOnly; SameSite=Strict';
 export const CLEARED_OPENID_COOKIE = `${OPENID_COOKIE}=; Max-Age=0; ${ATTRIBUTES}`;
 
-const LIFETIME_MS = { pending: 10 * 60_000, 'signed-in': SESSION_ABSOLUTE_MS };
+const LIFETIME_MS = { pending: 10 * MINUTE_MS, 'signed-in': SESSION_ABSOLUTE_MS };
 const CONTENT_BYTES_MAX = 2048;
 
 type Content =

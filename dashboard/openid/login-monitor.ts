@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { OpenIdError, type ProviderSession, type RelyingParty } from '#node/api/openid.ts';
 import type { Clock, Logger } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
@@ -7,7 +8,7 @@ import type { LoginStore, LoginTimes } from './login-store.ts';
 /** Pause between checks of a login that has an open session. */
 export const RECHECK_MS = 60_000;
 /** Logins without a session are checked too, or a later outage would let a disabled user back in. */
-export const IDLE_RECHECK_MS = 15 * 60_000;
+export const IDLE_RECHECK_MS = 15 * MINUTE_MS;
 /** The requests of one sign-in share one answer of the provider. */
 export const ANSWER_REUSE_MS = 5_000;
 const CHECKS_CONCURRENT_MAX = 8;

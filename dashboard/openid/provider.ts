@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { HOUR_MS } from '#base';
 import {
   loginOf,
   OpenIdError,
@@ -13,7 +14,6 @@ import { OpenIdCookies } from './cookie.ts';
 import { LoginMonitor } from './login-monitor.ts';
 import { LoginStore } from './login-store.ts';
 
-const HOUR_MS = 3_600_000;
 const NAME_LENGTH_MAX = 120;
 
 /** The institution's OpenID provider, at which browsers sign in. Its tokens never leave the node. */

@@ -1,11 +1,11 @@
 import { createHmac } from 'node:crypto';
+import { MINUTE_MS } from '#base';
 import type { Clock, Logger } from '#node/services';
 
 /** Maximum lines per event per minute. Further ones are counted and reported with the next line. */
 export const LINES_PER_MINUTE_MAX = 120;
 
 const PSEUDONYM_CHARS = 16;
-const MINUTE_MS = 60_000;
 
 export type SecurityEventName =
   | 'signed-in'

@@ -1,4 +1,4 @@
-import { BoundedSet } from '#base';
+import { BoundedSet, HOUR_MS, MINUTE_MS } from '#base';
 import { fromBase64Url, sha256, toBase64Url, toHex, type Backend } from '#crypto';
 import { SESSION_COOKIE, type SessionInfo } from '#node/api';
 import type { Clock } from '#node/services';
@@ -8,8 +8,8 @@ import { WrappingKey } from './wrapping-key.ts';
 export const TOKEN_BYTES = 32;
 const ID_BYTES = 16;
 const UNKNOWN_AGENT: UserAgentSummary = { browser: 'other', system: 'other' };
-export const SESSION_IDLE_MS = 15 * 60_000;
-export const SESSION_ABSOLUTE_MS = 12 * 3_600_000;
+export const SESSION_IDLE_MS = 15 * MINUTE_MS;
+export const SESSION_ABSOLUTE_MS = 12 * HOUR_MS;
 const FRESH_MS = 60_000;
 const CLOSED_REMEMBERED_MAX = 1_000;
 

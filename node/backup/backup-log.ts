@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import { DAY_MS, MINUTE_MS } from '#base';
 import type { NodeStatus } from '#node/api';
 import { tryReadJson, writeJson } from '../runtime/json-file.ts';
 import { readFailedBackups } from './failed-backups.ts';
@@ -8,8 +9,8 @@ const FILE = 'backups.json';
 const LOG_ENTRIES_MAX = 32;
 const CONTINUOUS_FILE = 'continuous-backup.json';
 /** How long after its interval a continuous backup counts as late. */
-const GRACE_MS = 10 * 60_000;
-const SNAPSHOT_AGE_MS_MAX = 2 * 86_400_000;
+const GRACE_MS = 10 * MINUTE_MS;
+const SNAPSHOT_AGE_MS_MAX = 2 * DAY_MS;
 
 const logEntrySchema = z.strictObject({
   /** When the backup was made. This also identifies it. */

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import { DAY_MS, MINUTE_MS } from '#base';
 import type { NodeStatus } from '#node/api';
 import { BucketError, isAbsence, type DurableBlockstore, type PackBucket } from '#storage';
 import { dataLayout, type Config } from '../config.ts';
@@ -8,11 +9,10 @@ import type { Clock } from '../runtime/clock.ts';
 import { tryReadJson, writeJson } from '../runtime/json-file.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
-const DAY_MS = 86_400_000;
-const ROUND_MS = 10 * 60_000;
+const ROUND_MS = 10 * MINUTE_MS;
 const RETRY_MS = 30_000;
 /** A pack counts as lost when the server has denied having it for this long. */
-const LOST_AFTER_MS = 10 * 60_000;
+const LOST_AFTER_MS = 10 * MINUTE_MS;
 /** Time for an operator to undo a mistaken restore, or a start on the wrong disk. */
 const ORPHAN_GRACE_MS = DAY_MS / 2;
 const VERIFY_CYCLE_MS = 30 * DAY_MS;

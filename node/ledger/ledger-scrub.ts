@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { accountsFolderFiles, damageBehind, verifyAccountsFile, verifyLedgerFiles } from '#storage';
 import { dataLayout } from '../config.ts';
 import type { DamageLog } from '../monitoring/damage-log.ts';
@@ -7,7 +8,7 @@ import { errorCode, type Logger } from '../runtime/logger.ts';
 
 /** The pause after each time slice, so that a pass takes a quarter of the processor at most. */
 const PAUSE_MS = 30;
-const REST_MS_MIN = 10 * 60_000;
+const REST_MS_MIN = 10 * MINUTE_MS;
 /** A large ledger rests this many times as long as its pass took. */
 const REST_FACTOR = 20;
 

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import { DAY_MS, MINUTE_MS } from '#base';
 import { DAMAGED_PARTS, type Damage } from '#storage';
 import { tryReadJson, writeJson } from '../runtime/json-file.ts';
 import type { Logger } from '../runtime/logger.ts';
@@ -7,10 +8,10 @@ import type { Logger } from '../runtime/logger.ts';
 const FILE = 'damage.json';
 const ENTRIES_PER_PART_MAX = 16;
 /** How long damage is still reported after its repair: a disk that has damaged one file will probably damage more. */
-const REPORTED_MS = 7 * 86_400_000;
+const REPORTED_MS = 7 * DAY_MS;
 /** A node that needs more repairs than this within the window stops instead of restarting. */
 const RESTARTS_MAX = 8;
-const RESTART_WINDOW_MS = 10 * 60_000;
+const RESTART_WINDOW_MS = 10 * MINUTE_MS;
 
 const entrySchema = z.object({
   part: z.enum(DAMAGED_PARTS),

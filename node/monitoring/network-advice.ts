@@ -1,4 +1,5 @@
 /** What the operator of a stopped network can do. It recommends `phr recover` only where that command can help. */
+import { MINUTE_MS } from '#base';
 import { RULES } from '#consensus/ledger';
 import type { NodeStatus } from '#node/api';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
@@ -79,4 +80,4 @@ function futureBlockAdvice(status: NodeStatus, block: NonNullable<NodeStatus['fu
 
 export const NO_RESTART = `A restart by agreement needs version ${RULES.networkRestart} of the ledger rules, which this network has not adopted.`;
 /** A restore at every member takes longer than this, and gives up blocks. */
-const WORTH_WAITING_MS = 15 * 60_000;
+const WORTH_WAITING_MS = 15 * MINUTE_MS;

@@ -5,12 +5,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { LASTING_CLIENT_RULES } from '#node/api';
 import { tryReadJson, writeJson } from '../runtime/json-file.ts';
 
 const FILE = 'older-clients.json';
-const DAY_MS = 86_400_000;
 export const OLDER_PROGRAM_DAYS = 30;
 export const OLDER_PROGRAMS_MAX = 200;
 /** So that one account cannot push the others off the list. */

@@ -1,4 +1,5 @@
 /** Counts sign-ins by clients that do not know this node's newest ledger rules, for the members who vote on those rules. */
+import { DAY_MS } from '#base';
 import { decode, encode, equalBytes, toHex, utf8 } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import { clientReportSchema, type ClientReport, type OlderClients } from '#node/api';
@@ -12,7 +13,6 @@ const LIMITS = { requestBytesMax: 16, responseBytesMax: 8192, concurrentMax: 4 }
 const TIMEOUT_MS = 3_000;
 const ROW = ['older-clients', utf8(`rules-${RULES_KNOWN}`)] as const;
 const ROW_BYTES_MAX = 256 * 1024;
-const DAY_MS = 24 * 3_600_000;
 const DAYS_KEPT = 30;
 /** Counting stops here for the day, so that a busy program does not cost a write for every sign-in. */
 export const DAILY_SIGN_INS_MAX = 1_000;

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import {
   CryptoError,
   dealSubShares,
@@ -65,7 +66,7 @@ const EXPIRY_HEIGHTS = 1_000;
  * After this much block time since a membership change, shares that still have not moved stop delaying a
  * member's departure. Their issuer must have dealt invalid shares.
  */
-export const RESHARE_TIMEOUT_MS = 7 * 24 * 3_600_000;
+export const RESHARE_TIMEOUT_MS = 7 * DAY_MS;
 /** Maximum number of deal verifications that are cached during a long re-sharing. */
 const VERIFIED_DEALS_MAX = 4_096;
 

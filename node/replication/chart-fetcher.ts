@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#base';
 import { equalBytes, toHex, type CID } from '#crypto';
 import {
   isInCharge,
@@ -20,7 +21,7 @@ import { BandwidthLimiter } from './repair-jobs.ts';
 
 const ROUND_MS = 1_000;
 /** Missing records are checked this often, which replaces copies that the disk has lost. */
-const SWEEP_MS = 3_600_000;
+const SWEEP_MS = HOUR_MS;
 const RETRY_MS = 30_000;
 /** When more records have failed than one round retries, a sweep finds the rest. */
 const SWEEP_RETRY_MS = 300_000;

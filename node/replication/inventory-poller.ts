@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { toHex, uint32, type CID } from '#crypto';
 import { NetworkError } from '../network/network-error.ts';
 import type { LedgerStore } from '#storage';
@@ -14,7 +15,7 @@ const MISSED_STEP_MS = 60_000;
  * over.
  */
 const HEADERS_AT_ONCE = 2048;
-const ASKED_ANEW_MS = 10 * 60_000;
+const ASKED_ANEW_MS = 10 * MINUTE_MS;
 /** How many records beyond this node's own are tracked for a member. It bounds the memory that a false summary can take. */
 const RECORDS_AHEAD_MAX = 2 ** 20;
 

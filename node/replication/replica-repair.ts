@@ -1,4 +1,5 @@
 import { randomBytes, randomInt } from 'node:crypto';
+import { MINUTE_MS } from '#base';
 import { DOMAIN, equalBytes, hash, toHex, type CID } from '#crypto';
 import type { CopyStatus } from '#node/api';
 import { NetworkError } from '../network/network-error.ts';
@@ -21,7 +22,7 @@ import type { RecordNumbering } from './record-numbering.ts';
 import { SECTION_RECORDS, sectionCount } from './record-bitmap.ts';
 
 /** A member that has not reported its inventory for this long is replaced as a holder. */
-export const HOLDER_TIMEOUT_MS = 10 * 60_000;
+export const HOLDER_TIMEOUT_MS = 10 * MINUTE_MS;
 const ROUND_MS = 10_000;
 /** Younger records are not counted, since their last copies may be in transit or not reported yet. */
 const YOUNG_MS = 15_000;
@@ -33,11 +34,11 @@ const SETTLE_MS = 2_000;
  */
 const RECORDS_PER_MS = 10_000;
 /** How often the local inventory is saved, which bounds its age after a crash. */
-const KEPT_MS = 10 * 60_000;
+const KEPT_MS = 10 * MINUTE_MS;
 const ASK_TIMEOUT_MS = 20_000;
 const JOB_CONCURRENCY = 4;
 const REFUSAL_BACKOFF_MS = 30_000;
-const FULL_MS = 10 * 60_000;
+const FULL_MS = 10 * MINUTE_MS;
 /** Maximum random draws to find a record that both nodes hold. */
 const DRAWS_MAX = 64;
 /** Number of recent counts from which the rate of repair is estimated. */

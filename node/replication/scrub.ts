@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { concatBytes, uint32, utf8, type CID } from '#crypto';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -12,7 +13,7 @@ const STEP_BLOCKS = 16;
 /** Rows checked in one step of the start-up pass. */
 const LOOK_ROWS = 256;
 /** Pause between complete passes. */
-const REST_MS = 10 * 60_000;
+const REST_MS = 10 * MINUTE_MS;
 const RETRY_MS = 60_000;
 /** Minimum interval between saves of the position, to avoid constant writes to an otherwise idle disk. */
 const NOTED_MS = 60_000;

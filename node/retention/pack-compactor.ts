@@ -1,12 +1,13 @@
 import { randomInt } from 'node:crypto';
+import { HOUR_MS, MINUTE_MS } from '#base';
 import type { DurableBlockstore } from '#storage';
 import { BackgroundTask } from '../runtime/background-task.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
 /** Deletions gather for this long, since each compaction rewrites whole packs. It leaves most of a day for retries. */
-const INTERVAL_MS = 6 * 3_600_000;
-const RETRY_MS = 10 * 60_000;
+const INTERVAL_MS = 6 * HOUR_MS;
+const RETRY_MS = 10 * MINUTE_MS;
 const VERIFY_PAUSE_MS = 60_000;
 
 export interface PackCompactorInit {

@@ -1,3 +1,4 @@
+import { DAY_MS, MINUTE_MS } from '#base';
 import { concatBytes, equalBytes, linkOfDigest, toHex, uint32, uint64, type CID } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
 import type { BlockReferences } from './block-references.ts';
@@ -14,12 +15,12 @@ const NONE = new Uint8Array(0);
 const ID_BYTES = 32;
 /** Stands for an unknown uploader, as when another member replicates its users' blocks. */
 const NOBODY = new Uint8Array(ID_BYTES);
-const SWEEP_MS = 10 * 60_000;
+const SWEEP_MS = 10 * MINUTE_MS;
 
 /** Maximum bytes that one person may store at a node before a committed record links them. */
 export const PENDING_UPLOAD_BYTES_MAX = 512 * 1024 * 1024;
 /** How long blocks of an upload that was never finished are kept. */
-export const PENDING_UPLOAD_TTL_MS = 24 * 3_600_000;
+export const PENDING_UPLOAD_TTL_MS = DAY_MS;
 
 export interface PendingUploadsInit {
   store: LedgerStore;

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { MINUTE_MS } from '#base';
 import { equalBytes } from '#crypto';
 import type { NodeStatus } from '#node/api';
 import { DAMAGED_DATABASE_FILE, openLedgerReader, type LedgerStore } from '#storage';
@@ -20,7 +21,7 @@ const INTERVAL_MS = 2_000;
  * it is behind.
  */
 const COMPLETE_LOOKS_MIN = 3;
-const RETRY_MS = 10 * 60_000;
+const RETRY_MS = 10 * MINUTE_MS;
 
 type Reason = 'before-restore' | `${'ledger' | 'journal' | 'accounts'}-damaged`;
 

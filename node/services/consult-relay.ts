@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#base';
 import { CryptoError, decode, encode, equalBytes, expectBytes, expectMap, toHex } from '#crypto';
 import {
   readGrant,
@@ -22,7 +23,7 @@ export const CONSULT_LIMITS = {
 /** Limit for one writer at each node, well above what a person can type. */
 export const CONSULT_NOTES_PER_HOUR = 120;
 const TIMEOUT_MS = 10_000;
-const SWEEP_MS = 3_600_000;
+const SWEEP_MS = HOUR_MS;
 const REFUSALS = ['forbidden', 'quota-reached', 'rate-limited'] as const;
 
 export interface ConsultRelayInit extends Pick<HardeningInit, 'nodeId' | 'request'> {

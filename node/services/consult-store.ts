@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { concatBytes, decode, encode, equalBytes } from '#crypto';
 import { readPerson, type Get, type Grant } from '#consensus/ledger';
 import { ADVICE_NOTES_MAX, ADVICE_THREADS_MAX, type ConsultThread } from '#node/api';
@@ -10,7 +11,7 @@ const BOXES = 'advice-boxes';
 const ID_BYTES = 32;
 const THREAD_BYTES_MAX = 8 * 1024;
 /** How long notes are kept after the grant's expiry date. Advice that must last belongs in the record. */
-export const CONSULT_RETENTION_MS = 366 * 86_400_000;
+export const CONSULT_RETENTION_MS = 366 * DAY_MS;
 
 export type ConsultRows = Pick<LedgerStore, 'get' | 'write' | 'range' | 'list' | 'scrub'>;
 

@@ -1,4 +1,4 @@
-const HOUR_MS = 3_600_000;
+import { HOUR_MS } from '#base';
 
 /** A limit for each name in a fixed one-hour window, which starts with the name's first use. */
 export class HourlyRateLimit {

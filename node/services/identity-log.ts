@@ -1,10 +1,10 @@
+import { DAY_MS } from '#base';
 import { concatBytes, decode, encode, equalBytes, uint32 } from '#crypto';
 import { readIdentifiers, readPerson, type Get, type LedgerState, type Transaction } from '#consensus/ledger';
 import { IDENTITY_LIST_MAX } from '#node/api';
 import type { LedgerStore } from '#storage';
 import { ServiceError } from './service-types.ts';
 
-const DAY_MS = 24 * 3_600_000;
 const SEARCHES = 'identity-emergency-searches';
 const UNTAGGED = 'identity-untagged';
 const EVERY_KEY = new Uint8Array(0);

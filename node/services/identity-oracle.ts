@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { concatBytes, CryptoError, decode, encode, equalBytes, toHex, uint32, type Backend } from '#crypto';
 import { evaluateIdentities, type IdentityEvaluation, type IdentityKeys } from '#crypto/identity';
 import { readMove, readPerson, type Get, type Transaction } from '#consensus/ledger';
@@ -18,7 +19,6 @@ export const IDENTITY_LIMITS = {
 export const IDENTITY_EVALUATIONS_MAX = 6;
 /** Evaluations in a day for one person's searches, for a doctor's emergency searches, and for an institution's corrections. */
 export const IDENTITY_SEARCHES_PER_DAY = 20;
-const DAY_MS = 24 * 3_600_000;
 /** Evaluations for one institution in an hour, for each purpose. */
 export const IDENTITY_EVALUATIONS_PER_HOUR = 240;
 /** Namespace of the private rows in the ledger database. */

@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
+import { DAY_MS } from '#base';
 
 export const CERTIFICATE_ERROR_CODES = [
   'certificate-unreadable',
@@ -48,7 +49,7 @@ export const TLS_1_2_CIPHERS = [
 ].join(':');
 
 /** Automatic renewal happens a month before expiry, so less time than this suggests that it is failing. */
-const EXPIRY_WARNING_MS = 14 * 86_400_000;
+const EXPIRY_WARNING_MS = 14 * DAY_MS;
 
 export type CertificateValidity = 'good' | 'ending' | 'expired';
 

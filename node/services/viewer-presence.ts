@@ -1,13 +1,14 @@
+import { HOUR_MS, MINUTE_MS } from '#base';
 import { stateKeys, type LedgerEvent } from '#consensus/ledger';
 import type { Clock } from '../runtime/clock.ts';
 
 /** How long a record counts as viewed after a read. An open page keeps reading, which renews it. */
-const PRESENCE_TTL_MS = 10 * 60_000;
+const PRESENCE_TTL_MS = 10 * MINUTE_MS;
 /** How long a poll waits for a viewer, and how many polls may wait. Further ones are answered at once. */
 const WAIT_MS = 25_000;
 const WAITING_MAX = 1_024;
 /** A patient is forgotten when no gateway has polled for this long. */
-const ASKED_MS = 60 * 60_000;
+const ASKED_MS = HOUR_MS;
 
 /** The transaction kinds that record a read of a patient's record, at any institution. */
 const READING: ReadonlySet<string> = new Set([

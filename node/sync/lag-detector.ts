@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { bodyMatchesHeader, ConsensusError, decodeBlock, encodeHeader, type Header } from '#consensus';
 import type { LedgerStore, StoredBlock } from '#storage';
@@ -10,7 +11,7 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 const WATCH_MS = 500;
 /** Delay after an attempt that installed nothing. It doubles each time. */
 const RETRY_MS = 10_000;
-const RETRY_MS_MAX = 3_600_000;
+const RETRY_MS_MAX = HOUR_MS;
 /** Number of points among the missed blocks at which their size is sampled. */
 const SAMPLES = 3;
 /** Disk space for a state's rows and pages, as a multiple of its weight. */

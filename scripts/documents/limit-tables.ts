@@ -1,4 +1,5 @@
 /** The tables of limits in docs/OPERATING.md, with the values that the code enforces. */
+import { HOUR_MS, MINUTE_MS } from '#base';
 import { FILE_BYTES_MAX, JSON_BODY_BYTES_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
 import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#client/clinical';
 import { PENDING_UPLOAD_BYTES_MAX, PENDING_UPLOAD_TTL_MS } from '#node/retention/pending-uploads.ts';
@@ -14,8 +15,8 @@ import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../dashboard/security/s
 import { markdownTable } from './markdown.ts';
 
 const seconds = (ms: number): string => `${ms / 1000} seconds`;
-const minutes = (ms: number): string => `${ms / 60_000} minutes`;
-const hours = (ms: number): string => `${ms / 3_600_000} hours`;
+const minutes = (ms: number): string => `${ms / MINUTE_MS} minutes`;
+const hours = (ms: number): string => `${ms / HOUR_MS} hours`;
 const mebibytes = (bytes: number): string => `${bytes / 2 ** 20} MiB`;
 const rate = ({ perSecond, burst }: { perSecond: number; burst: number }): string =>
   `${perSecond} a second, in bursts of ${burst}`;

@@ -6,13 +6,14 @@ import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { AwsV4Signer } from 'aws4fetch';
+import { MINUTE_MS } from '#base';
 import type { Range } from '../blocks/pack-format.ts';
 import { childText, parseXml } from './s3-xml.ts';
 
 const ATTEMPTS_MAX = 3;
 const BACKOFF_MS = 200;
 const REQUEST_TIMEOUT_MS = 30_000;
-const UPLOAD_TIMEOUT_MS = 5 * 60_000;
+const UPLOAD_TIMEOUT_MS = 5 * MINUTE_MS;
 /** A page lists at most 1,000 keys of at most 1,024 bytes each. */
 const XML_BYTES_MAX = 4 * 1024 * 1024;
 const LIST_PAGES_MAX = 2_000;

@@ -1,4 +1,5 @@
 import { existsSync, rmSync } from 'node:fs';
+import { DAY_MS } from '#base';
 import { equalBytes } from '#crypto';
 import { ClientError, verifyPartialAudit, type PhrClient } from '#client/sdk';
 import { openFileSource } from './render.ts';
@@ -11,7 +12,7 @@ import { formatProgressLine, withProgress } from '../../terminal/progress.ts';
  * Maximum age of an interrupted audit that is resumed. An audit is complete only up to its start, so an older
  * one would be stale.
  */
-const RESUME_AGE_MS_MAX = 24 * 3_600_000;
+const RESUME_AGE_MS_MAX = DAY_MS;
 
 type InterruptedAudit = ReturnType<typeof verifyPartialAudit>;
 

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
+import { DAY_MS } from '#base';
 import type { Genesis } from '#consensus/ledger';
 import {
   copyBlocks,
@@ -30,7 +31,7 @@ import { findAccountsDamage } from './reread.ts';
 /** The file in an unfinished backup that records its source ledger and start time. */
 const RESUME_FILE = 'begun.json';
 /** Maximum age of an interrupted backup that is resumed; after that, the operator expects a fresh one. */
-const RESUME_AGE_MS_MAX = 24 * 3_600_000;
+const RESUME_AGE_MS_MAX = DAY_MS;
 export const BACKUP_DATABASES = {
   ledger: 'ledger/ledger.sqlite',
   accounts: 'accounts/accounts.sqlite',

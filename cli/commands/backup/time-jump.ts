@@ -3,13 +3,14 @@
  * block from the first one after an outage, since the backup's clock may have jumped too. So after any long gap between two
  * blocks, a continuous backup keeps what that restore needs, until the chain has run on for some days.
  */
+import { DAY_MS, MINUTE_MS } from '#base';
 import { decodeBlock } from '#consensus';
 import type { LedgerReader } from '#storage';
 import type { ContinuousManifest, TimeJump } from './manifest.ts';
 
 /** An idle network makes a block every minute. A shorter jump is waited out faster than a restore is done. */
-const GAP_MS_MAX = 10 * 60_000;
-const KEPT_MS = 3 * 86_400_000;
+const GAP_MS_MAX = 10 * MINUTE_MS;
+const KEPT_MS = 3 * DAY_MS;
 
 /** The backup's ledger as it was before its node installed a snapshot, which cannot be cut back to an earlier block. */
 export const EARLIER_LEDGER_DIRECTORY = 'ledger-before-jump';

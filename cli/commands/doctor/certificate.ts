@@ -1,8 +1,7 @@
+import { DAY_MS } from '#base';
 import { certificateValidity, readCertificate } from '#node/services/tls-certificate.ts';
 import type { Config } from '#node/config';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
-
-const DAY_MS = 86_400_000;
 
 /** Describes how long a certificate remains valid, and what to do if it expires soon. */
 export function describeCertificateExpiry(expiresAtMs: number): {

@@ -1,6 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { HOUR_MS } from '#base';
 import type { ClientKey, PullProblem, PullResult, RemoteServer, TokenSource } from '#client/fhir';
 import { isSecureOrigin } from '#client/sdk';
 import { lockDirectory } from '#storage';
@@ -95,7 +96,7 @@ async function pull(args: CommandArgs): Promise<ExitCode> {
   if (types?.some((type) => !/^[A-Z][A-Za-z]+$/.test(type)))
     throw new UsageError('--type takes resource types, such as Observation,Condition');
   const hours = options.integer('hours', { min: 1, max: 500 }) ?? HOURS_DEFAULT;
-  const deadline = AbortSignal.timeout(hours * 3_600_000);
+  const deadline = AbortSignal.timeout(hours * HOUR_MS);
   const servers = await serversOf(args, AbortSignal.any([io.signal, deadline]));
   const { pullExport, PullState } = await import('#client/fhir');
   const directory = options.requiredPath('state');

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import {
   at,
   isObject,
@@ -134,7 +135,6 @@ export const isShiftableDate = (member: string): boolean => DATES.has(member) &&
 const DAY = /^\d{4}-\d{2}-\d{2}/;
 /** What follows the day in a FHIR dateTime. */
 export const TIME_OF_DAY = /^T\d{2}:\d{2}:\d{2}(?:\.\d{1,9})?(?:Z|[+-]\d{2}:\d{2})$/;
-const DAY_MS = 24 * 3_600_000;
 const REFERENCES = new Set(['subject', 'patient']);
 /** SampledData.data: decimals of at most five digits before the point, and E, U, L for what is none. */
 export const SAFE_SAMPLES_PATTERN = /^(?:(?:-?\d{1,5}(?:\.\d{1,6})?|[EUL])(?: |$))+$/;

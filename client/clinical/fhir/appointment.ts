@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 
 /** An appointment as a form has it; texts are empty where nothing was said. */
@@ -20,7 +21,6 @@ export interface AppointmentContext {
   readonly now: string;
 }
 
-const MINUTE_MS = 60_000;
 const MINUTES_USUAL = 30;
 const PEOPLE = ['', 'Practitioner', 'PractitionerRole', 'HealthcareService', 'Organization', 'RelatedPerson'];
 const PLACES = ['Location'];

@@ -1,4 +1,5 @@
 /** Reads what a stored DiagnosticReport knows about its results. Each entry of `result` notes its revision and its kind. */
+import { DAY_MS } from '#base';
 import { findingOf, namesOrganism } from '../laboratory/microbiology.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ChartDraft } from './chart-draft.ts';
@@ -9,7 +10,7 @@ import { revisionExtension, revisionOf, type Revision } from './revision.ts';
 export const ORDER_SYSTEM = `${HL7_SYSTEM}:order`;
 const KIND_URL = `${HL7_SYSTEM}:kind`;
 /** How far a correction may move the collection time. Beyond this, the laboratory has reused the order number. */
-export const COLLECTION_SHIFT_MS_MAX = 31 * 24 * 3_600_000;
+export const COLLECTION_SHIFT_MS_MAX = 31 * DAY_MS;
 
 export interface StoredResult extends Pick<Result, 'test' | 'kind' | 'span'> {
   readonly id: string;

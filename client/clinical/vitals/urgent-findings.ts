@@ -2,6 +2,7 @@
  * Finds what is urgent in a FHIR resource. Nodes cannot read values, so the writer of a record does this, and says what it found
  * in the record's search keywords. A reader needs neither the limits nor the age to show it.
  */
+import { DAY_MS } from '#base';
 import { fhirDateStartMs } from '../display/datatypes/date.ts';
 import { ageInYears } from '../display/datatypes/person.ts';
 import { displayResource } from '../display/display-resource.ts';
@@ -27,7 +28,7 @@ import {
 } from './urgent-limits.ts';
 
 /** A value that was measured longer ago than this is history, as in most imports, and raises no alert. */
-export const ALERT_AGE_MS_MAX = 7 * 24 * 3_600_000;
+export const ALERT_AGE_MS_MAX = 7 * DAY_MS;
 
 /** The keyword of every record that raised an alert. */
 export const ALERT_KEYWORD = 'alert:urgent';

@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#base';
 import {
   BLOOD_PRESSURE_PANEL,
   DIASTOLIC,
@@ -60,7 +61,7 @@ function readingAt(
   // Sum of three draws: bell-shaped, mean 0, about -1.5..1.5.
   const noise = (): number => random() + random() + random() - 1.5;
   // Lowest at four in the morning, highest in the afternoon (UTC; the simulated person lives in Greenwich).
-  const day = -Math.cos(((timeMs / 3_600_000 - 4) / 24) * 2 * Math.PI);
+  const day = -Math.cos(((timeMs / HOUR_MS - 4) / 24) * 2 * Math.PI);
   const effort = random() < 0.05 ? random() * (init.effortMax ?? 1) : 0;
   const base = {
     resourceType: 'Observation',

@@ -1,14 +1,15 @@
 import { randomUUID } from 'node:crypto';
+import { DAY_MS, HOUR_MS } from '#base';
 import type { Principal } from './access.ts';
 import type { IdentityClaims } from './id-tokens.ts';
 import type { StaffSession } from './staff-sign-in.ts';
 import { TokenStore } from './token-store.ts';
 
 export const CODE_MS = 60_000;
-export const APP_TOKEN_MS = 60 * 60_000;
+export const APP_TOKEN_MS = HOUR_MS;
 /** A working day: the life of one refresh token, and of an approval with `online_access`. */
-export const REFRESH_TOKEN_MS = 12 * 60 * 60_000;
-const OFFLINE_MS = 30 * 24 * 60 * 60_000;
+export const REFRESH_TOKEN_MS = 12 * HOUR_MS;
+const OFFLINE_MS = 30 * DAY_MS;
 
 /** SMART's launch context, as it appears in a token response. */
 export interface LaunchContext {

@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { FhirError } from '../fhir-error.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { rightsUnder, throughClient } from './access-rules.ts';
@@ -16,7 +17,7 @@ import { csrfField, sessionHeader, type StaffSession, type StaffSignIn } from '.
 import { TokenStore } from './token-store.ts';
 import type { Tokens } from './tokens.ts';
 
-const CHOICE_MS = 10 * 60_000;
+const CHOICE_MS = 10 * MINUTE_MS;
 
 export interface AuthorizeEndpointInit {
   readonly clients: RegisteredClients;

@@ -1,10 +1,11 @@
+import { MINUTE_MS } from '#base';
 import { RESOURCE_ID } from '../write/resource-draft.ts';
 import type { LaunchContext } from './approvals.ts';
 import { OAuthError, withParameters } from './oauth-messages.ts';
 import type { RegisteredClients } from './registered-clients.ts';
 import { TokenStore } from './token-store.ts';
 
-const LAUNCH_MS = 5 * 60_000;
+const LAUNCH_MS = 5 * MINUTE_MS;
 const SUBJECT_LENGTH_MAX = 255;
 const FIELDS = ['app', 'patient', 'encounter', 'user', 'need_patient_banner'];
 

@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { textOf } from '#client/clinical';
 import { OpenIdError, type ProviderSession } from '#node/api/openid.ts';
 import { FhirError } from '../fhir-error.ts';
@@ -7,7 +8,7 @@ import { sha256 } from './oauth-messages.ts';
 import type { AccessRule, OpenIdSettings } from './settings.ts';
 
 /** How long the provider's last confirmation counts while the provider does not answer. */
-const UNCONFIRMED_MS_MAX = 5 * 60_000;
+const UNCONFIRMED_MS_MAX = 5 * MINUTE_MS;
 const RETRY_MS = 15_000;
 const NAME_LENGTH_MAX = 128;
 

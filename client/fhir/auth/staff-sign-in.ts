@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { HOUR_MS, MINUTE_MS } from '#base';
 import { escapeMarkup } from '#client/clinical';
 import { OpenIdError, RelyingParty, type PendingSignIn } from '#node/api/openid.ts';
 import { fhirError } from '../fhir-error.ts';
@@ -10,8 +11,8 @@ import { isSameSecret, postedForm, sha256 } from './oauth-messages.ts';
 import { StaffIdentity, type OpenIdInit } from './staff-identity.ts';
 import { TokenStore } from './token-store.ts';
 
-const SESSION_MS = 12 * 60 * 60_000;
-const ATTEMPT_MS = 10 * 60_000;
+const SESSION_MS = 12 * HOUR_MS;
+const ATTEMPT_MS = 10 * MINUTE_MS;
 /** Anybody can begin a sign-in, and each holds an address of up to 16 KiB. */
 const ATTEMPTS_MAX = 2_000;
 /** Replaces the session cookie, so that the provider does not silently sign the last user in again. */

@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { throughClient } from './access-rules.ts';
 import { AccessScopes, type Principal } from './access.ts';
 import {
@@ -15,7 +16,7 @@ import { RegisteredClients, type RegisteredClient } from './registered-clients.t
 import { CONTEXT_SCOPES, grantedScopes, isPatientScope } from './scopes.ts';
 import { TokenStore } from './token-store.ts';
 
-const SYSTEM_TOKEN_MS = 5 * 60_000;
+const SYSTEM_TOKEN_MS = 5 * MINUTE_MS;
 /** A second use within this time is taken for a race in the app. A later one is taken for theft (RFC 9700, 4.14). */
 const REUSE_GRACE_MS = 10_000;
 

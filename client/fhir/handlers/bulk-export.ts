@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { HOUR_MS } from '#base';
 import type { Resource } from '#client/clinical';
 import type { AccessScopes, Principal } from '../auth/access.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
@@ -16,7 +17,7 @@ import { sourceOf, withoutErased } from './export-erasures.ts';
 import { ExportFiles, type ExportFile } from './export-files.ts';
 
 /** How long an export can be fetched after it has finished. */
-const KEPT_MS = 60 * 60_000;
+const KEPT_MS = HOUR_MS;
 const RUNNING_MAX = 4;
 /** Finished exports that are kept; the oldest gives way. */
 const KEPT_MAX = 128;

@@ -1,5 +1,6 @@
 /** An HTTP client for one FHIR server. It contacts only the origins that the operator has named. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { DAY_MS } from '#base';
 import { at, isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
 
 const ATTEMPTS_MAX = 8;
@@ -7,7 +8,7 @@ const REDIRECTS_MAX = 5;
 const JSON_BYTES_MAX = 32 * 1024 * 1024;
 const WAIT_MS_MIN = 1_000;
 const BACKOFF_MS_MAX = 60_000;
-const RETRY_AFTER_MS_MAX = 24 * 60 * 60_000;
+const RETRY_AFTER_MS_MAX = DAY_MS;
 const BUSY_STATUSES = new Set([408, 429, 502, 503, 504]);
 const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
 

@@ -1,4 +1,5 @@
 /** The registrar. Networks with care teams enrol patients at a desk instead, so this keeps working and gains no features. */
+import { HOUR_MS } from '#base';
 import { derivePersonKeys, equalBytes, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
 import { objectsOf, textOf } from '#client/clinical';
 import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
@@ -7,7 +8,6 @@ import { FhirError, fhirError } from '../fhir-error.ts';
 import type { Applicant, Registrar } from './registrar.ts';
 
 const ROOT_BYTES = 32;
-const HOUR_MS = 3_600_000;
 /** The number of duplicate checks that a node answers for one institution in an hour. */
 export const CHECKS_PER_HOUR_MAX = 240;
 

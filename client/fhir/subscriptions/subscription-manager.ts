@@ -1,4 +1,5 @@
 import { hash, randomUUID } from 'node:crypto';
+import { DAY_MS } from '#base';
 import { isObject, type Resource } from '#client/clinical';
 import { AccessScopes } from '../auth/access.ts';
 import type { ChartViews } from '../account/chart-cache.ts';
@@ -16,7 +17,7 @@ import { parseSubscription, requestedEndMs, type SubscriptionSettings } from './
 import { readSubscriptions, type StoredSubscription, type SubscriptionStore } from './subscription-store.ts';
 
 const SUBSCRIPTIONS_MAX = 100;
-const LIFETIME_MS_MAX = 365 * 24 * 60 * 60_000;
+const LIFETIME_MS_MAX = 365 * DAY_MS;
 const POLL_MS = 10_000;
 /** Without an index, an erasure can take a minute to show in a cached record. */
 const RECHECK_MS = 90_000;

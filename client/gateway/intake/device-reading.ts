@@ -1,3 +1,4 @@
+import { DAY_MS, MINUTE_MS } from '#base';
 import {
   BLOOD_PRESSURE_PANEL,
   convertUnit,
@@ -18,8 +19,8 @@ const VALUE_MAX = 1e9;
 /** Device times run from 1970 to 9999. A wrong clock is only flagged, but the value must be a valid time. */
 const TIME_MS_MAX = 253_402_300_799_999;
 /** How far a device's clock may be ahead of the gateway's, and how old its buffered readings may be. */
-export const READING_AHEAD_MS_MAX = 5 * 60_000;
-export const READING_BEHIND_MS_MAX = 31 * 24 * 3_600_000;
+export const READING_AHEAD_MS_MAX = 5 * MINUTE_MS;
+export const READING_BEHIND_MS_MAX = 31 * DAY_MS;
 
 /** Glucose in blood as mass per volume. It is converted, and stored under the code of `GLUCOSE`. */
 const GLUCOSE_BY_MASS = '2339-0';

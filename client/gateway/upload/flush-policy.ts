@@ -1,9 +1,10 @@
+import { HOUR_MS } from '#base';
 import { abnormalValues, type FlaggedReading } from '../intake/device-reading.ts';
 
 /** The maximum number of readings in a segment, which keeps its text below FHIR's size limit. */
 const READINGS_MAX = 80_000;
 /** After this long an abnormal value is reported again, even if it has not worsened. */
-const ALERT_REPEAT_MS = 60 * 60_000;
+const ALERT_REPEAT_MS = HOUR_MS;
 /** The delay before a retry when segments could not be written to disk. */
 const RETRY_MS = 15_000;
 

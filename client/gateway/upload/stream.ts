@@ -1,4 +1,5 @@
 /** Groups device readings into streams, and builds the Observation and the record for a part of a stream. */
+import { DAY_MS } from '#base';
 import { recordIdOf, toHex, type CID } from '#crypto';
 import {
   BLOOD_PRESSURE_PANEL,
@@ -66,8 +67,7 @@ export function streamForReading(source: string, { code, timeMs, flags }: Flagge
 }
 
 /** First moment after the day of a stream. */
-export const streamDayEndMs = ({ day }: ReadingStream): number =>
-  Date.parse(`${day}T00:00:00Z`) + 24 * 3_600_000;
+export const streamDayEndMs = ({ day }: ReadingStream): number => Date.parse(`${day}T00:00:00Z`) + DAY_MS;
 
 const byTime = (a: StreamSample, b: StreamSample): number => a.timeMs - b.timeMs;
 

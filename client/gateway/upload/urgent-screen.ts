@@ -1,4 +1,5 @@
 /** Decides which readings of a gateway raise an alert. */
+import { MINUTE_MS } from '#base';
 import { ALERT_AGE_MS_MAX, sideOfValue, type UrgentSide, type WriterLimits } from '#client/clinical';
 import {
   isCrossed,
@@ -8,7 +9,7 @@ import {
 } from '../intake/device-reading.ts';
 
 /** A run of urgent readings raises again after this long. */
-const REPEAT_MS = 15 * 60_000;
+const REPEAT_MS = 15 * MINUTE_MS;
 /** It also raises again when it has become worse by this share of the value that raised last. */
 const WORSE_SHARE = 0.05;
 

@@ -1,4 +1,5 @@
 /** Builds a patient's alerts from the records that their writers marked as urgent, and the ledger's acknowledgements. */
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { readAcknowledgement, stateKeys, type Acknowledgement } from '#consensus/ledger';
 import {
@@ -22,7 +23,6 @@ import type { CallOptions } from '../transport/call-options.ts';
 
 /** Opened records whose results are kept, so that a list that is refreshed opens only what is new. */
 const RESULTS_KEPT_MAX = 10_000;
-const DAY_MS = 24 * 3_600_000;
 /** Results stay on the list for review this long, unless a doctor acknowledges them. */
 const REVIEW_MS = 7 * DAY_MS;
 const UNREADABLE: UrgentResult = {

@@ -2,6 +2,7 @@
  * Brings a patient's limits to every writer. A doctor stores them as a record, which the ledger names, so a reader opens it
  * without a search. A device cannot open records, so it gets a copy in a box of one fixed size.
  */
+import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
 import {
   readLimits,
@@ -43,7 +44,7 @@ export const SILENCE_HOURS_DEFAULT = 12;
 /** Every box has this size, so that it shows neither how many limits there are nor whether the patient is a child. */
 const BOX_TEXT_LENGTH = 2048;
 /** From 18 years on the limits are an adult's, so a device is not told the date of birth of anybody older. */
-const CHILD_MS = 18 * 366 * 24 * 3_600_000;
+const CHILD_MS = 18 * 366 * DAY_MS;
 /** A device of release 0.3.0 drops all of a patient's limits if they name a measure beyond these, so the others travel apart. */
 const FIRST_MEASURES = new Set(
   '8867-4 8480-6 8462-4 2708-6 9279-1 8310-5 15074-8 2823-3 2951-2 2000-8 718-7 777-3 751-8 6301-6'.split(

@@ -1,4 +1,5 @@
 /** Screens every upload for urgent values, and applies the institution's local codes, so that no writer has to remember to. */
+import { DAY_MS } from '#base';
 import { readLimits, readNotices, RECORD_TAGS_MAX, stateKeys } from '#consensus/ledger';
 import {
   alertKeywords,
@@ -26,7 +27,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { LimitsStore } from './limits-store.ts';
 
 /** Vital signs of earlier months are not even parsed, which keeps the import of a long history fast. */
-const SCREENED_MS = 62 * 24 * 3_600_000;
+const SCREENED_MS = 62 * DAY_MS;
 const RESULT_CATEGORIES = new Set(['laboratory', 'other']);
 
 /** The upload with its urgent records marked: by keywords for readers and, if the patient agreed, in the anchor for nodes. */

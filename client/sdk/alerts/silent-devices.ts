@@ -1,4 +1,5 @@
 /** Finds devices that used to send vital signs and have stopped. Nothing is opened for it. */
+import { HOUR_MS } from '#base';
 import { readAcknowledgement, readLane, STATE, stateKeys } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import { readListedEntries } from '../ledger/counted-list.ts';
@@ -7,7 +8,6 @@ import type { SearchCompartment } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { SILENCE_HOURS_DEFAULT } from './limits-store.ts';
 
-const HOUR_MS = 3_600_000;
 /** A gateway takes readings up to 31 days late, so its last record may be filed under an earlier month. */
 const FILED_DAYS_BEFORE = [-1, 0, 16, 32];
 

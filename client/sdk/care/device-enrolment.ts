@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import {
   CryptoError,
   decode,
@@ -30,7 +31,7 @@ import type { CallOptions } from '../transport/call-options.ts';
  * secret. An eavesdropper learns nothing from the answer and cannot alter it. Somebody who reads the code
  * before it is used could enrol another device, so a code is short-lived and for a single use.
  */
-export const ENROLMENT_TIMEOUT_MS = 30 * 60_000;
+export const ENROLMENT_TIMEOUT_MS = 30 * MINUTE_MS;
 const CODE_PREFIX = 'phr-enrol-';
 const CODE_BYTES_MAX = 1024;
 const ANSWER_BYTES_MAX = 4096;

@@ -1,4 +1,5 @@
 /** The searches whose results a checkpoint lists, so that repeating them needs only the records written since. */
+import { DAY_MS } from '#base';
 import { monthAt, PERIOD_ALL } from '#client/clinical';
 import type { ChartRecords } from '../chart/chart-records.ts';
 import type { FoundRecords, RecordQuery } from '../chart/source.ts';
@@ -11,8 +12,6 @@ import type { Checkpoint } from './checkpoints.ts';
 
 /** The categories that hold vital signs and results. */
 export const MEASUREMENT_CATEGORIES: readonly string[] = ['vital-signs', 'laboratory', 'device', 'other'];
-
-const DAY_MS = 86_400_000;
 
 /** The first month whose measurements a checkpoint of this time helps to find. */
 const firstMeasuredMonth = (timeMs: number): string => monthAt(timeMs - 93 * DAY_MS);

@@ -1,4 +1,5 @@
 /** Finds unusual numbers of emergencies for auditors. Nothing here limits an emergency. */
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import {
   CONSORTIUM,
@@ -14,7 +15,6 @@ import type { Connection } from '../connection.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-const DAY_MS = 86_400_000;
 /** A number within 24 hours is unusual from `UNUSUAL_BASE + UNUSUAL_FACTOR * usual` on. */
 const UNUSUAL_BASE = 5;
 const UNUSUAL_FACTOR = 3;

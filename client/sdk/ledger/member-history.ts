@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { DOMAIN, equalBytes, fromBase64Url, fromHex, hash, toHex } from '#crypto';
 import type { SignatureCheck } from '#crypto/words';
 import {
@@ -20,7 +21,7 @@ import type { Vault } from '../account/vault.ts';
  * later forge a history that branches off from their time, and no proof would distinguish it from the real
  * one. A client that has been away for longer must therefore confirm the current members' fingerprint.
  */
-export const MEMBERS_TRUST_MS = 30 * 24 * 3_600_000;
+export const MEMBERS_TRUST_MS = 30 * DAY_MS;
 
 /**
  * Value of the `members` option that accepts the node's chain of certified member changes without a fingerprint. The chain is

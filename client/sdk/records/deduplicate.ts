@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { concatBytes, equalBytes, recordIdOf, slotFor, toHex, utf8, type Compartment } from '#crypto';
 import { compactJson, isGloballyUnique, monthAt, soleNameOf } from '#client/clinical';
 import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
@@ -174,7 +175,7 @@ function findAnchors(
 }
 
 /** Allows for a writer whose clock is not in the month of her block. */
-const CLOCK_MARGIN_MS = 28 * 86_400_000;
+const CLOCK_MARGIN_MS = 28 * DAY_MS;
 
 /** Opens a record in the compartment that names it, in `month`, or in its month of entry. Undefined if it is in none. */
 async function contentOf(

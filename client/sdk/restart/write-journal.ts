@@ -1,4 +1,5 @@
 /** The writes that the network acknowledged to this device, kept so that a restart by agreement cannot drop them unnoticed. */
+import { DAY_MS } from '#base';
 import { toHex, type PersonKeys } from '#crypto';
 import type { Vault } from '../account/vault.ts';
 import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
@@ -6,7 +7,7 @@ import { isLater, type Position } from '../ledger/position.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { isRevocation } from './revocations.ts';
 
-export const JOURNAL_AGE_MS_MAX = 90 * 86_400_000;
+export const JOURNAL_AGE_MS_MAX = 90 * DAY_MS;
 /** Each section has its own limit, so that an import cannot push out a revocation. An entry takes at least 1 KiB. */
 const SECTIONS = {
   records: { digit: '0', bytesMax: 6 * 1024 * 1024 },

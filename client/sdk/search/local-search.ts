@@ -1,4 +1,5 @@
 /** Searches on the device, by comparing tags with the patient's record log. */
+import { DAY_MS } from '#base';
 import { concatBytes, toHex } from '#crypto';
 import { laneIndexKeysOf, wordsOf } from '#crypto/words';
 import { ClientError } from '#node/api';
@@ -25,7 +26,7 @@ import { compartmentText, generationText } from './search-compartments.ts';
  * The limits on what a first look fetches from each writer. After an import, a whole lifetime of records is
  * recent.
  */
-const NEWEST_MS = 62 * 24 * 3_600_000;
+const NEWEST_MS = 62 * DAY_MS;
 const NEWEST_RECORDS = 256;
 
 /** The compartments that hold a patient's records, by patient and the generations that are held. */

@@ -1,4 +1,5 @@
 /** Searches through the node's tag index, for lanes whose log the device does not hold. */
+import { DAY_MS } from '#base';
 import {
   equalBytes,
   keywordKey,
@@ -32,7 +33,7 @@ const KEY_BYTES = 32;
  * queries.
  */
 const DEFAULT_YEARS_BACK = 10;
-const MONTH_MS = 31 * 24 * 3_600_000;
+const MONTH_MS = 31 * DAY_MS;
 
 interface Lane {
   readonly compartment: SearchCompartment;

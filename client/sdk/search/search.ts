@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#base';
 import { normaliseKeyword, toHex, type CID, type CompartmentName, type DelegateCompartment } from '#crypto';
 import { rangeFaultOf, searchKeywordsOf, searchTermsOf } from '#client/clinical';
 import type { Connection } from '../connection.ts';
@@ -11,7 +12,7 @@ import { errorFor } from '#node/api';
 import { uniqueBy } from '../collections.ts';
 
 /** One line in the patient's audit log covers a person's searches for this long. */
-export const SEARCH_WINDOW_MS = 3_600_000;
+export const SEARCH_WINDOW_MS = HOUR_MS;
 
 /** A record that a search found, not yet opened. Every field except `compartment` is proven by the ledger. */
 export interface Hit {

@@ -1,4 +1,5 @@
 /** Makes grants, and extends running ones to later key generations (SCHEME 5). */
+import { HOUR_MS } from '#base';
 import {
   createGrant,
   equalBytes,
@@ -57,7 +58,7 @@ export const TREATMENT = 'TREAT';
 /** The most compartments in one running part of a share. A sealed condition has room to name that many months. */
 const RUNNING_PART_SIZE_MAX = 1536;
 /** A date begins this much earlier in the easternmost time zone. */
-const ZONE_AHEAD_MS = 14 * 3_600_000;
+const ZONE_AHEAD_MS = 14 * HOUR_MS;
 
 type Granted = Submitted & { grant: Uint8Array };
 

@@ -1,4 +1,5 @@
 /** What a home team must know about its patients who have no account, and so cannot watch their own access history. */
+import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import {
   emergencyPhase,
@@ -23,7 +24,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { readCardStatus, type CardStatus } from './card-status.ts';
 
 /** How long an admission or an emergency is listed. */
-const NOTICE_LIFETIME_MS = 14 * 86_400_000;
+const NOTICE_LIFETIME_MS = 14 * DAY_MS;
 /** Emergencies of one patient that are listed. */
 const EMERGENCIES_MAX = 32;
 

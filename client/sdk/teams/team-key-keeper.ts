@@ -1,4 +1,5 @@
 /** Gives a team's key to its members, renews it, and keeps every earlier key within reach of the newest. */
+import { MINUTE_MS } from '#base';
 import { deriveTeamKeys, equalBytes, linkOf, sealTeamSecret, toggleTeamBackLink, toHex } from '#crypto';
 import { RULES, rulesAt, type Team } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
@@ -47,7 +48,7 @@ interface Roster extends TeamRoster {
 
 const ATTEMPTS_MAX = 3;
 /** A repair that failed before a write is not tried before every further write. */
-const RETRY_AFTER_MS = 10 * 60_000;
+const RETRY_AFTER_MS = 10 * MINUTE_MS;
 
 const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
   ids.some((one) => equalBytes(one, id));

@@ -3,6 +3,7 @@
  * for opened records the caller gets hashes.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { HOUR_MS } from '#base';
 import { fromHex, sha256, toHex, utf8 } from '#crypto';
 import { encodeObservation, parseBundle, simulateWearable } from '#client/clinical';
 import {
@@ -14,7 +15,6 @@ import {
   type SearchResult,
   type UploadRecord,
 } from '#client/sdk';
-import { HOUR_MS } from '../durations.ts';
 import { retryingFetch } from './instrumented-fetch.ts';
 import { bankAccess, convert, forceOpen } from './proxy-requests.ts';
 import type { PersonSession } from './session.ts';

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
+import { DAY_MS } from '#base';
 import { deriveNodeKeys, nobleBackend, toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { membershipMajority, signAdmission } from '#consensus/ledger';
 import { createClient, isLedgerRefusal, TRUST_NODE, type PhrClient } from '#client/sdk';
 import { EXIT, type CliIo, type Command } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
-import { DAY_MS } from '../durations.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
 import { planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';

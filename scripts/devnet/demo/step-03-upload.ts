@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { assertEqual, assertSameItems, assertThat, digestsOf, type DemoStep } from './step.ts';
 import type { CallOptions } from '../actor/actor-process.ts';
 import { waitForAgreement } from './network-state.ts';
@@ -7,7 +8,7 @@ import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from './context.ts';
 /** One day across the end of a month: half the readings are in October and half in November. */
 export const WEARABLE_START_MS = Date.UTC(2026, 9, 31, 12);
 export const WEARABLE_END_MS = Date.UTC(2026, 10, 1, 12);
-const WEARABLE_INTERVAL_MS = 20 * 60_000;
+const WEARABLE_INTERVAL_MS = 20 * MINUTE_MS;
 export const WEARABLE_MONTHS = ['2026-10', '2026-11'];
 
 /**

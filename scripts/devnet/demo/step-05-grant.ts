@@ -1,5 +1,5 @@
+import { DAY_MS } from '#base';
 import { monthsUntil } from '#client/sdk';
-import { DAY_MS } from '../durations.ts';
 import { identifyProcess, processState } from '../processes/process-table.ts';
 import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { assertRefused } from './context.ts';

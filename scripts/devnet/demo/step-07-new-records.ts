@@ -1,7 +1,7 @@
+import { HOUR_MS } from '#base';
 import { assertEqual, assertSameItems, assertSameRecords, assertThat, type DemoStep } from './step.ts';
 import { GRANT_THRESHOLD, GRANTED_CATEGORY, GRANTED_MONTH } from './step-05-grant.ts';
 import { requireResult, type DemoContext } from './context.ts';
-import { HOUR_MS } from '../durations.ts';
 
 /** Alice's share survives a key change and reaches a later month, although her process has ended. */
 export const newRecordsStep: DemoStep = {

@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { signalNode, startDevnetNode } from '../processes/lifecycle.ts';
 import { playEmergencyAccess, prepareEmergencyCard } from './emergency-access.ts';
 import { fetchStatuses, waitForAgreement, waitForStatus } from './network-state.ts';
@@ -42,7 +43,7 @@ async function oneDown(demo: DemoContext): Promise<string[]> {
       subject: 'urn:uuid:maria',
       seed: 11,
       startMs: BURST_START_MS,
-      endMs: BURST_START_MS + BURST_RECORDS * 60_000,
+      endMs: BURST_START_MS + BURST_RECORDS * MINUTE_MS,
       intervalMs: 60_000,
     },
     {

@@ -1,3 +1,4 @@
+import { DAY_MS, HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { signKeyChange } from '#consensus/ledger';
@@ -7,8 +8,7 @@ import { signalNode } from '../processes/lifecycle.ts';
 import { Region } from './region.ts';
 import { assertEqual, assertSameItems, type DemoStep } from './step.ts';
 
-const YEAR_MS = 365 * 24 * 3_600_000;
-const HOUR_MS = 3_600_000;
+const YEAR_MS = 365 * DAY_MS;
 
 /** This step comes last, because it moves the nodes' clocks. */
 export const teamsStep: DemoStep = {

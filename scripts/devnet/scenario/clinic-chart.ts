@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DAY_MS, MINUTE_MS } from '#base';
 import {
   encodeResource,
   HEART_RATE,
@@ -14,7 +15,6 @@ import {
   WEIGHT,
   type Authored,
 } from '#client/clinical';
-import { DAY_MS } from '../durations.ts';
 import { FHIR_FIXTURES } from '../entry-points.ts';
 import { clinicIdentifier, type ClinicPerson } from './clinic-people.ts';
 import {
@@ -137,7 +137,7 @@ function* visitsOf(
   const subject = subjectOf(person);
   for (const [visit, daysAgo] of VISITS.entries()) {
     // Between eight in the morning and four in the afternoon.
-    const effective = new Date(endMs - daysAgo * DAY_MS + draw.between(480, 960) * 60_000).toISOString();
+    const effective = new Date(endMs - daysAgo * DAY_MS + draw.between(480, 960) * MINUTE_MS).toISOString();
     const context = (name: string) => ({ subject, effective, id: `visit-${visit}-${name}` });
     if (visit === 0) {
       yield recordBloodGroup(profile.bloodGroup, context('blood-group'));

@@ -1,6 +1,6 @@
 import { deflateSync } from 'node:zlib';
+import { DAY_MS, HOUR_MS } from '#base';
 import { attach, encodeResource } from '#client/clinical';
-import { DAY_MS, HOUR_MS } from '../durations.ts';
 import { encodePng } from '../png.ts';
 import { CLINIC_PEOPLE, clinicDisplayName, type ClinicPerson } from './clinic-people.ts';
 import { seededDraws } from './seeded-random.ts';

@@ -1,4 +1,4 @@
-import { DAY_MS } from '../durations.ts';
+import { DAY_MS } from '#base';
 import type { DevnetPlan } from '../plan.ts';
 import { studyPurpose, type Study } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';

@@ -1,14 +1,14 @@
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { DOMAIN, hash, utf8 } from '#crypto';
 import { streamUploadRecord } from '#client/gateway';
 import type { UploadRecord } from '#client/sdk';
 import { simulateWearable } from '#client/clinical';
-import { DAY_MS, HOUR_MS } from '../durations.ts';
 import { seedNumber } from './seeded-random.ts';
 
 /** The interval between readings. Four vital signs take turns, so each is measured every five minutes. */
 const INTERVAL_MS = 75_000;
 /** The watch charges for this long every day, which leaves a gap that plots must show. */
-const CHARGING_MS = 45 * 60_000;
+const CHARGING_MS = 45 * MINUTE_MS;
 
 interface DayOfSign {
   code: string;

@@ -1,9 +1,9 @@
+import { MINUTE_MS } from '#base';
 import { HEART_RATE, measure, OXYGEN_SATURATION, type VitalSign } from '#client/clinical';
 import { resourceRecord } from '#client/sdk';
 import { toHex } from '#crypto';
 import type { ScenarioContext } from './play-clinic.ts';
 
-const MINUTE_MS = 60_000;
 const [PATIENT, DOCTOR] = ['ove-lindqvist', 'alice-berg'];
 
 /** One patient has alert e-mails on and limits of his own. One of his alerts is acknowledged, and one is open. */

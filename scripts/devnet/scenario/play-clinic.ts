@@ -1,6 +1,6 @@
+import { DAY_MS } from '#base';
 import { deviceAnswer } from '#client/sdk';
 import type { CliIo } from '#cli';
-import { DAY_MS } from '../durations.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from './accounts.ts';
 import { ScenarioCast } from './cast.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import { HOUR_MS } from '#base';
 import type { UploadRecord } from '#client/sdk';
 import { encodeSummary, parseResource } from '#client/clinical';
-import { HOUR_MS } from '../durations.ts';
 import { DevnetError } from '../devnet-error.ts';
 import { generateChart } from './clinic-chart.ts';
 import type { ClinicPlan, PlannedEmergency } from './clinic-plan.ts';

@@ -1,3 +1,4 @@
+import { DAY_MS, MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import {
   encodeResource,
@@ -6,7 +7,6 @@ import {
   wordsOf,
   type MessageParty,
 } from '#client/clinical';
-import { DAY_MS } from '../durations.ts';
 import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
@@ -59,7 +59,7 @@ const displayOf = (account: string): string => {
 function appointmentsOf(init: { patient: string; doctor: string; endMs: number }): UploadRecord[] {
   const { patient, doctor, endMs } = init;
   const at = (days: number, minutes: number): string =>
-    new Date(endMs + days * DAY_MS + minutes * 60_000).toISOString();
+    new Date(endMs + days * DAY_MS + minutes * MINUTE_MS).toISOString();
   const appointment = (id: string, description: string, [days, minutes]: [number, number], more: object) => ({
     resourceType: 'Appointment',
     id: `${id}-${patient}`,

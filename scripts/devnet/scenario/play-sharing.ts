@@ -1,6 +1,6 @@
+import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
 import { ClientError } from '#client/sdk';
-import { DAY_MS } from '../durations.ts';
 import { bankAccess, convert } from '../actor/proxy-requests.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 import { listedPatient } from './clinic-people.ts';

@@ -1,10 +1,10 @@
+import { DAY_MS } from '#base';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 
-const DAY_MS = 86_400_000;
 /** By which she is called today before what she was called once (HumanName.use is a modifier). */
 const USES = ['official', 'usual', 'nickname', 'temp', 'anonymous', 'maiden', 'old'];
 

@@ -1,3 +1,4 @@
+import { DAY_MS, HOUR_MS } from '#base';
 import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
@@ -26,11 +27,10 @@ const ABBREVIATIONS: Readonly<Record<string, JsonObject>> = {
 const abbreviated = (code: string): JsonObject | undefined =>
   /^Q\dH$/.test(code) ? once(Number(code[1]), 'h') : lookupOwn(ABBREVIATIONS, code);
 
-const DAY_MS = 86_400_000;
 const UNIT_MS: Readonly<Record<string, number>> = {
   s: 1000,
   min: 60_000,
-  h: 3_600_000,
+  h: HOUR_MS,
   d: DAY_MS,
   wk: 7 * DAY_MS,
   mo: 30.44 * DAY_MS,

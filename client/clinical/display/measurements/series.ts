@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { measuredDateOf } from '../../measurement/interpret.ts';
 import { screenObservation, uncheckedReason } from '../../measurement/screen.ts';
 import { isObject, objectsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
@@ -181,7 +182,7 @@ export interface LatestValue {
 }
 
 /** A clock that is a day ahead is wrong: what it says is not the newest. */
-const AHEAD_MS = 86_400_000;
+const AHEAD_MS = DAY_MS;
 
 /** One tile for each sign, and one for a pressure: yesterday's diastolic never stands beside today's systolic. */
 export function latestValues(series: readonly Series[], nowMs: number): LatestValue[] {

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { isFromMessage } from '../../hl7/names.ts';
 import { analyteIn } from '../../laboratory/analytes.ts';
 import { effectiveOf } from '../../measurement/interpret.ts';
@@ -28,7 +29,7 @@ import { choiceText, notesPhrase, quantityUnitText, unitText } from '../datatype
 export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
 
 /** A result that was measured further than this from the time of its report is quoted with its own time. */
-const OTHER_DAY_MS = 24 * 3_600_000;
+const OTHER_DAY_MS = DAY_MS;
 
 /** The form of LOINC's long names: `Cholesterol in LDL [Mass/volume] in Serum or Plasma`. */
 const LOINC_NAME = /\[[^\]]+\]| in (Serum|Blood|Platelet poor plasma)\b|^LOINC /;

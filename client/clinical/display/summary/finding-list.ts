@@ -1,4 +1,5 @@
 /** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
+import { DAY_MS } from '#base';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import {
   comparable,
@@ -15,7 +16,7 @@ import { hasAntibody, isRedCellAntibody, namesRedCellAntibody } from './red-cell
 import type { KeyInformationSectionId } from './sections.ts';
 
 /** A statement about a pregnancy that is older than this no longer holds. */
-const PREGNANCY_MS = 300 * 86_400_000;
+const PREGNANCY_MS = 300 * DAY_MS;
 /** Sections whose undated entries could be taken for recent ones. */
 const DATED: ReadonlySet<KeyInformationSectionId> = new Set(['conditions', 'procedures']);
 /** `A+` or `Blood group 0 Rh(D) negative` needs no name of a test before it. */

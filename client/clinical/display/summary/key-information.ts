@@ -5,6 +5,7 @@
  * - Every resource that belongs to a section is shown or counted. Only older versions and entries made in error, which
  *   are no longer part of the record, are neither.
  */
+import { DAY_MS } from '#base';
 import { at, textOf, type Resource } from '../../resource.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { displayResource } from '../display-resource.ts';
@@ -78,7 +79,7 @@ const REQUIRED: ReadonlySet<KeyInformationSectionId> = new Set(['allergies', 'co
 /** Each letter repeats the medication and problem lists of its day, so those of old letters are only counted. */
 const REPEATED: ReadonlySet<KeyInformationSectionId> = new Set(['drugs-quoted', 'conditions']);
 const OLD_DOCUMENTS_MAX = 3;
-const RECENT_MS = 366 * 86_400_000;
+const RECENT_MS = 366 * DAY_MS;
 
 interface StatedAbsence extends Entry {
   readonly absence: AbsenceStatement;

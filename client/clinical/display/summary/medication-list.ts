@@ -2,6 +2,7 @@
  * One medication list across all sources, with a line for each name. The entries' own statuses choose the heading, and a
  * line shows every different dose among its open entries. Stops are listed by name, so that none depends on a join.
  */
+import { DAY_MS } from '#base';
 import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { isSaidIn } from '../datatypes/repetition.ts';
@@ -39,7 +40,6 @@ const SECTION_BY_STATE: readonly (readonly [MedicationState, MedicationSectionId
   ['planned', 'drugs-planned'],
 ];
 
-const DAY_MS = 86_400_000;
 /** How long after its start a stopped drug is listed, if nothing says when it was stopped. */
 const UNDATED_STOP_MS = 5 * 366 * DAY_MS;
 /** How long an entry is listed after it was closed without a reason. */

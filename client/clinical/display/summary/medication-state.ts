@@ -1,4 +1,5 @@
 /** The current state of a prescription or medication statement, taken from its status. A calculation only adds a remark. */
+import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
@@ -38,7 +39,6 @@ export interface MedicationEntry extends Entry {
   readonly isEndDated: boolean;
 }
 
-const DAY_MS = 86_400_000;
 const UNIT_DAYS: Readonly<Record<string, number>> = { h: 1 / 24, d: 1, wk: 7, mo: 31, a: 366 };
 
 /** Dutch medication process (MP9): extensions, and SNOMED CT codes of a supply request and of two kinds of stop. */

@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { valuePhrase } from '../line.ts';
@@ -19,8 +20,6 @@ export interface UpcomingAppointment {
   /** FHIR date, as it was written. */
   readonly start: string;
 }
-
-const MINUTE_MS = 60_000;
 
 /** Appointments of the record that are not over, the next first. What has no time is in the record alone. */
 export function upcomingAppointments(context: RecordContext): UpcomingAppointment[] {

@@ -1,4 +1,5 @@
 /** What a file's name says about it: a title, a media type and perhaps a date. */
+import { DAY_MS, MINUTE_MS } from '#base';
 
 /** Characters of a title, as JavaScript counts them. */
 export const FILE_TITLE_LENGTH_MAX = 120;
@@ -66,7 +67,7 @@ export function calendarDay(time: string | undefined): string | undefined {
     .join('-');
   const ms = Date.parse(day ?? '');
   // A day of tolerance, for time zones. The epoch is what a clock shows that was never set.
-  const isPossible = ms !== 0 && ms <= Date.now() + 86_400_000;
+  const isPossible = ms !== 0 && ms <= Date.now() + DAY_MS;
   return isPossible && new Date(ms).toISOString().slice(0, 10) === day ? day : undefined;
 }
 
@@ -79,5 +80,5 @@ export function dayInName(path: string): string | undefined {
 /** The day of a modification time in this device's zone; today for one that cannot be right. */
 export function localDay(timeMs: number): string {
   const date = new Date(timeMs > 0 && timeMs < Date.now() ? timeMs : Date.now());
-  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+  return new Date(date.getTime() - date.getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 10);
 }

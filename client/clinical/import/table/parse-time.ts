@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { formatUtcOffset, parseTimeZone, utcOffsetsAtLocalTime, type ImportTimeZone } from './time-zone.ts';
 
 /** Which of the numbers of `03/04/2026` is the day. */
@@ -32,7 +33,7 @@ export type TimeCellError = 'bad-time' | 'zone-missing' | 'date-order-missing';
 
 /** Nobody's measurement is older, and a clock that is more than a year ahead is wrong. */
 const YEAR_MIN = 1900;
-const AHEAD_MS_MAX = 366 * 24 * 3_600_000;
+const AHEAD_MS_MAX = 366 * DAY_MS;
 /** Seconds and milliseconds of the years 2001 to 2286 have so many digits. */
 const UNIX_SECONDS = /^\d{10}(?:\.\d+)?$/;
 const UNIX_MILLISECONDS = /^\d{13}$/;

@@ -1,6 +1,6 @@
+import { HOUR_MS } from '#base';
 import type { RowTime } from './row-time.ts';
 
-const HOUR_MS = 3_600_000;
 /** Two hours of one row a second, for several measures. */
 const HELD_ROWS_MAX = 30_000;
 

@@ -1,4 +1,5 @@
 /** Reads the time of each row from the cells of a time group. */
+import { DAY_MS, MINUTE_MS } from '#base';
 import { normalizeHeading, parseMeridiem, type Meridiem } from './column-heading.ts';
 import { isAggregateHeading } from './column-names.ts';
 import type { TableLayout } from './layout.ts';
@@ -20,7 +21,6 @@ import { parseTimeZone } from './time-zone.ts';
 export type RowTime = FhirTime | { readonly fault: TimeCellError };
 
 const BAD_TIME = { fault: 'bad-time' } as const;
-const DAY_MS = 24 * 3_600_000;
 
 /** The day of the rows above, for diaries that name each day once. */
 interface CurrentDay {
@@ -110,7 +110,7 @@ export class RowTimeReader {
     if (fixed === undefined || typeof place !== 'number') return { ...time, zone };
     const moment = toFhirDateTime(time, { order, zone }, this.#nowMs);
     if (!('iso' in moment)) return time;
-    const local = new Date(Date.parse(moment.iso) + place * 60_000).toISOString().slice(0, -1);
+    const local = new Date(Date.parse(moment.iso) + place * MINUTE_MS).toISOString().slice(0, -1);
     return { ...parseTimeCell(local), zone: place };
   }
 }

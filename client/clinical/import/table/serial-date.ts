@@ -1,3 +1,5 @@
+import { DAY_MS } from '#base';
+
 /** The year from whose beginning a spreadsheet counts days; 1904 in files that began on an old Mac. */
 export const SPREADSHEET_EPOCHS = [1900, 1904] as const;
 export type SpreadsheetEpoch = (typeof SPREADSHEET_EPOCHS)[number];
@@ -6,7 +8,6 @@ export type SpreadsheetEpoch = (typeof SPREADSHEET_EPOCHS)[number];
 const DAY_NUMBER = /^[345]\d{4}(?:[.,]\d+)?$/;
 export const isSerialDate = (cell: string): boolean => DAY_NUMBER.test(cell);
 
-const DAY_MS = 86_400_000;
 const DAYS_BETWEEN = 1_462;
 
 /** The moment that a count of days means, as if it were UTC, to the second. */

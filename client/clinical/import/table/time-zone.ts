@@ -1,8 +1,9 @@
+import { HOUR_MS, MINUTE_MS } from '#base';
+
 /** Where local times were written: minutes ahead of UTC, or a place whose summer time counts. */
 export type ImportTimeZone = number | string;
 
 const OFFSET = /^(?:utc|gmt)?\s*(?:([+-])\s?(\d{1,2})(?::?(\d{2}))?)?$/i;
-const HOUR_MS = 3_600_000;
 
 /** `+01:00`, `UTC+0100`, `UTC`, `Z` or an IANA name such as `Europe/Berlin`; undefined when it is none. */
 export function parseTimeZone(text: string): ImportTimeZone | undefined {
@@ -61,7 +62,7 @@ function offsetAt(place: string, timeMs: number): number {
 export function utcOffsetsAtLocalTime(zone: ImportTimeZone, localMs: number): readonly [number, number?] {
   if (typeof zone === 'number') return [zone];
   const [before, after] = [offsetAt(zone, localMs - 24 * HOUR_MS), offsetAt(zone, localMs + 24 * HOUR_MS)];
-  const fits = (offset: number): boolean => offsetAt(zone, localMs - offset * 60_000) === offset;
+  const fits = (offset: number): boolean => offsetAt(zone, localMs - offset * MINUTE_MS) === offset;
   if (before === after || !fits(after)) return [before];
   return fits(before) ? [before, after] : [after];
 }
