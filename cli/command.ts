@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import type { Options } from './options.ts';
 
 /** The exit codes of `phr`. */
@@ -79,9 +80,12 @@ export interface CommandArgs extends CommandContext {
 }
 
 /** Wrong arguments or options: exit code 2. */
-export class UsageError extends Error {
+export class UsageError extends CodedError<'usage'> {
   override readonly name = 'UsageError';
-  readonly code = 'usage';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super('usage', { message, cause: options?.cause });
+  }
 }
 
 export const jsonLine = (value: unknown): string => `${JSON.stringify(value)}\n`;

@@ -2,6 +2,7 @@
  * Shape checks for decoded values, which are `unknown` until they pass one. Everything that a peer sends has a limit,
  * and a value outside it throws `ConsensusError('malformed')`.
  */
+import { CodedError } from '#base';
 
 /** The stable codes of `ConsensusError`. */
 export const CONSENSUS_ERROR_CODES = [
@@ -17,13 +18,10 @@ export const CONSENSUS_ERROR_CODES = [
 export type ConsensusErrorCode = (typeof CONSENSUS_ERROR_CODES)[number];
 
 /** The error of `consensus/`. It has a stable code and the name of the field or step, but never the field's content. */
-export class ConsensusError extends Error {
-  readonly code: ConsensusErrorCode;
-
+export class ConsensusError extends CodedError<ConsensusErrorCode> {
   constructor(code: ConsensusErrorCode, what: string, cause?: unknown) {
-    super(`${code}: ${what}`, cause === undefined ? undefined : { cause });
+    super(code, { message: `${code}: ${what}`, cause });
     this.name = 'ConsensusError';
-    this.code = code;
   }
 }
 

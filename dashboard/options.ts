@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import type { Backend } from '#crypto';
 import { STREAMS_MAX_DEFAULT } from '#node/api';
 import type { RelyingPartyInit } from '#node/api/openid.ts';
@@ -125,13 +126,11 @@ export const DASHBOARD_ERROR_CODES = [
 export type DashboardErrorCode = (typeof DASHBOARD_ERROR_CODES)[number];
 
 /** Thrown when a dashboard cannot be created or started with the given options. */
-export class DashboardError extends Error {
+export class DashboardError extends CodedError<DashboardErrorCode> {
   override readonly name = 'DashboardError';
-  readonly code: DashboardErrorCode;
 
   constructor(code: DashboardErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+    super(code, { message, cause: options?.cause });
   }
 }
 

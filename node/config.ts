@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
+import { CodedError } from '#base';
 import { STREAMS_MAX_DEFAULT } from './api/routes.ts';
 import { withEnvironment } from './config-environment.ts';
 
@@ -270,13 +271,11 @@ export const CONFIG_ERROR_CODES = [
 export type ConfigErrorCode = (typeof CONFIG_ERROR_CODES)[number];
 
 /** An unusable configuration. Each entry of `issues` names a field and what was expected of it. */
-export class ConfigError extends Error {
+export class ConfigError extends CodedError<ConfigErrorCode> {
   override readonly name = 'ConfigError';
-  readonly code: ConfigErrorCode;
   readonly issues: readonly string[];
   constructor(code: ConfigErrorCode, issues: readonly string[], options?: ErrorOptions) {
-    super(`${code}: ${issues.join('; ')}`, options);
-    this.code = code;
+    super(code, { message: `${code}: ${issues.join('; ')}`, cause: options?.cause });
     this.issues = issues;
   }
 }

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
+import { CodedError } from '#base';
 import { deriveNodeKeys, fromHex, toHex, type Backend, type NodeKeys } from '#crypto';
 import { syncDirectoryNow } from '#storage';
 
@@ -65,13 +66,11 @@ export const NODE_KEY_ERROR_CODES = [
 ] as const;
 export type NodeKeyErrorCode = (typeof NODE_KEY_ERROR_CODES)[number];
 
-export class NodeKeyError extends Error {
+export class NodeKeyError extends CodedError<NodeKeyErrorCode> {
   override readonly name = 'NodeKeyError';
-  readonly code: NodeKeyErrorCode;
   readonly file: string;
   constructor(code: NodeKeyErrorCode, file: string, options?: ErrorOptions) {
-    super(`${code}: ${file}`, options);
-    this.code = code;
+    super(code, { message: `${code}: ${file}`, cause: options?.cause });
     this.file = file;
   }
 }

@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /** The error codes of #storage. Their facts are numbers and ids, never contents. */
 export const STORAGE_ERROR_CODES = [
   'block-erased',
@@ -40,15 +42,11 @@ const TEXT: Record<StorageErrorCode, string> = {
 export type StorageFacts = Readonly<Record<string, string | number>>;
 
 /** The error class of the stores. `code` is stable; `facts` hold sizes, heights and offsets. */
-export class StorageError extends Error {
+export class StorageError extends CodedError<StorageErrorCode, StorageFacts> {
   override readonly name = 'StorageError';
-  readonly code: StorageErrorCode;
-  readonly facts: StorageFacts;
 
   constructor(code: StorageErrorCode, options: { facts?: StorageFacts; cause?: unknown } = {}) {
-    super(TEXT[code], options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
-    this.facts = options.facts ?? {};
+    super(code, { message: TEXT[code], facts: options.facts ?? {}, cause: options.cause });
   }
 }
 

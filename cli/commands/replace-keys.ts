@@ -23,9 +23,10 @@ import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
 import { connectAs, connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { readFirstLine, writeNewPrivateFile } from '../files/small-file.ts';
 
+const USED_CODE = '--code-out holds a code that this account has used: choose another file';
 /** Messages for the reasons why a replacement is refused before anything changes. */
 const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
-  'recovery-code-used': '--code-out holds a code that this account has used: choose another file',
+  'recovery-code-used': USED_CODE,
   'passphrase-used': 'the new passphrase already opens this account: choose another one',
   'not-active': 'only an active account can replace its keys',
   'record-sealed': 'this account was recovered: get the keys to its record back first',
@@ -107,8 +108,7 @@ If the command is interrupted, run it again with the same options to resume it.`
 async function reconnect(args: CommandContext, codeFile: string): Promise<PhrClient> {
   try {
     const client = await connectPerson(args);
-    if (client.account.isRecoveryCode(readFirstLine(codeFile)))
-      throw new UsageError(REFUSALS['recovery-code-used']);
+    if (client.account.isRecoveryCode(readFirstLine(codeFile))) throw new UsageError(USED_CODE);
     await client.signIn({ signal: args.io.signal });
     return client;
   } catch (error) {

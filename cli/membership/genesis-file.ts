@@ -1,14 +1,14 @@
 import { readFileSync, statSync } from 'node:fs';
+import { CodedError } from '#base';
 import { decodeGenesis, isDevnetName, type Genesis } from '#consensus/ledger';
 
 /** More than the largest genesis that the ledger accepts; the ledger has the exact bound. */
 const GENESIS_FILE_BYTES_MAX = 16 * 1024 * 1024;
 
-export class GenesisFileError extends Error {
+export class GenesisFileError extends CodedError<'genesis-unreadable'> {
   override readonly name = 'GenesisFileError';
-  readonly code = 'genesis-unreadable';
   constructor(file: string, options?: ErrorOptions) {
-    super(`genesis-unreadable: ${file}`, options);
+    super('genesis-unreadable', { message: `genesis-unreadable: ${file}`, cause: options?.cause });
   }
 }
 

@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { z } from 'zod';
+import { CodedError } from '#base';
 import {
   fromBase64Url,
   nodeIdOf,
@@ -50,12 +51,10 @@ export type EntryErrorCode =
   | 'entries-conflict';
 
 /** An entry or key file that cannot go into a genesis. */
-export class EntryError extends Error {
+export class EntryError extends CodedError<EntryErrorCode> {
   override readonly name = 'EntryError';
-  readonly code: EntryErrorCode;
   constructor(code: EntryErrorCode, detail: string, options?: ErrorOptions) {
-    super(`${code}: ${detail}`, options);
-    this.code = code;
+    super(code, { message: `${code}: ${detail}`, cause: options?.cause });
   }
 }
 

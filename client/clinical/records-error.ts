@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /** Every way in which clinical data from outside, or authored here, can be wrong. */
 export const RECORDS_ERROR_CODES = [
   /** Not UTF-8, or not JSON. */
@@ -35,13 +37,9 @@ export const RECORDS_ERROR_CODES = [
 export type RecordsErrorCode = (typeof RECORDS_ERROR_CODES)[number];
 
 /** Facts are positions, counts and bounds: never content, for content is a patient's data. */
-export class RecordsError extends Error {
+export class RecordsError extends CodedError<RecordsErrorCode, Readonly<Record<string, string | number>>> {
   override readonly name = 'RecordsError';
-  readonly code: RecordsErrorCode;
-  readonly facts: Readonly<Record<string, string | number>>;
   constructor(code: RecordsErrorCode, facts: Record<string, string | number> = {}, options?: ErrorOptions) {
-    super(code, options);
-    this.code = code;
-    this.facts = facts;
+    super(code, { facts, cause: options?.cause });
   }
 }

@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /** The gateway's error codes. docs/ERRORS.md describes each. */
 export const GATEWAY_ERROR_CODES = [
   /** The message's secret or authentication code is wrong. */
@@ -46,13 +48,9 @@ export const GATEWAY_ERROR_CODES = [
 export type GatewayErrorCode = (typeof GATEWAY_ERROR_CODES)[number];
 
 /** The gateway's error class. Facts hold counters, limits and ids, never measured values. */
-export class GatewayError extends Error {
+export class GatewayError extends CodedError<GatewayErrorCode, Readonly<Record<string, string | number>>> {
   override readonly name = 'GatewayError';
-  readonly code: GatewayErrorCode;
-  readonly facts: Readonly<Record<string, string | number>>;
   constructor(code: GatewayErrorCode, facts: Record<string, string | number> = {}, options?: ErrorOptions) {
-    super(code, options);
-    this.code = code;
-    this.facts = facts;
+    super(code, { facts, cause: options?.cause });
   }
 }

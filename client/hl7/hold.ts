@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import { CONFLICT_TEXTS } from '#client/clinical/hl7';
 
 /** Each text completes the sentence "The message is held because …". */
@@ -24,12 +25,10 @@ export const HOLD_TEXTS = {
 export type HoldReason = keyof typeof HOLD_TEXTS;
 
 /** A message has to wait. */
-export class Hold extends Error {
+export class Hold extends CodedError<HoldReason> {
   override readonly name = 'Hold';
-  readonly code: HoldReason;
 
   constructor(code: HoldReason) {
-    super(HOLD_TEXTS[code]);
-    this.code = code;
+    super(code, { message: HOLD_TEXTS[code] });
   }
 }

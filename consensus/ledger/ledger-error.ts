@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /** Details of an error: ids and hashes in hex, numbers and field names. Never plaintext, keys or people's names. */
 export type Facts = Readonly<Record<string, string | number | boolean | null>>;
 
@@ -154,17 +156,14 @@ export const LEDGER_ERROR_CODES = [
 export type LedgerErrorCode = (typeof LEDGER_ERROR_CODES)[number];
 
 /** The error that `consensus/ledger/` throws for malformed or invalid bytes. */
-export class LedgerError extends Error {
+export class LedgerError extends CodedError<LedgerErrorCode, Facts> {
   override readonly name = 'LedgerError';
-  readonly code: LedgerErrorCode;
-  readonly facts: Facts;
 
   constructor(code: LedgerErrorCode, facts: Facts = {}, cause?: unknown) {
-    super(
-      `${code}${facts['field'] === undefined ? '' : `: ${String(facts['field'])}`}`,
-      cause === undefined ? undefined : { cause },
-    );
-    this.code = code;
-    this.facts = facts;
+    super(code, {
+      message: `${code}${facts['field'] === undefined ? '' : `: ${String(facts['field'])}`}`,
+      facts,
+      cause,
+    });
   }
 }

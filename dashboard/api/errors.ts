@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import type { ApiErrorBody } from '#node/api';
 import {
   ERROR_TEXTS,
@@ -9,10 +10,8 @@ import {
 } from '#node/services';
 
 /** A refusal of the HTTP layer; `facts` as in a ServiceError: no plaintext, keys, keywords or names. */
-export class HttpError extends Error {
+export class HttpError extends CodedError<HttpErrorCode, ServiceErrorDetails> {
   override readonly name = 'HttpError';
-  readonly code: HttpErrorCode;
-  readonly facts: ServiceErrorDetails;
   readonly headers: Readonly<Record<string, string>>;
 
   constructor(
@@ -20,9 +19,7 @@ export class HttpError extends Error {
     facts: ServiceErrorDetails = {},
     headers: Readonly<Record<string, string>> = {},
   ) {
-    super(code);
-    this.code = code;
-    this.facts = facts;
+    super(code, { facts });
     this.headers = headers;
   }
 }

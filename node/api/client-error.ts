@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import type { ApiErrorBody } from './schemas/error.ts';
 import { CLIENT_ERROR_REASONS, type ClientErrorReason } from './client-error-reasons.ts';
 
@@ -51,12 +52,10 @@ export type ClientFacts = Readonly<Record<string, string | number | boolean | nu
  * The error of a failed call. `code` says what went wrong and `facts` adds details. It never contains plaintext, keys,
  * keywords or names.
  */
-export class ClientError extends Error {
+export class ClientError extends CodedError<ClientErrorCode, ClientFacts> {
   override readonly name = 'ClientError';
-  readonly code: ClientErrorCode;
   /** The exact cause, where a code has several that call for different handling. Branch on this, never on a text. */
   readonly reason: ClientErrorReason | undefined;
-  readonly facts: ClientFacts;
   /** The node's error body, when `code` is `refused`. */
   readonly api: ApiErrorBody | undefined;
 
@@ -66,12 +65,7 @@ export class ClientError extends Error {
     options: { cause?: unknown; api?: ApiErrorBody; reason?: ClientErrorReason } = {},
   ) {
     const detail = options.api?.code ?? (typeof facts['what'] === 'string' ? facts['what'] : undefined);
-    super(
-      detail === undefined ? code : `${code}: ${detail}`,
-      options.cause === undefined ? undefined : { cause: options.cause },
-    );
-    this.code = code;
-    this.facts = facts;
+    super(code, { message: detail === undefined ? code : `${code}: ${detail}`, facts, cause: options.cause });
     this.reason = options.reason;
     this.api = options.api;
   }

@@ -3,6 +3,7 @@
  * It is not exported from `index.ts`, so that the pages and the SDK do not load `openid-client`.
  */
 import * as oidc from 'openid-client';
+import { CodedError } from '#base';
 import { sha256, toHex, utf8 } from '#crypto';
 
 const PROVIDER_TIMEOUT_SECONDS = 10;
@@ -50,15 +51,13 @@ interface SignInOptions {
 export type OpenIdClaims = Readonly<Record<string, unknown>>;
 
 /** `refused` is the provider's verdict on a user. `unreachable` means that there was no valid answer. */
-export class OpenIdError extends Error {
+export class OpenIdError extends CodedError<'refused' | 'unreachable'> {
   override readonly name = 'OpenIdError';
-  readonly code: 'refused' | 'unreachable';
   /** The protocol's or the library's error code. It is safe to log, unlike the library's error, which can hold tokens. */
   readonly reason: string;
 
   constructor(code: OpenIdError['code'], reason: string) {
-    super(`OpenID provider: ${code} (${reason})`);
-    this.code = code;
+    super(code, { message: `OpenID provider: ${code} (${reason})` });
     this.reason = reason;
   }
 }

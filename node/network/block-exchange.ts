@@ -1,5 +1,6 @@
 import type { BlockBroker, BlockRetrievalOptions } from '@helia/interface';
 import { CID } from 'multiformats/cid';
+import { CodedError } from '#base';
 import { decode, encode, expectLink, expectList, matchesLink } from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
 import { Deadline } from './deadline.ts';
@@ -35,14 +36,7 @@ export interface BlockExchangeInit extends NetworkContext {
   readonly isConnected: (member: KnownMember) => boolean;
 }
 
-class BlockRefusal extends Error {
-  readonly code: 'refused' | 'not-found' | 'malformed';
-
-  constructor(code: 'refused' | 'not-found' | 'malformed') {
-    super(code);
-    this.code = code;
-  }
-}
+class BlockRefusal extends CodedError<'refused' | 'not-found' | 'malformed'> {}
 
 /**
  * Helia's only way to fetch a block. It asks one holder at a time, each with its own timeout. It serves

@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /** The network layer's error codes and their messages. */
 const TEXT = {
   aborted: 'the caller gave up',
@@ -28,19 +30,15 @@ export type NetworkFacts = Readonly<Record<string, string | number>>;
  * The error class of the network layer. `code` is stable. `remoteCode` is the unverified code that the peer
  * sent, present only if it consists of lower-case letters, digits and dashes.
  */
-export class NetworkError extends Error {
+export class NetworkError extends CodedError<NetworkErrorCode, NetworkFacts> {
   override readonly name = 'NetworkError';
-  readonly code: NetworkErrorCode;
-  readonly facts: NetworkFacts;
   readonly remoteCode: string | undefined;
 
   constructor(
     code: NetworkErrorCode,
     options: { facts?: NetworkFacts; cause?: unknown; remoteCode?: string | undefined } = {},
   ) {
-    super(TEXT[code], options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
-    this.facts = options.facts ?? {};
+    super(code, { message: TEXT[code], facts: options.facts ?? {}, cause: options.cause });
     this.remoteCode = options.remoteCode;
   }
 }

@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /**
  * Reasons why a node refuses to convert a record or release a key share. Only the code is sent to the caller.
  */
@@ -30,11 +32,9 @@ export const PROXY_REFUSAL_CODES = [
 export type ProxyRefusalCode = (typeof PROXY_REFUSAL_CODES)[number];
 
 /** A proxy's refusal: fail closed, with the reason as a code. */
-export class ProxyRefusal extends Error {
+export class ProxyRefusal extends CodedError<ProxyRefusalCode> {
   override readonly name = 'ProxyRefusal';
-  readonly code: ProxyRefusalCode;
   constructor(code: ProxyRefusalCode, options?: ErrorOptions) {
-    super(code, options);
-    this.code = code;
+    super(code, { cause: options?.cause });
   }
 }

@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /** Reasons why a node refuses to start or continue with the data on its disk. */
 export const START_REFUSED_CODES = [
   'certified-block-does-not-apply',
@@ -11,11 +13,9 @@ export const START_REFUSED_CODES = [
 
 export type StartRefusedCode = (typeof START_REFUSED_CODES)[number];
 
-export class StartRefused extends Error {
+export class StartRefused extends CodedError<StartRefusedCode> {
   override readonly name = 'StartRefused';
-  readonly code: StartRefusedCode;
   constructor(code: StartRefusedCode) {
     super(code);
-    this.code = code;
   }
 }

@@ -1,4 +1,4 @@
-import { DAY_MS } from '#base';
+import { CodedError, DAY_MS } from '#base';
 import { concatBytes, CryptoError, decode, encode, equalBytes, toHex, uint32, type Backend } from '#crypto';
 import { evaluateIdentities, type IdentityEvaluation, type IdentityKeys } from '#crypto/identity';
 import { readMove, readPerson, type Get, type Transaction } from '#consensus/ledger';
@@ -28,13 +28,11 @@ const ROW_NAMESPACE = 'identity-evaluations';
 export const IDENTITY_REFUSAL_CODES = ['malformed', 'applicant-unknown', 'limit-reached'] as const;
 export type IdentityRefusalCode = (typeof IDENTITY_REFUSAL_CODES)[number];
 
-class IdentityRefusal extends Error {
+class IdentityRefusal extends CodedError<IdentityRefusalCode> {
   override readonly name = 'IdentityRefusal';
-  readonly code: IdentityRefusalCode;
   readonly limit: IdentityLimit | undefined;
   constructor(code: IdentityRefusalCode, options?: ErrorOptions & { limit?: IdentityLimit }) {
-    super(code, options);
-    this.code = code;
+    super(code, { cause: options?.cause });
     this.limit = options?.limit;
   }
 }

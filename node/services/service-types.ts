@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
 import type { DamageListener } from '#storage';
@@ -270,13 +271,9 @@ export type ServiceErrorCode = (typeof SERVICE_ERROR_CODES)[number];
 export type ServiceErrorDetails = Record<string, string | number | boolean | null>;
 
 /** A refusal or failure of a service. `facts` never hold plaintext, keys, keywords or names. */
-export class ServiceError extends Error {
+export class ServiceError extends CodedError<ServiceErrorCode, ServiceErrorDetails> {
   override readonly name = 'ServiceError';
-  readonly code: ServiceErrorCode;
-  readonly facts: ServiceErrorDetails;
   constructor(code: ServiceErrorCode, facts: ServiceErrorDetails = {}, options?: ErrorOptions) {
-    super(code, options);
-    this.code = code;
-    this.facts = facts;
+    super(code, { facts, cause: options?.cause });
   }
 }

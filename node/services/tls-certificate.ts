@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { DAY_MS } from '#base';
+import { CodedError, DAY_MS } from '#base';
 
 export const CERTIFICATE_ERROR_CODES = [
   'certificate-unreadable',
@@ -11,13 +11,11 @@ export const CERTIFICATE_ERROR_CODES = [
 export type CertificateErrorCode = (typeof CERTIFICATE_ERROR_CODES)[number];
 
 /** A certificate that cannot be served; the message names the file. */
-export class CertificateError extends Error {
+export class CertificateError extends CodedError<CertificateErrorCode> {
   override readonly name = 'CertificateError';
-  readonly code: CertificateErrorCode;
 
   constructor(code: CertificateErrorCode, file: string, options?: ErrorOptions) {
-    super(`${code}: ${file}`, options);
-    this.code = code;
+    super(code, { message: `${code}: ${file}`, cause: options?.cause });
   }
 }
 

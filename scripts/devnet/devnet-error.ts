@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 export type DevnetErrorCode =
   | 'actor-failed'
   | 'already-running'
@@ -12,13 +14,11 @@ export type DevnetErrorCode =
   | 'wrong-plan';
 
 /** A failed devnet operation; `lines` are the messages for the user. */
-export class DevnetError extends Error {
+export class DevnetError extends CodedError<DevnetErrorCode> {
   override readonly name = 'DevnetError';
-  readonly code: DevnetErrorCode;
   readonly lines: readonly string[];
   constructor(code: DevnetErrorCode, lines: readonly string[], options?: ErrorOptions) {
-    super(lines.join('\n  '), options);
-    this.code = code;
+    super(code, { message: lines.join('\n  '), cause: options?.cause });
     this.lines = lines;
   }
 }

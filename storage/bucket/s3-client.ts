@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { AwsV4Signer } from 'aws4fetch';
-import { MINUTE_MS } from '#base';
+import { CodedError, MINUTE_MS } from '#base';
 import type { Range } from '../blocks/pack-format.ts';
 import { childText, parseXml } from './s3-xml.ts';
 
@@ -54,14 +54,12 @@ export interface ObjectVersion {
 }
 
 /** `code` is that of S3 (`AccessDenied`), of the system (`ECONNREFUSED`), or one of ours in docs/BUCKET.md. */
-export class BucketError extends Error {
+export class BucketError extends CodedError<string> {
   override readonly name = 'BucketError';
-  readonly code: string;
   readonly status: number;
 
   constructor(code: string, status = 0) {
-    super(`the bucket failed: ${code}`);
-    this.code = code;
+    super(code, { message: `the bucket failed: ${code}` });
     this.status = status;
   }
 }

@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import { isObject, type Resource } from '../resource.ts';
 import { compact } from './datatypes.ts';
 
@@ -24,13 +25,11 @@ export const CONFLICT_TEXTS = {
 } as const;
 
 /** A message that does not fit what the record already holds. */
-export class Hl7Conflict extends Error {
+export class Hl7Conflict extends CodedError<keyof typeof CONFLICT_TEXTS> {
   override readonly name = 'Hl7Conflict';
-  readonly code: keyof typeof CONFLICT_TEXTS;
 
   constructor(code: Hl7Conflict['code']) {
-    super(CONFLICT_TEXTS[code]);
-    this.code = code;
+    super(code, { message: CONFLICT_TEXTS[code] });
   }
 }
 

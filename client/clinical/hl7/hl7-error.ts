@@ -1,3 +1,5 @@
+import { CodedError } from '#base';
+
 /** The error conditions of HL7 table 0357 that we report. */
 export const HL7_CONDITIONS = {
   'segment-sequence': 100,
@@ -14,12 +16,10 @@ export const HL7_CONDITIONS = {
 } as const;
 
 /** A message that cannot be read. The text names a field and never quotes it, so it may be logged. */
-export class Hl7Error extends Error {
+export class Hl7Error extends CodedError<keyof typeof HL7_CONDITIONS> {
   override readonly name = 'Hl7Error';
-  readonly code: keyof typeof HL7_CONDITIONS;
 
   constructor(code: Hl7Error['code'], message: string) {
-    super(message);
-    this.code = code;
+    super(code, { message });
   }
 }

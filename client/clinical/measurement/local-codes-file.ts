@@ -1,5 +1,6 @@
 /** Reads and checks the file of an institution's local codes, flags and critical limits. docs/LOCAL-CODES.md describes it. */
 import { z } from 'zod';
+import { CodedError } from '#base';
 import { resolveTimeZoneInput } from '../import/table/time-zone.ts';
 import { urgentMeasureOf, type LocalLimit } from '../vitals/urgent-limits.ts';
 import { convertValue, testOfCode } from './known-tests.ts';
@@ -12,13 +13,12 @@ const ADULT_YEARS = 18;
 const LIMITS_PER_TEST_MAX = 8;
 
 /** A file of local codes is wrong. Each problem names its place in the file. */
-export class LocalCodesError extends Error {
-  readonly code = 'local-codes-invalid';
+export class LocalCodesError extends CodedError<'local-codes-invalid'> {
+  override readonly name = 'LocalCodesError';
   readonly problems: readonly string[];
 
   constructor(problems: readonly string[]) {
-    super(problems.join('\n'));
-    this.name = 'LocalCodesError';
+    super('local-codes-invalid', { message: problems.join('\n') });
     this.problems = problems;
   }
 }

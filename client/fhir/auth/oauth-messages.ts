@@ -1,13 +1,11 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
+import { CodedError } from '#base';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 
 /** An error response of RFC 6749, sections 4.1.2.1 and 5.2. */
-export class OAuthError extends Error {
-  readonly code: string;
-
+export class OAuthError extends CodedError<string> {
   constructor(code: string, description: string) {
-    super(description);
-    this.code = code;
+    super(code, { message: description });
   }
 
   get parameters(): Record<string, string> {

@@ -1,3 +1,4 @@
+import { CodedError } from '#base';
 import { equalBytes, toHex, type Backend } from '#crypto';
 import { isCaredFor } from '../emergency-phase.ts';
 import type { Genesis } from '../genesis.ts';
@@ -70,15 +71,11 @@ export interface Outcome {
 export type Rule<K extends TransactionKind> = (run: Run, transaction: TransactionOf<K>) => Outcome;
 
 /** Internal to the ledger. `judge` converts it to a `Refusal`. */
-export class Refused extends Error {
+export class Refused extends CodedError<RefusalCode, Facts> {
   override readonly name = 'Refused';
-  readonly code: RefusalCode;
-  readonly facts: Facts;
 
   constructor(code: RefusalCode, facts: Facts) {
-    super(code);
-    this.code = code;
-    this.facts = facts;
+    super(code, { facts });
   }
 }
 
