@@ -82,7 +82,7 @@ export type { EntryCopy } from './chart/erase/copies.ts';
 export type { ChartExport } from './chart/export/chart-export.ts';
 export { MemorySpool, type ExportSpool } from './chart/export/spool.ts';
 export type { ChartGap } from './chart/gaps.ts';
-export { checkpointKeys, isCheckpointBehind } from './checkpoint/checkpoints.ts';
+export { checkpointKeys, isCheckpointBehind } from './checkpoint/thresholds.ts';
 export {
   findKeyRecords,
   openKeyRecords,

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { importViolations, parseImports, reachableModules } from './import-graph.ts';
+import { findImportCycle, importViolations, parseImports, reachableModules } from './import-graph.ts';
 import { plantedFiles, ROOT } from './planted-tree.ts';
 
 const FOLDERS = ['base', 'crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
@@ -39,6 +39,14 @@ describe('where imports lead', () => {
   it('every source file imports only what its folder may import', () => {
     expect(sources).not.toEqual([]);
     for (const path of sources) expect.soft(importViolations(path, read(path)), path).toEqual([]);
+  });
+
+  it('finds no run-time cycle, not even through a dynamic import, which the linter does not follow', () => {
+    expect(findImportCycle(sources, read)).toEqual([]);
+    const cycleWith = (text: string): string[] =>
+      findImportCycle(['a.ts', 'b.ts'], (path) => (path === 'a.ts' ? "await import('./b.ts');" : text));
+    expect(cycleWith("import { a } from './a.ts';")).toEqual(['a.ts', 'b.ts', 'a.ts']);
+    expect(cycleWith("import type { A } from './a.ts';")).toEqual([]);
   });
 
   const planted = sourcesPlanted.filter(

@@ -155,3 +155,19 @@ export function reachableModules(
   }
   return { files, packages };
 }
+
+/** A chain of run-time imports, static or dynamic, that leads back to its first file. Empty if there is none. */
+export function findImportCycle(paths: readonly string[], read: (path: string) => string): string[] {
+  const unchecked = new Set(paths);
+  const visit = (path: string, chain: readonly string[]): string[] => {
+    if (chain.includes(path)) return [...chain.slice(chain.indexOf(path)), path];
+    if (!unchecked.delete(path)) return [];
+    for (const { specifier, typeOnly } of parseImports(read(path))) {
+      const target = typeOnly ? undefined : resolveImport(path, specifier);
+      const cycle = target === undefined ? [] : visit(target, [...chain, path]);
+      if (cycle.length > 0) return cycle;
+    }
+    return [];
+  };
+  return paths.map((path) => visit(path, [])).find((cycle) => cycle.length > 0) ?? [];
+}

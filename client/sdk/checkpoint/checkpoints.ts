@@ -18,11 +18,8 @@ import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import type { CheckpointContents, CheckpointList } from './format.ts';
+import { checkpointKeys, isLongChart } from './thresholds.ts';
 
-/** A shorter chart is read whole, which costs little more. */
-const CHART_RECORDS_MIN = 100;
-/** Number of records after which a checkpoint is renewed. Every reader fetches their anchors until then. */
-export const NEW_RECORDS_MAX = 16;
 const CACHED_MAX = 256;
 
 /** A patient's checkpoint, as far as the reader's scope opens it. */
@@ -42,22 +39,6 @@ export interface CheckpointState extends Pick<CheckpointContents, 'height' | 'ti
   readonly canWrite: boolean;
   /** Whether the chart is long enough to need a checkpoint. */
   readonly isLong: boolean;
-}
-
-export const checkpointKeys = (patient: Uint8Array): Uint8Array[] => [
-  stateKeys.checkpoint(patient),
-  stateKeys.recordCounts(patient),
-];
-
-/** Whether a chart is long, and has no checkpoint or one that is far behind. `get` must prove `checkpointKeys`. */
-export function isCheckpointBehind(get: Get, patient: Uint8Array): boolean {
-  const [entry, byPeople] = [readCheckpoint(get, patient), readRecordCounts(get, patient)?.byPeople ?? 0];
-  return entry === undefined ? isLongChart(get, patient) : byPeople - entry.byPeople >= NEW_RECORDS_MAX;
-}
-
-function isLongChart(get: Get, patient: Uint8Array): boolean {
-  const counts = readRecordCounts(get, patient);
-  return counts !== undefined && counts.byPeople + counts.byDevices >= CHART_RECORDS_MIN;
 }
 
 /** The checkpoints of long charts. `client.chart` uses them by itself; see `Chart.updateCheckpoint`. */

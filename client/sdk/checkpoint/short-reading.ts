@@ -19,9 +19,10 @@ import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
 import { isOwner } from '../people/owner-resource.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { NEW_RECORDS_MAX, type Checkpoint } from './checkpoints.ts';
+import type { Checkpoint } from './checkpoints.ts';
 import { fingerprintOf } from './format.ts';
 import { findSources, resourcesOf, type KeyPart, type KeyRecords, type KeySearch } from './key-records.ts';
+import { NEW_RECORDS_MAX } from './thresholds.ts';
 
 export async function findSince(
   chart: ChartRecords,

@@ -15,7 +15,7 @@ import {
   type Get,
   type SummaryCoverage,
 } from '#consensus/ledger';
-import { checkpointKeys, isCheckpointBehind } from '../checkpoint/checkpoints.ts';
+import { checkpointKeys, isCheckpointBehind } from '../checkpoint/thresholds.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { EmergencyDependencies } from './compartment.ts';
