@@ -203,7 +203,7 @@ const isHelpShown = (error: unknown): boolean =>
 function commonErrorReport(error: unknown, name: string, signal: AbortSignal): ErrorReport | undefined {
   if (!(error instanceof Error)) return undefined;
   if (signal.aborted && (error.name === 'AbortError' || ('code' in error && error.code === 'aborted')))
-    return { code: 'aborted', message: 'stopped, as you asked', exitCode: EXIT.interrupted };
+    return { code: 'aborted', message: 'interrupted', exitCode: EXIT.interrupted };
   if (!(error instanceof UsageError || error instanceof CommanderError)) return undefined;
   const message = isHelpShown(error)
     ? 'a command is missing'

@@ -36,7 +36,7 @@ function monthRangeOption(options: Options, nowMs: number): { months?: string[] 
   try {
     return { months: [...monthsBetween(from, to), PERIOD_ALL] };
   } catch {
-    throw new UsageError('--from and --to take months as YYYY-MM, in order, a hundred years at most');
+    throw new UsageError('--from and --to take months as YYYY-MM, in order and at most 100 years apart');
   }
 }
 

@@ -64,9 +64,9 @@ export function loadAssets(directory: URL = DIST): Assets {
   }
   const html = readFileSync(index, 'utf8');
   if (INLINE.test(html))
-    throw new DashboardError('assets-invalid', 'The page holds inline code or a foreign address.');
+    throw new DashboardError('assets-invalid', 'The page contains inline code or an external URL.');
   const routes: unknown = JSON.parse(readFileSync(new URL('routes.json', directory), 'utf8'));
-  if (!Array.isArray(routes)) throw new DashboardError('assets-invalid', 'The list of pages is no list.');
+  if (!Array.isArray(routes)) throw new DashboardError('assets-invalid', 'The list of pages is malformed.');
   return {
     files: readFiles(new URL('assets/', directory)),
     page: { type: HTML, bytes: Buffer.from(html) },
@@ -88,7 +88,7 @@ function readFiles(directory: URL): ReadonlyMap<string, Asset> {
   for (const name of names.filter((each) => !endings.some((ending) => each.endsWith(ending)))) {
     const type = TYPES.get(HASHED.exec(name)?.at(-1) ?? '');
     if (type === undefined)
-      throw new DashboardError('assets-invalid', `${name} is not named by its content.`);
+      throw new DashboardError('assets-invalid', `${name} has no content hash in its name.`);
     const packed = [...COMPRESSED_ENCODINGS].filter(([, ending]) => names.includes(name + ending));
     files.set(`${ASSETS_PREFIX}${name}`, {
       type,

@@ -48,26 +48,34 @@ const METRICS: readonly MetricDefinition[] = [
     (s) => s.failingRoutes?.length ?? 0,
   ],
   ['phr_syncing', '1 while this node catches up', (s) => flag(s.condition === 'syncing')],
-  ['phr_voting', '0 when this node takes no part in decisions', (s) => flag(s.phase !== 'not-voting')],
+  ['phr_voting', '0 while this node does not vote', (s) => flag(s.phase !== 'not-voting')],
   ['phr_forked', '1 after two certified blocks of one height were seen', (s) => flag(s.fork !== undefined)],
   ['phr_height', 'newest block of this node', (s) => s.height],
-  ['phr_height_behind', 'blocks that the newest member is ahead', (s) => heightOf(s) - s.height],
+  [
+    'phr_height_behind',
+    'blocks by which this node is behind the most advanced member',
+    (s) => heightOf(s) - s.height,
+  ],
   ['phr_block_time_seconds', 'when the newest block was made, Unix time', (s) => s.timeMs / 1000],
   ['phr_members', 'institutions of the network', (s) => s.validators.length],
-  ['phr_members_in_reach', 'of them in reach, this one included', (s) => s.reachable],
-  ['phr_members_voting', 'of them voting, this one included', (s) => s.voting],
-  ['phr_quorum', 'how many of them a decision needs', (s) => s.quorum],
-  ['phr_transactions_waiting', 'transactions that wait for a block', (s) => s.mempool],
+  ['phr_members_in_reach', 'reachable institutions, including this one', (s) => s.reachable],
+  ['phr_members_voting', 'voting institutions, including this one', (s) => s.voting],
+  ['phr_quorum', 'institutions needed for a quorum', (s) => s.quorum],
+  ['phr_transactions_waiting', 'pending transactions', (s) => s.mempool],
   ['phr_rules_in_force', 'version of the rules of the ledger', (s) => s.rules?.inForce],
   ['phr_rules_known', 'newest version that this release knows', (s) => s.rules?.known],
-  ['phr_records', 'records that are to be kept', (s) => s.copies?.records],
-  ['phr_records_short', 'of them with too few copies', (s) => s.copies?.short],
-  ['phr_records_away', 'of them held only by institutions that are away', (s) => s.copies?.away],
-  ['phr_records_lost', 'of them held by nobody any more', (s) => s.copies?.lost],
-  ['phr_repair_seconds', 'until all copies are there again', (s) => s.copies?.secondsLeft ?? undefined],
+  ['phr_records', 'records that must be stored', (s) => s.copies?.records],
+  ['phr_records_short', 'records with too few copies', (s) => s.copies?.short],
+  ['phr_records_away', 'records held only by unreachable institutions', (s) => s.copies?.away],
+  ['phr_records_lost', 'records that no institution holds', (s) => s.copies?.lost],
+  [
+    'phr_repair_seconds',
+    'estimated time until all copies are restored',
+    (s) => s.copies?.secondsLeft ?? undefined,
+  ],
   [
     'phr_clock_offset_seconds',
-    'how far the clocks of the others are ahead',
+    'how far the other members’ clocks are ahead',
     (s) => s.othersAheadMs && s.othersAheadMs / 1000,
   ],
   [
@@ -91,7 +99,7 @@ const METRICS: readonly MetricDefinition[] = [
     (s) => s.urgentMail?.bounced,
   ],
   ['phr_damaged_files', 'files found damaged in the last week', (s) => s.disk?.damaged],
-  ['phr_damaged_files_unrepaired', 'of them not replaced by the node', (s) => s.disk?.unrepaired],
+  ['phr_damaged_files_unrepaired', 'damaged files that the node has not replaced', (s) => s.disk?.unrepaired],
   [
     'phr_erasure_late',
     '1 if deleted bytes have been stored for more than a day',
@@ -134,7 +142,7 @@ type Member = NodeStatus['validators'][number];
 const MEMBER_METRICS: readonly (readonly [name: string, help: string, of: (member: Member) => boolean])[] = [
   [
     'phr_member_voting',
-    '0 while this member is away or casts no votes',
+    '0 while this member is unreachable or not voting',
     (m) => m.connected && m.silence === undefined && !m.isClockPaused,
   ],
   ['phr_member_refusing', '1 while this member refuses to store records', (m) => m.refusal !== undefined],
@@ -151,7 +159,7 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
   const registry = createRegistry(options);
   const seconds = new Histogram({
     name: 'phr_http_request_seconds',
-    help: 'time until the answer of an API route was ready',
+    help: 'response time of an API route',
     labelNames: ['route'],
     buckets: LATENCIES,
     registers: [registry],
@@ -235,10 +243,18 @@ function createRegistry(options: MetricsServerOptions): Registry {
   };
   const figures: readonly MetricDefinition[] = [
     ...METRICS,
-    ['phr_certificate_end_seconds', 'when the certificate that is served ends, Unix time', endOfCertificate],
-    ['phr_mails_sent', 'mails that the mail server took since the start', () => mailFigures()?.sent],
-    ['phr_mails_failed', 'mails that it did not take; the log has codes', () => mailFigures()?.failed],
-    ['phr_mails_waiting', 'people who wait for a mail', () => mailFigures()?.waiting],
+    ['phr_certificate_end_seconds', 'when the served certificate expires, Unix time', endOfCertificate],
+    [
+      'phr_mails_sent',
+      'emails accepted by the mail server since the node started',
+      () => mailFigures()?.sent,
+    ],
+    [
+      'phr_mails_failed',
+      'emails that could not be sent; the log has the error codes',
+      () => mailFigures()?.failed,
+    ],
+    ['phr_mails_waiting', 'people with a pending email', () => mailFigures()?.waiting],
   ];
   for (const [name, help, of] of figures)
     new Gauge({
@@ -254,7 +270,7 @@ function createRegistry(options: MetricsServerOptions): Registry {
     });
   new Gauge({
     name: 'phr_disk_free_bytes',
-    help: 'free on the disk with the data of this node; below 512 MiB it takes no more records',
+    help: 'free space on the data disk; below 512 MiB the node accepts no more records',
     registers: [registry],
     async collect() {
       // A disk that is gone must not take the other metrics with it.

@@ -147,7 +147,7 @@ export function checkOptions(options: DashboardOptions): { host: string; limits:
   if (!LOOPBACK.test(host) && options.behindProxy !== true) {
     throw new DashboardError(
       'bind-refused',
-      'A dashboard without TLS is bound to a loopback address only. Put a proxy with TLS in front and say so (behindProxy).',
+      'Without TLS, the dashboard can listen only on a loopback address. Put a TLS proxy in front of it and set behindProxy.',
     );
   }
   if (!NAME.test(options.name)) {
@@ -162,7 +162,7 @@ export function checkOptions(options: DashboardOptions): { host: string; limits:
     ) {
       throw new DashboardError(
         'origin-invalid',
-        'publicOrigin is an https origin, for use behind a proxy or with a certificate.',
+        'publicOrigin must be an https origin, and needs a proxy or a certificate.',
       );
     }
   }

@@ -88,7 +88,7 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
     mailFigures: () => running?.router.notifier?.figures,
     start: async () => {
       if (running !== undefined || isStarting)
-        throw new DashboardError('state', 'The dashboard runs already.');
+        throw new DashboardError('state', 'The dashboard is already running.');
       isStarting = true;
       try {
         const router = new RequestRouter(options, limits);

@@ -58,7 +58,7 @@ export function withEnvironment(
       variables.set(setting.name, variable);
     } else {
       const meant = findMisspelledName(variable, settings);
-      if (meant !== undefined) issues.push(`${variable} is no setting: ${meant} is the nearest`);
+      if (meant !== undefined) issues.push(`${variable} is not a setting; did you mean ${meant}?`);
     }
   }
   return { value, variables, issues };

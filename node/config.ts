@@ -381,9 +381,13 @@ export function requireSameNetworkKind(config: Config, found: { genesis: boolean
   const issues: string[] = [];
   const kind = (devnet: boolean): string => (devnet ? 'a development network' : 'a real network');
   if (found.genesis !== config.devnet)
-    issues.push(`genesis is of ${kind(found.genesis)}, config of ${kind(config.devnet)}`);
+    issues.push(
+      `the genesis is for ${kind(found.genesis)}, but the configuration is for ${kind(config.devnet)}`,
+    );
   if (found.nodeKey !== config.devnet)
-    issues.push(`node key is of ${kind(found.nodeKey)}, config of ${kind(config.devnet)}`);
+    issues.push(
+      `the node key is for ${kind(found.nodeKey)}, but the configuration is for ${kind(config.devnet)}`,
+    );
   if (issues.length > 0) throw new ConfigError('devnet-mismatch', issues);
 }
 
@@ -449,9 +453,12 @@ function checkCrossFieldRules(config: ParsedConfig): { path: string[]; message: 
   if (monitor !== undefined && others.some(({ port }) => port === monitor.port))
     issues.push({ path: ['monitor', 'port'], message: 'is also the port of the API or a listen port' });
   if (config.mail?.security === 'none' && !isLoopback(config.mail.host) && config.mail.host !== 'localhost')
-    issues.push({ path: ['mail', 'security'], message: 'none is for a mail server on this machine' });
+    issues.push({
+      path: ['mail', 'security'],
+      message: 'none is allowed only for a mail server on this machine',
+    });
   if ((config.mail?.user === undefined) !== (config.mail?.passwordFile === undefined))
-    issues.push({ path: ['mail', 'user'], message: 'goes with passwordFile' });
+    issues.push({ path: ['mail', 'user'], message: 'must be set together with passwordFile' });
   if (new Set(config.listen).size !== config.listen.length) {
     issues.push({ path: ['listen'], message: 'names an address twice' });
   }

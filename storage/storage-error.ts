@@ -22,21 +22,22 @@ export const STORAGE_ERROR_CODES = [
 export type StorageErrorCode = (typeof STORAGE_ERROR_CODES)[number];
 
 const TEXT: Record<StorageErrorCode, string> = {
-  'block-erased': 'the block belongs to something that was erased: it is not taken again',
+  'block-erased': 'the block belongs to erased data and cannot be stored again',
   'block-mismatch': 'the bytes do not hash to the given CID',
   'block-too-large': 'the block is larger than the limit',
   'block-unsupported': 'only SHA-256 CIDs are stored',
   'directory-locked': 'another process uses this data directory',
-  'disk-full': 'the disk is full, or so nearly that only ledger and journal may still write',
+  'disk-full':
+    'the disk is full or nearly full; the remaining space is reserved for the ledger and the journal',
   'height-out-of-order': 'a block may only be committed right after its parent',
   'journal-closed': 'the journal is closed',
   'journal-corrupt': 'the journal is damaged before its last group: the node must not sign from it',
-  'journal-failed': 'a journal write failed earlier: nothing more is accepted',
+  'journal-failed': 'the journal accepts no more records, because an earlier write failed',
   'journal-record-too-large': 'the journal record is larger than the limit',
   'read-failed': 'the disk could not be read',
-  'schema-unknown': 'the store was written by a version that this one does not know',
+  'schema-unknown': 'the store was written by an unknown release',
   'store-closed': 'the store is closed',
-  'write-failed': 'the disk did not take the write',
+  'write-failed': 'the write to the disk failed',
 };
 
 export type StorageFacts = Readonly<Record<string, string | number>>;

@@ -110,7 +110,12 @@ const ask: Subcommand = async (client, { options, io }) => {
   const patient = options.requiredId('patient');
   const request = { patient, reason, text: options.requiredText('text'), lifetimeMs: minutes * MINUTE_MS };
   const { emergency, height } = await client.emergencies.request(request, { signal: io.signal });
-  return printStep({ options, io }, emergency, height, 'asked; it waits one hour for a countersignature');
+  return printStep(
+    { options, io },
+    emergency,
+    height,
+    'requested; an administrator must countersign within one hour',
+  );
 };
 
 const countersign: Subcommand = async (client, args) => {

@@ -26,7 +26,7 @@ export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
   });
   const file = args.options.requiredPath('code');
   writeNewPrivateFile(file, `${encodeEnrolmentCode(code)}\n`);
-  args.io.out(`the code is good for one gateway until ${new Date(code.expiresAtMs).toISOString()}\n`);
+  args.io.out(`the code is valid for one gateway until ${new Date(code.expiresAtMs).toISOString()}\n`);
   return EXIT.ok;
 }
 

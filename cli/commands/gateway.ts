@@ -76,7 +76,9 @@ async function list({ options, io }: CommandArgs): Promise<ExitCode> {
   const width = Math.max(0, ...enrolments.map(({ name }) => name.length));
   for (const { name, patient, nodeUrl, isWithdrawn } of enrolments) {
     const facts = patient === null ? 'damaged' : `patient ${patient.slice(0, 16)}  ${nodeUrl}`;
-    io.out(`${name.padEnd(width)}  ${facts}${isWithdrawn ? '  withdrawn, not all is sent yet' : ''}\n`);
+    io.out(
+      `${name.padEnd(width)}  ${facts}${isWithdrawn ? '  withdrawn, with readings still to send' : ''}\n`,
+    );
   }
   return enrolments.some(({ patient }) => patient === null) ? EXIT.degraded : EXIT.ok;
 }
@@ -184,7 +186,7 @@ async function withdraw(args: CommandArgs): Promise<ExitCode> {
   const enrolment = enrolmentOption(args);
   if (options.text('name') === undefined) {
     if (enrolment === undefined)
-      throw new UsageError('--name <source> or --enrolment <name> says what to withdraw');
+      throw new UsageError('give --name <source> or --enrolment <name> to choose what to withdraw');
     return await withdrawWhole(args, enrolment);
   }
   const name = sourceName(args);

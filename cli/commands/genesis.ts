@@ -96,13 +96,13 @@ function requireCompatible(network: string, entries: readonly InstitutionEntry[]
         'entries-conflict',
         entry.devnet
           ? `${entry.name} has the key of a development network, and ${network} is not one`
-          : `names that begin with "devnet-" are for development networks, and ${entry.name} is not of one`,
+          : `names that begin with "devnet-" are for development networks, and ${entry.name} is not a development node`,
       );
     }
     if (entry.administrators.length === 0) {
       throw new EntryError(
         'entries-conflict',
-        `${entry.name} names no administrator: nobody could join there`,
+        `${entry.name} has no administrator, so nobody could register there`,
       );
     }
   }

@@ -109,7 +109,7 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
   writeFileSync(configFile, `${JSON.stringify(input, undefined, 2)}\n`, { flag: 'wx' });
   writeFileSync(join(directory, 'institution.json'), `${JSON.stringify(entry, undefined, 2)}\n`);
   const text =
-    `${join(directory, 'node.key')}          the node's key: back it up, show it to nobody\n` +
+    `${join(directory, 'node.key')}          the node's key: back it up and keep it secret\n` +
     `${configFile}       expects genesis.cbor beside it\n` +
     `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${entryFingerprint(entry)}\n`;
   return printResult({ options, io }, entry, text);

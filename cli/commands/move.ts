@@ -24,9 +24,13 @@ export const runMoveRequest: MoveSubcommand = async (client, args) => {
   const { height } = await client.people.move({ home }, { signal: io.signal });
   const move = await client.people.moveOf(client.keys.id, { signal: io.signal });
   if (move === undefined)
-    return printResult(args, { height, home: null }, 'taken back: you stay where you are\n');
+    return printResult(
+      args,
+      { height, home: null },
+      'request cancelled: you stay with your current institution\n',
+    );
   const from = new Date(move.receiveFromMs).toISOString();
-  const text = `asked; it can receive you from ${from} on, or at once if your institution has left the network\n`;
+  const text = `requested; the new institution can accept you from ${from}, or at once if your institution has left the network\n`;
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
 
@@ -41,7 +45,7 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
     receiveFrom: new Date(receiveFromMs).toISOString(),
   }));
   const texts = lines.map((one) => `${one.person}  from ${one.from.slice(0, 16)}  ${one.receiveFrom}\n`);
-  return printResult(args, lines, texts.join('') || 'nobody asks to move here (proven)\n');
+  return printResult(args, lines, texts.join('') || 'nobody has asked to move here (proven)\n');
 };
 
 /**
@@ -70,7 +74,7 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
   const { height } = await client.people.receive(person, { signal: io.signal, ...identifiers });
   const result = { height, person: toHex(person), matches };
-  return printResult(args, result, `she belongs here from block ${height} on\n`);
+  return printResult(args, result, `the patient is registered here from block ${height}\n`);
 };
 
 export const moveCommand: Command = {

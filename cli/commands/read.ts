@@ -107,7 +107,7 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
   return isWhole ? EXIT.ok : EXIT.error;
 }
 
-const NOTHING_FOUND = 'no FHIR resource or reading is in it';
+const NOTHING_FOUND = 'it contains no FHIR resource or reading';
 const isEmpty = ({ resources, leftOut }: ReadRecords): boolean =>
   resources.length === 0 && !leftOut.has('deleted');
 

@@ -73,8 +73,8 @@ export function rulesRows(status: NodeStatus): Row[] {
   if (rules.inForce > rules.known)
     rows.push([
       'UPDATE',
-      `this node's program knows rules up to version ${rules.known}, so it stopped voting. Nothing is lost, and what ` +
-        'is here can be read. Install the newest release and start the node again.',
+      `this release supports rules only up to version ${rules.known}, so the node stopped voting. Nothing is lost, and its ` +
+        'records can still be read. Install the newest release and start the node again.',
       'red',
     ]);
   const { coming } = rules;
@@ -103,7 +103,7 @@ function certificateRows({ certificateExpiresAtMs }: NodeStatus): Row[] {
 
 const unreadyText = ({ name, release, rules }: NodeStatus['validators'][number]): string =>
   rules === null || rules === undefined
-    ? `${name} (has not said)`
+    ? `${name} (not reported)`
     : `${name} (release ${release ?? 'unknown'})`;
 
 export const isNetworkWell = (status: NodeStatus): boolean =>
@@ -221,8 +221,8 @@ function statusRows(status: NodeStatus): Row[] {
 function syncText({ part, done, all }: NonNullable<NodeStatus['joining']>): string {
   const share = `${Math.floor((100 * done) / Math.max(1, all))} % is here`;
   return part === 'state'
-    ? `taking the ledger from the others, ${share}`
-    : `decides with the others, and takes older blocks from them, ${share}`;
+    ? `fetching the ledger from the other members, ${share}`
+    : `voting, and fetching older blocks from the other members, ${share}`;
 }
 
 function copiesText({ copies, storageFault }: NodeStatus): string {
@@ -234,10 +234,10 @@ function replicationText({ records, short, away, lost, secondsLeft, attachments 
   if (short + attachments === 0) return `complete (${records} records)`;
   const parts = short === 0 ? [] : [`${short} of ${records} records have too few`];
   if (attachments > 0) parts.push(`${attachments} keyrings and key shares are on their way to this node`);
-  if (away > 0) parts.push(`${away} are only with institutions that are away`);
+  if (away > 0) parts.push(`${away} are held only by unreachable institutions`);
   const isWorking = short > away + lost;
-  if (isWorking && secondsLeft === null) parts.push('being made, time not known yet');
+  if (isWorking && secondsLeft === null) parts.push('being copied, no estimate yet');
   if (isWorking && secondsLeft !== null)
-    parts.push(`being made, about ${Math.ceil(secondsLeft / 60)} min left`);
+    parts.push(`being copied, about ${Math.ceil(secondsLeft / 60)} min left`);
   return parts.join('; ');
 }

@@ -97,8 +97,8 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
  */
 const resumeStore = ({ committed, size }: FileProgress): string =>
   committed === 0
-    ? 'Perhaps no part of it is stored yet;\nrun the same command to check and resume'
-    : `What is stored stays, at least ${(committed / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB;\nrun the same command to resume`;
+    ? 'It may not have been stored yet;\nrun the same command to check and resume'
+    : `At least ${(committed / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB are stored and will be kept;\nrun the same command to resume`;
 
 function statReadable(path: string): Stats {
   const stat = statSync(path, { throwIfNoEntry: false });
@@ -129,7 +129,7 @@ function reportOf(
 ): string {
   const { file, height, holders, institutions, known } = uploaded;
   return [
-    `${basename(name)}: ${size} bytes${known === 0 ? '' : `, of which ${known} were there`}, block ${height}`,
+    `${basename(name)}: ${size} bytes${known === 0 ? '' : `, of which ${known} were already stored`}, block ${height}`,
     ...(holders === null ? [] : [`stored on ${holders} of ${institutions} nodes`]),
     ...(text === undefined ? [] : [TEXT_COVERAGE_NOTES[text]]),
     `file ${file}\n`,

@@ -19,7 +19,9 @@ export function announceAddress(text: string, port: number): string {
     ? `/${text.split('/').filter(Boolean).join('/')}`
     : `/${isIP(text) === 0 ? 'dns4' : `ip${isIP(text)}`}/${text}/tcp/${port}`;
   if (!isTcpAddress(address) && !INDIRECT_ADDRESS.test(address))
-    throw new UsageError('expected a name, an IP address, or /dns4/<name>/tcp/<port> to announce');
+    throw new UsageError(
+      'the address to announce must be a host name, an IP address or /dns4/<name>/tcp/<port>',
+    );
   return address;
 }
 

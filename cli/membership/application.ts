@@ -59,7 +59,7 @@ export function createMemberApplication(
   if (entry.devnet !== isDevnetGenesis(genesis))
     throw new EntryError(
       'entries-conflict',
-      `${entry.name} and the genesis are of different kinds of network`,
+      `only one of ${entry.name} and the genesis is for a development network`,
     );
   const expiresAtMs = init.nowMs + APPLICATION_LIFETIME_MS;
   const applicant = applicantFrom(backend, entry, expiresAtMs);
@@ -86,7 +86,7 @@ export function admissionFromApplication(
 ): Applicant & { signature: Uint8Array } {
   const { chain, entry, expiresAtMs } = application;
   if (chain !== toHex(chainIdOf(genesis)))
-    throw new EntryError('entries-conflict', `${entry.name} applies to another network`);
+    throw new EntryError('entries-conflict', `${entry.name} is an application for another network`);
   const applicant = applicantFrom(backend, entry, expiresAtMs);
   const signature = fromBase64Url(application.signature);
   if (!verifyAdmission(backend, chainIdOf(genesis), applicant, signature))

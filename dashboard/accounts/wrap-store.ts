@@ -72,8 +72,8 @@ export class WrapStore {
       truncateLog(this.#database);
     } catch (cause) {
       if (cause instanceof StorageError && cause.code === 'schema-unknown')
-        throw new DashboardError('accounts-failed', 'The store of accounts is of another version.');
-      throw new DashboardError('accounts-failed', 'The store of accounts can not be opened.', { cause });
+        throw new DashboardError('accounts-failed', 'The accounts database has an unsupported version.');
+      throw new DashboardError('accounts-failed', 'The accounts database cannot be opened.', { cause });
     }
   }
 

@@ -53,7 +53,7 @@ export class MailError extends Error {
       responseCode?: unknown;
       command?: unknown;
     };
-    super('a mail was not sent', { cause });
+    super('an email could not be sent', { cause });
     this.facts = {
       code: typeof code === 'string' && /^[A-Z0-9_]{1,40}$/.test(code) ? code : 'unknown',
       ...(typeof responseCode === 'number' ? { answer: responseCode } : {}),

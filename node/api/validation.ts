@@ -33,7 +33,7 @@ export function parseAnswer<T>(schema: z.ZodMiniType<T>, value: unknown, what: s
 
 /** The first issue of a failed parse. */
 export function firstFault({ issues: [issue] }: z.core.$ZodError): ValidationFault {
-  if (issue === undefined) throw new Error('a failed parse has an issue');
+  if (issue === undefined) throw new Error('a failed parse must report an issue');
   return { path: issue.path.filter((key) => typeof key !== 'symbol'), problem: problemOf(issue) };
 }
 

@@ -106,7 +106,7 @@ class Driver implements ConsensusDriver {
 
   async start(): Promise<void> {
     const { application, clock, transport } = this.#ports;
-    if (this.#state !== 'new') throw new ConsensusError('stopped', 'a driver starts once');
+    if (this.#state !== 'new') throw new ConsensusError('stopped', 'the driver has already been started');
     const records = await this.#doubleSignGuard.open();
     this.#state = 'running';
     const { height, hash } = application.head();

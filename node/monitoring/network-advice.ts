@@ -47,7 +47,7 @@ export function networkAdvice(status: NodeStatus): string | undefined {
     return [
       `Not voting: ${notVoting}.`,
       ...(absent.length > 0
-        ? [`Call the operators of ${namesOf(absent)}: the network goes on by itself when they are back.`]
+        ? [`Call the operators of ${namesOf(absent)}: the network resumes automatically when they are back.`]
         : []),
       ...(paused.length > 0
         ? [
@@ -63,9 +63,9 @@ export function networkAdvice(status: NodeStatus): string | undefined {
 }
 
 function lostVotesAdvice(status: NodeStatus): string {
-  const problem = `Too many members have lost their votes (${namesOf(withLostVotes(status))}), so the network cannot go on by itself.`;
+  const problem = `Too many members have lost their votes (${namesOf(withLostVotes(status))}), so the network cannot resume on its own.`;
   if (allowsRestart(status)) return `${problem} Run "phr recover".`;
-  return `${problem} ${NO_RESTART} The network goes on only if they get their original data directories back, with their journals. Keep all disks and backups.`;
+  return `${problem} ${NO_RESTART} The network resumes only if they get their original data directories back, with their journals. Keep all disks and backups.`;
 }
 
 function futureBlockAdvice(status: NodeStatus, block: NonNullable<NodeStatus['futureBlock']>): string {
@@ -73,7 +73,7 @@ function futureBlockAdvice(status: NodeStatus, block: NonNullable<NodeStatus['fu
   const problem = `The newest block is dated ${describeTime(status.timeMs)}, ${describeDuration(aheadMs)} in the future, and nothing can be saved before then.`;
   const caveat = "If this node's clock is the wrong one, correct it instead.";
   if (!allowsRestart(status) || aheadMs <= WORTH_WAITING_MS)
-    return `${problem} ${allowsRestart(status) ? '' : `${NO_RESTART} `}The network goes on by itself at that time. ${caveat}`;
+    return `${problem} ${allowsRestart(status) ? '' : `${NO_RESTART} `}The network resumes automatically at that time. ${caveat}`;
   const point = lastGoodHeight === undefined ? 'from before the jump' : `up to block ${lastGoodHeight}`;
   return `${problem} Either wait, or have every member restore a backup ${point} and restart by agreement: see "Wrong clocks" in RECOVERY.md. ${caveat}`;
 }

@@ -69,7 +69,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     add(
       'backup',
       true,
-      'The continuous backup is not keeping up. See that "phr backup follow" runs; "phr doctor" shows its last error.',
+      'The continuous backup is not keeping up. Check that "phr backup follow" is running; "phr doctor" shows its last error.',
     );
   else if (backup?.isLate)
     add(

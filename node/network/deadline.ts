@@ -10,7 +10,7 @@ export class Deadline {
   constructor(timeoutMs: number, others: readonly AbortSignal[] = []) {
     this.#others = others;
     this.#timer = setTimeout(() => {
-      this.#controller.abort(new DOMException('time is over', 'TimeoutError'));
+      this.#controller.abort(new DOMException('the deadline has passed', 'TimeoutError'));
     }, timeoutMs);
     this.#timer.unref();
     for (const other of others) {

@@ -2,7 +2,7 @@ import { CodedError } from '#base';
 
 /** The network layer's error codes and their messages. */
 const TEXT = {
-  aborted: 'the caller gave up',
+  aborted: 'the caller aborted the request',
   'block-unavailable': 'no holder served the block',
   busy: 'the peer is at its limit of concurrent requests',
   'frame-too-large': 'the frame is larger than the limit',
@@ -17,7 +17,7 @@ const TEXT = {
   'remote-failed': 'the peer failed to answer the request',
   'stream-closed': 'the stream was closed by the other side',
   timeout: 'the peer did not answer in time',
-  'topic-unknown': 'the topic is not among those of this network',
+  'topic-unknown': 'the topic does not belong to this network',
   'unknown-peer': 'the node is not a member of this network',
 };
 

@@ -8,8 +8,7 @@ process.exitCode = await runCommandLine(
   {
     ...DEVNET_COMMAND_LINE,
     // After a signal, whatever was in progress fails, and the details are of no use.
-    describeError: (error) =>
-      DEVNET_COMMAND_LINE.describeError(stop.signal.aborted ? 'ended as you asked' : error),
+    describeError: (error) => DEVNET_COMMAND_LINE.describeError(stop.signal.aborted ? 'interrupted' : error),
   },
   process.argv.slice(2),
   createProcessIo(stop),

@@ -14,7 +14,7 @@ export async function requireFreePorts(
     if (!(await isFree(port))) taken.push(`${port} (for ${use}) is taken by another process`);
   }
   if (taken.length > 0)
-    throw new DevnetError('ports-taken', [...taken, 'choose others with --port <first port>']);
+    throw new DevnetError('ports-taken', [...taken, 'choose other ports with --port <first port>']);
 }
 
 /**

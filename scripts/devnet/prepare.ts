@@ -71,7 +71,7 @@ export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<
     const kept = readFileSync(genesisFile(dataDir));
     if (!kept.equals(await devnetGenesis(plan, decodeGenesis(kept).version))) {
       throw new DevnetError('wrong-plan', [
-        `${dataDir} holds a devnet of another seed, size or port: use --fresh or another --data`,
+        `${dataDir} holds a devnet with a different seed, size or port: use --fresh or another --data`,
       ]);
     }
     return;
@@ -106,8 +106,8 @@ export function requireNotRunning(dataDir: string): void {
   const alive = state === undefined ? [] : aliveProcesses(state);
   if (alive.length === 0) return;
   throw new DevnetError('already-running', [
-    `a devnet runs in ${dataDir}: ${alive.map(({ name, id }) => `${name} (pid ${id.pid})`).join(', ')}`,
-    `end it with "${DEVNET_COMMAND} down"`,
+    `a devnet is already running in ${dataDir}: ${alive.map(({ name, id }) => `${name} (pid ${id.pid})`).join(', ')}`,
+    `stop it with "${DEVNET_COMMAND} down"`,
   ]);
 }
 
@@ -115,7 +115,7 @@ export function requireNotRunning(dataDir: string): void {
 export function removeDevnet(dataDir: string): void {
   if (!existsSync(dataDir) || readdirSync(dataDir).length === 0) return;
   if (readDevnetState(dataDir) === undefined) {
-    throw new DevnetError('data-foreign', [`${dataDir} is there and holds no devnet: it was left alone`]);
+    throw new DevnetError('data-foreign', [`${dataDir} exists but holds no devnet, so it was not changed`]);
   }
   rmSync(dataDir, { recursive: true, force: true });
 }

@@ -351,7 +351,7 @@ export class DurableBlockstore extends BaseBlockstore {
 
   async #writing<T>(change: () => Promise<T>): Promise<T> {
     try {
-      if (this.#options.mode === 'read') throw new Error('the block store is open for reading');
+      if (this.#options.mode === 'read') throw new Error('the block store is read-only');
       return await change();
     } catch (cause) {
       if (cause instanceof StorageError) throw cause;

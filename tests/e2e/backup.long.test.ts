@@ -110,7 +110,8 @@ describe('a lost part of a disk', () => {
     for (const part of ['accounts', 'blocks']) rmSync(join(own, part), { recursive: true });
     const check = async () => await phr(['check', '--config', config], { cwd: scratch });
     const checked = await poll(
-      async () => ((found) => (found.out.includes('the node runs as') ? undefined : found))(await check()),
+      async () =>
+        ((found) => (found.out.includes('the node is running as') ? undefined : found))(await check()),
       { timeoutMs: 30_000, signal },
     );
     expect(checked?.code).toBe(1);

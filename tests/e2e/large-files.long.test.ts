@@ -153,7 +153,7 @@ describe('a large file', () => {
       first.child.kill('SIGINT');
       const stopped = await first.done;
       expect(stopped.code).toBe(130);
-      expect(stopped.err).toContain('scan.dcm: not finished. What is stored stays, at least ');
+      expect(stopped.err).toContain('scan.dcm: not finished. At least ');
 
       const second = phr('north', ['upload', file]);
       await reached('north', SIZE * 0.6);

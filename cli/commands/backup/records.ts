@@ -74,7 +74,7 @@ export function describeCoverage(missing: Missing): string {
     ['ledger blocks, with their records', missing.ledgerBlocks],
   ] as const;
   const lacking = parts.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}`);
-  return `INCOMPLETE: it does not suffice alone (missing ${lacking.join('; ')})`;
+  return `INCOMPLETE: it is not enough on its own (missing ${lacking.join('; ')})`;
 }
 
 /** The given heights, then those above `after` up to `last`. */

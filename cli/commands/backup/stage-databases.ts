@@ -138,7 +138,7 @@ async function copyDatabases(
     const written = list && !isContinuous(list) ? list[name] : null;
     if (written === null) await copyFolder(dirname(from), dirname(join(place, path)), work);
     else if (existsSync(from) && !(await copyFile(from, join(place, path), written, work)))
-      faults.set(name, `${from} is not what was written`);
+      faults.set(name, `${from} has changed since it was written`);
     if (!existsSync(from)) faults.set(name, `${from} is missing`);
   }
   return faults;
@@ -193,7 +193,7 @@ function manifestFault(directory: string, { height, hash, stateRoot }: BackupMan
   const named = ledger.blockAt(height);
   const header = named && decodeBlock(named.block).header;
   const isNamed = header && toHex(hashHeader(header)) === hash && toHex(header.stateRoot) === stateRoot;
-  return isNamed ? undefined : `the ledger does not have block ${height} as the manifest names it`;
+  return isNamed ? undefined : `block ${height} of the ledger does not match the manifest`;
 }
 
 async function reduceLedger(directory: string, heightMax: number, work: ProgressContext): Promise<void> {

@@ -113,7 +113,7 @@ function blockProblem(
     const block = decodeBlock(stored.block);
     const certificate = decodeCertificate(stored.certificate);
     if (block.header.height !== height || !equalBytes(block.header.chainId, chainId))
-      return 'the block is of another chain';
+      return 'the block belongs to another chain';
     if (!bodyMatchesHeader(block)) return 'the block does not match its header';
     if (certificate.height !== height || !equalBytes(certificate.blockHash, hashHeader(block.header))) {
       return 'the certificate is for another block';
@@ -136,7 +136,7 @@ function parentProblem(store: ChainSource, height: number): string | undefined {
       decodeBlock(stored.block).header.parentHash,
     )
       ? undefined
-      : 'the parent is another block';
+      : 'the parent hash does not match';
   } catch {
     return 'the parent cannot be decoded';
   }

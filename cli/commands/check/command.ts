@@ -151,7 +151,11 @@ export async function checkNode(
     const pid = String(error.facts['pid']);
     return [
       ...findings,
-      { part: 'lock', state: 'skipped', text: `the node runs as pid ${pid}: its files were left alone` },
+      {
+        part: 'lock',
+        state: 'skipped',
+        text: `the node is running as pid ${pid}, so its files were not checked`,
+      },
     ];
   }
   try {
@@ -261,7 +265,7 @@ export async function checkNodeKey(
     : {
         part: 'key',
         state: 'failed',
-        text: `the key is that of ${self.name}, the configuration that of ${config.name}. ${RESTORE_KEY}`,
+        text: `the key belongs to ${self.name}, but the configuration belongs to ${config.name}. ${RESTORE_KEY}`,
       };
 }
 

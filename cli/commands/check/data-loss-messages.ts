@@ -6,20 +6,20 @@ import type { LostPart } from '#client/sdk';
  */
 export const DATA_LOSS_MESSAGES: Readonly<Record<LostPart, string>> = {
   ledger:
-    'the ledger is gone: the journal shows that there was one. The others have it, and the node fetches it when it runs. ' +
+    'the ledger is gone, although the journal shows that there was one. The node fetches it from the other members when it runs. ' +
     'Leave the journal where it is.',
   journal:
-    'the journal is gone, and with it what this node has signed. No record is lost. The node signs nothing until the others ' +
-    'are past that, by itself. Never put an old journal back.',
+    'the journal is gone, so this node does not know what it has signed. No record is lost. The node stops signing until the others ' +
+    'have moved past its earlier votes, and then resumes by itself. Never restore an old journal.',
   accounts:
     'the accounts are gone, so passphrases and passkeys do not work. Records and recovery codes are safe. The ' +
-    'others keep sealed copies, and the node puts them back when it runs; what is missing then is in a backup.',
+    'other members keep encrypted copies, which the node restores when it runs. Restore any that are still missing from a backup.',
   blocks: lostBlocksMessage('the sealed records'),
 };
 
 export function lostBlocksMessage(which: string): string {
   return (
-    `${which} are gone from this node. The others have them and bring them back while the node runs. Let no other disk fail ` +
+    `${which} are gone from this node. The other members restore them while the node runs. Another disk failure could lose records ` +
     'before "phr status" says that the copies are complete.'
   );
 }

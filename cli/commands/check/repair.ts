@@ -27,7 +27,7 @@ export async function repairNode(
 ): Promise<void> {
   if (!existsSync(dataDir)) return;
   if (process.getuid !== undefined && process.getuid() !== statSync(dataDir).uid)
-    throw new UsageError('run --repair as the user of the node, who must own the new files');
+    throw new UsageError('run --repair as the node’s user, who must own the new files');
   using lock = new DisposableStack();
   lock.defer(lockDirectory(dataDir));
   const log = new DamageLog(dataDir);

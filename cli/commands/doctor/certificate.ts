@@ -12,18 +12,18 @@ export function describeCertificateExpiry(expiresAtMs: number): {
   const days = Math.floor((expiresAtMs - Date.now()) / DAY_MS);
   switch (certificateValidity(expiresAtMs, Date.now())) {
     case 'good':
-      return { isGood: true, text: `good for ${days} days`, mend: '' };
+      return { isGood: true, text: `valid for ${days} days`, mend: '' };
     case 'ending':
       return {
         isGood: false,
         text: `expires in ${days} days`,
-        mend: 'See why it was not renewed, and renew it.',
+        mend: 'Find out why it was not renewed, and renew it.',
       };
     case 'expired':
       return {
         isGood: false,
         text: 'has expired',
-        mend: 'Renew it: the node takes the new files within a minute.',
+        mend: 'Renew it. The node loads the new files within a minute.',
       };
   }
 }

@@ -38,7 +38,7 @@ export async function diagnoseApi(
     return { diagnostic: okDiagnostic('api', `the node answers on port ${port}`), status };
   return unanswered(
     `another node answers on port ${port}: ${status.name}`,
-    'Give each node of this machine ports of its own.',
+    'Give each node on this machine its own ports.',
   );
 }
 
@@ -70,7 +70,7 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
 const PORT_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]>> = {
   EADDRINUSE: [
     'is taken',
-    '"ss -ltnp" names the program. End it, or choose another port; a node that is just starting holds it too.',
+    '"ss -ltnp" names the program. Stop it, or choose another port. It may be this node, if it is still starting.',
   ],
   EADDRNOTAVAIL: [
     'is not an address of this machine',
@@ -105,7 +105,7 @@ export async function diagnoseDashboard(config: Config, self: string): Promise<D
     local,
     failed(
       'pages',
-      'a proxy is in front, and the node does not know the name that it serves',
+      'the node is behind a proxy, but does not know its public name',
       'Set api.publicOrigin to https://<that name>; until then browsers get 421.',
     ),
   ];
@@ -115,20 +115,20 @@ function hostNameDiagnostic(name: string, found: string, self: string): Diagnost
   if (found === self) return okDiagnostic('pages', `${name} leads to this node`);
   const [text, mend] = /^[0-9a-f]{64}$/.test(found)
     ? ['leads to another node', 'Point the proxy at this node’s API port.']
-    : (PAGE_FAULTS[found] ?? [`does not lead to this node (${found})`, 'Look at the proxy and its log.']);
+    : (PAGE_FAULTS[found] ?? [`does not lead to this node (${found})`, 'Check the proxy and its log.']);
   return failed('pages', `${name} ${text}`, mend);
 }
 
 const CERTIFICATE = [
   'has a certificate that programs do not trust',
-  'Serve the whole chain of a public authority; for one of your own set NODE_EXTRA_CA_CERTS.',
+  'Serve the full certificate chain. For a private authority, set NODE_EXTRA_CA_CERTS.',
 ] as const;
 const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]>> = {
   '421': ['is refused by the node (421)', 'The proxy must forward the Host header.'],
   '502': ['reaches the proxy, but not the node (502)', 'Point the proxy at the API port.'],
-  ENOTFOUND: ['does not resolve', 'Enter the name into your DNS.'],
+  ENOTFOUND: ['does not resolve', 'Add the name to your DNS.'],
   ECONNREFUSED: ['is refused: nothing listens there', 'Start the proxy, or point the name at it.'],
-  CERT_HAS_EXPIRED: ['has a certificate that has expired', 'Renew it; a proxy has to load it again.'],
+  CERT_HAS_EXPIRED: ['has a certificate that has expired', 'Renew it, and reload the proxy if you use one.'],
   ERR_TLS_CERT_ALTNAME_INVALID: ['has a certificate for another name', 'Get one for this name.'],
   DEPTH_ZERO_SELF_SIGNED_CERT: CERTIFICATE,
   SELF_SIGNED_CERT_IN_CHAIN: CERTIFICATE,

@@ -70,8 +70,8 @@ async function keyDiagnostic(
     text,
     safe: 'A node with the wrong key does not start, and signs nothing.',
     mend:
-      'Put key, configuration and genesis of one institution side by side; one that joins a running network names ' +
-      'its members as "peers" in the configuration.',
+      'Use the key, configuration and genesis of the same institution. A node that joins a running network must list ' +
+      'the members as "peers" in its configuration.',
   };
 }
 

@@ -23,7 +23,7 @@ export async function diagnoseMail({ mail }: Config, recipient: string | undefin
         okDiagnostic('mail', `${server} accepts this node; --mail-to <address> also sends a test message`),
       ];
     await sendMail(mail, { ...TEST_MAIL, to: recipient }, AbortSignal.timeout(TEST_MAIL_MS_MAX));
-    return [okDiagnostic('mail', `${server} took a test message; check that it arrives`)];
+    return [okDiagnostic('mail', `${server} accepted a test message; check that it arrives`)];
   } catch (error) {
     if (!(error instanceof MailError)) throw error;
     const { code, answer } = error.facts;

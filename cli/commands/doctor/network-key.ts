@@ -26,7 +26,7 @@ export function diagnoseNetworkKey({
         settled === 0
           ? 'Records and grants do not need this key.'
           : 'The members that hold a share still answer key requests.',
-      mend: 'The nodes do this by themselves. If it takes more than a minute, call the operators of those members.',
+      mend: 'The nodes do this automatically. If it takes more than a minute, call the operators of those members.',
     },
   ];
 }

@@ -18,7 +18,7 @@ const FAILURE_TEXTS: Readonly<
 > = {
   'name-unknown': [
     'its name does not resolve',
-    'Ask that institution whether the name is right, and look at the DNS server of this machine.',
+    'Ask that institution whether the name is right, and check this machine’s DNS server.',
   ],
   refused: ['nothing listens there', 'Its node is not running, or listens elsewhere: call its operator.'],
   silent: [

@@ -39,7 +39,7 @@ function networkDiagnostic(status: NodeStatus): Diagnostic {
     mend:
       advice ??
       (status.condition === 'syncing'
-        ? 'Wait: the node fetches what it missed, and votes again when it is past what it may have signed.'
+        ? 'Wait. The node fetches what it missed, and votes again once the network has moved past its earlier votes.'
         : '"phr status" says more.'),
   };
 }
@@ -88,14 +88,15 @@ function releaseDiagnostic({ version }: NodeStatus): Diagnostic {
   return {
     part: 'release',
     state: 'failed',
-    text: `the node runs release ${version}, installed is ${nodeVersion}`,
+    text: `the node runs release ${version}, but ${nodeVersion} is installed`,
     safe: 'Releases work side by side.',
-    mend: 'Start the node again to run what is installed.',
+    mend: 'Restart the node to run the installed release.',
   };
 }
 
 function rulesDiagnostic({ rules }: NodeStatus): Diagnostic {
-  if (rules === undefined) return { part: 'rules', state: 'skipped', text: 'this release does not say' };
+  if (rules === undefined)
+    return { part: 'rules', state: 'skipped', text: 'this release does not report it' };
   const { inForce, known, coming } = rules;
   const text = `version ${inForce} in force, up to ${known} known`;
   if (known >= (coming ?? inForce)) return okDiagnostic('rules', text);

@@ -113,7 +113,9 @@ function reportText(report: ExportReport): string {
     const { files, fileBytes, filesMissing } = attached;
     rows.push(`files        ${files}${files === 0 ? '' : ` (${(fileBytes / 1e6).toFixed(1)} MB)`}`);
     if (filesMissing > 0)
-      rows.push(`not there    ${filesMissing} files that a record names: erased, or never finished`);
+      rows.push(
+        `not there    ${filesMissing} files that a record refers to, but that were erased or never fully uploaded`,
+      );
   }
   if (filesLeftOut !== undefined)
     rows.push(`files        ${filesLeftOut} listed by name only; --format archive includes their contents`);

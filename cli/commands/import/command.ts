@@ -216,7 +216,7 @@ async function dryRun(
       io.out(formatImportPreview(file.name, overview, io.columns));
       if (overview.people.some(({ isTaken }) => !isTaken))
         io.out(
-          `${wrapLine(`  An import takes the patient's own records; those of others with --about`, io.columns)}\n`,
+          `${wrapLine(`  Only the patient's own records are imported; use --about to choose another person's`, io.columns)}\n`,
         );
       isRight = isRight && overview.failure === undefined;
       if (overview.records === 0 && !overview.failure && !file.rest) throw new RecordsError('nothing-found');

@@ -64,11 +64,11 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
     case 'unit-missing':
       return units;
     case 'unit-unknown':
-      return `--unit "${column}=..." for the unit that it is in`;
+      return `--unit "${column}=..." to give its unit`;
     case 'column-qualified':
-      return `--column "${column}=..." with its measure if it is one`;
+      return `--column "${column}=..." if the column is a measurement`;
     case 'zone-missing':
-      return '--zone Europe/Berlin, or where it was written';
+      return '--zone Europe/Berlin, or the zone in which it was written';
     case 'person-missing':
       return choices.map((person) => `--about "${person}"`).join(' or ');
     case 'date-number':
@@ -138,7 +138,7 @@ export async function printPreviewJson(
         const { column, ...facts } = about;
         const text = formatSkippedItem(item);
         leftOut.push({ line, ...(column === undefined ? {} : { column }), code, text, ...facts, ...part });
-      } else leftOut.push({ line: item.line, code: 'duplicate', text: 'is there twice in this file' });
+      } else leftOut.push({ line: item.line, code: 'duplicate', text: 'appears twice in this file' });
     }
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
@@ -155,7 +155,7 @@ export async function printPreviewJson(
 
 const FORMAT_NAMES: Readonly<Record<ImportFormat, string>> = {
   bundle: 'FHIR records',
-  ndjson: 'FHIR records, one a line',
+  ndjson: 'FHIR records, one per line',
   'fhir-xml': 'FHIR records as XML',
   hl7: 'HL7 v2 messages',
   cda: 'a clinical document (CDA)',
@@ -223,7 +223,7 @@ export function formatImportPreview(
     ...(unlisted > 0 ? [`  and ${unlisted} more`] : []),
     ...people.map((person) => fold(`  ${formatFilePerson(person)}: ${person.records}`)),
     ...readabilityLines(overview.readability).map((line) => fold(`  ${line}`)),
-    ...(duplicates === 0 ? [] : [`  ${duplicates} there twice, taken once`]),
+    ...(duplicates === 0 ? [] : [`  ${duplicates} duplicated, and stored once`]),
     ...(failure === undefined ? [] : [fold(`  ${failureText(failure)}`)]),
     ...(leftOutCount === 0 ? [] : [`left out: ${leftOutCount}`]),
     ...skippedLines(leftOut).map(fold),
@@ -244,9 +244,9 @@ export function formatPersonOutcome(person: FilePerson): string {
   const { id, records, isOther, isTaken } = person;
   const why = isOther === true ? 'is not the patient of this record' : 'may not be the patient';
   if (!isTaken)
-    return `${formatFilePerson(person)}, who ${why}: ${records} left out; if they belong here, say --about "${id}"`;
+    return `${formatFilePerson(person)}, who ${why}: ${records} left out; if they belong here, use --about "${id}"`;
   return isOther === true
-    ? `${formatFilePerson(person)}, who ${why}: ${records}; if they do not belong here, the same command with --undo takes them back`
+    ? `${formatFilePerson(person)}, who ${why}: ${records}; if they do not belong here, the same command with --undo removes them`
     : `${formatFilePerson(person)}: ${records}`;
 }
 

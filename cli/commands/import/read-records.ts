@@ -75,11 +75,11 @@ async function readFile(
     return undefined;
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
-    if (error.code === 'not-a-bundle') return 'no FHIR resource is in it';
+    if (error.code === 'not-a-bundle') return 'it contains no FHIR resource';
     if (error.code !== 'breaks-off' || error.facts['line'] === undefined)
       return fileErrorAsSkipped(error).text;
     const rest = read.resources.length > before ? '; only what comes before is shown' : '';
-    return `the file breaks off in line ${error.facts['line']}${rest}`;
+    return `the file is cut off at line ${error.facts['line']}${rest}`;
   }
 }
 

@@ -81,7 +81,7 @@ export function formatImportReport(
   const { uploaded, duplicates, rejected, listed, height, people } = report;
   const rows = [
     ...people.map((person) => wrapLine(formatPersonOutcome(person), columns)),
-    ...(checkpoint === undefined ? [] : [`resumed     behind ${checkpoint.items} items of an earlier run`]),
+    ...(checkpoint === undefined ? [] : [`resumed     after ${checkpoint.items} items of an earlier run`]),
     `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
     ...(report.documents ?? []).map((document) => wrapLine(formatDocument(document), columns)),
     `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
@@ -123,9 +123,9 @@ export function formatUndoneImport(
   name: string,
   { erased, restored, changedSince, earlierImports }: UndoneImport,
 ): string {
-  const back = restored === 0 ? '' : `, ${restored} that it had withdrawn brought back`;
+  const back = restored === 0 ? '' : `; ${restored} records that it had withdrawn are restored`;
   return [
-    `${name}: ${erased} records taken back${back}\n`,
+    `${name}: ${erased} records removed${back}\n`,
     changedSince === 0
       ? ''
       : `  Changed after the import: ${changedSince}. Their newer versions stay in the record.\n`,

@@ -146,7 +146,7 @@ async function checkRemovalImpact(
         'its owner must create it again.\n',
     );
   if (waiting === 0) return;
-  const what = `${pluralize(waiting)} still on the way to the present members and would be lost if this one left now.`;
+  const what = `${pluralize(waiting)} still being re-shared among the current members and would be lost if this one left now.`;
   if (!options.flag('anyway'))
     throw new Error(`${what} Nothing was sent. Try again in a few minutes, or give --anyway.`);
   io.err(`${what}\n`);

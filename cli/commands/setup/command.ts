@@ -196,12 +196,12 @@ function foundingSteps(answers: SetupAnswers, { port, user, isTls, certificateKe
     ...(passphrases.length > 0
       ? [`Give each administrator their keystore and recovery code, and delete the keystore here.`]
       : []),
-    `Send ${join(directory, 'institution.json')} to the other institutions, and take theirs.`,
-    `Found the network: "phr genesis --network <name> --time <agreed> --out ${join(directory, 'genesis.cbor')} <entries>", then compare fingerprints and chain id by telephone. To join one that runs: "phr member apply".`,
+    `Send ${join(directory, 'institution.json')} to the other institutions, and collect theirs.`,
+    `Found the network: "phr genesis --network <name> --time <agreed> --out ${join(directory, 'genesis.cbor')} <entries>", then compare fingerprints and chain id by telephone. To join a running network: "phr member apply".`,
     `Copy the node's key to an encrypted removable drive: "phr backup key --config ${join(directory, 'config.json')} --backup <drive>".`,
     ...owner,
-    `Let the other institutions in on port ${port}.`,
-    ...(isTls ? [`See that ${user} can read ${certificateKey}, and let users in on port 443.`] : []),
+    `Open port ${port} to the other institutions.`,
+    ...(isTls ? [`Make sure that ${user} can read ${certificateKey}, and open port 443 to users.`] : []),
   ];
 }
 

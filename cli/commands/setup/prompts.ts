@@ -43,24 +43,24 @@ export async function promptForSetup(io: CliIo, options: Options): Promise<Setup
     answerTo(io, question, options.text(question.option));
   const name = await answer({
     option: 'name',
-    text: 'Short name of the institution, which all others see: lowercase letters, digits, hyphens',
+    text: 'Public short name of the institution (lowercase letters, digits and hyphens)',
     faultOf: (text) => configProblem({ name: text }),
   });
   const directory = await answer({
     option: 'dir',
-    text: 'Folder for the key, the configuration and the data; a new one',
+    text: 'New folder for the key, the configuration and the data',
     otherwise: 'node',
     faultOf: (text) =>
       existsSync(resolve(io.cwd, text, 'config.json')) ? `${text} already contains a node` : undefined,
   });
   const announce = await answer({
     option: 'announce',
-    text: 'Name or IP address under which the others reach this machine. Changing it takes a vote: prefer a name',
+    text: 'Host name or IP address at which other institutions reach this machine. Prefer a name, because changing it needs a vote',
     faultOf: (text) => validateAnswer(() => announceAddress(text, PEER_PORT_DEFAULT)),
   });
   const publicOrigin = await answer({
     option: 'public-origin',
-    text: 'Address that people type for the pages, such as https://phr.hospital.example; a TLS proxy serves it, or with --tls the node (Enter: this machine only)',
+    text: 'Public address of the pages, such as https://phr.hospital.example, served by a TLS proxy or with --tls (Enter: this machine only)',
     otherwise: '',
     faultOf: (text) =>
       text === '' ? undefined : configProblem({ api: { port: 7401, behindProxy: true, publicOrigin: text } }),
@@ -107,11 +107,11 @@ async function administratorsOf(
     const number = administrators.length + passphrases.length + 1;
     if (io.ask === undefined)
       throw new UsageError(
-        'two administrators decide about accounts: name each by --administrator or --passphrase-file',
+        'two administrators are required: give --administrator or --passphrase-file for each',
       );
     const file = await answerTo(io, {
       option: 'administrator',
-      text: `Administrator ${number} of two, who decide about accounts: file with the public keys (Enter: make the keys here)`,
+      text: `Public key file of administrator ${number} of two (Enter: create the keys here)`,
       otherwise: '',
       faultOf: (text) => (text === '' ? undefined : validateAnswer(() => keysIn(text))),
     });
@@ -124,7 +124,7 @@ async function administratorsOf(
     }
   }
   if (new Set(administrators.map(keysIn)).size < administrators.length)
-    throw new UsageError('one administrator is named twice, and two have to agree');
+    throw new UsageError('the same administrator is named twice; two different ones are required');
   return { administrators, passphrases };
 }
 

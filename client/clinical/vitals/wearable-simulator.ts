@@ -113,7 +113,9 @@ function readingAt(
 export function* simulateWearable(init: WearableInit): Generator<VitalSignsObservation> {
   const count = Math.ceil((init.endMs - init.startMs) / init.intervalMs);
   if (!(init.intervalMs > 0) || !(count >= 0) || count > WEARABLE_READINGS_MAX) {
-    throw new RangeError('interval must be positive, times must run forward, readings are bounded');
+    throw new RangeError(
+      'the interval must be positive, the end must not precede the start, and the number of readings is limited',
+    );
   }
   const random = seededRandom(init.seed);
   for (let i = 0; i < count; i += 1) yield readingAt(init, init.startMs + i * init.intervalMs, i, random);

@@ -52,7 +52,7 @@ export class AuthorizeEndpoint {
     const { clients, signIn } = this.#init;
     const client = clients.find(request.query.get('client_id') ?? '');
     const problem = redirectProblem(request.query.get('redirect_uri') ?? '', client, signIn.hasProvider);
-    if (problem !== undefined) return htmlPage(400, 'This app cannot be let in', alertBox(problem));
+    if (problem !== undefined) return htmlPage(400, 'This app cannot be authorized', alertBox(problem));
     try {
       requireCodeFlow(request, client);
       if (!signIn.hasProvider) return await this.#askOperator(this.#propose(request, client));

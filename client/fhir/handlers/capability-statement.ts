@@ -26,7 +26,7 @@ const INTERACTIONS: readonly (readonly [code: string, scope: ScopeInteraction, d
   ['create', 'c'],
   ['update', 'u'],
   ['patch', 'u'],
-  ['delete', 'd', 'For good by the patient; others mark it as entered in error'],
+  ['delete', 'd', 'The patient deletes permanently; other writers mark the resource as entered in error'],
 ];
 
 /** What this server does, and nothing else: http://hl7.org/fhir/R4/capabilitystatement.html */

@@ -73,8 +73,8 @@ export function proofTagOf(charts: readonly ChartView[]): { tag?: readonly objec
   // No record was searched: at most the shared store, which has no proof.
   if (!Number.isFinite(height)) return {};
   const proof = charts.every(({ isComplete, isRestricted }) => isComplete && isRestricted !== true)
-    ? { code: 'complete', display: `All that was anchored up to block ${height} was searched, by proof` }
-    : { code: 'incomplete', display: 'There may be more' };
+    ? { code: 'complete', display: `Every record up to block ${height} was searched, and this is proven` }
+    : { code: 'incomplete', display: 'There may be more results' };
   return { tag: [{ system: PROOF_SYSTEM, ...proof }] };
 }
 

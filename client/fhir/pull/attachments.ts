@@ -47,7 +47,7 @@ export async function inlineAttachments(
       delete attachment['url'];
     } catch (error) {
       if (!(error instanceof PullError || error instanceof TypeError)) throw error;
-      failure = error instanceof PullError ? error.message : 'the download broke off';
+      failure = error instanceof PullError ? error.message : 'the download was interrupted';
     }
   }
   return { files, failure };

@@ -118,7 +118,7 @@ export async function* readExportFile(
     }
     await server.wait(failures);
   }
-  throw new PullError(`the download of a file of ${type} keeps breaking off`);
+  throw new PullError(`the download of a file of ${type} keeps being interrupted`);
 }
 
 function parseLine(bytes: Uint8Array): Resource | undefined {

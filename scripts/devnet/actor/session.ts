@@ -71,7 +71,8 @@ export class PersonSession {
   recall(records: readonly string[]): Hit[] {
     return records.map((record) => {
       const hit = this.hits.get(record);
-      if (hit === undefined) throw new Error(`record ${record.slice(0, 8)} was not found in a search before`);
+      if (hit === undefined)
+        throw new Error(`record ${record.slice(0, 8)} was not returned by an earlier search`);
       return hit;
     });
   }

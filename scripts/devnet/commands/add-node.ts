@@ -33,7 +33,7 @@ it, and waits until it takes part in consensus.`,
     const fromHeight = options.integer('from-height', { min: 1, max: 999_999_999 });
     const dataDir = dataDirOption(options, io);
     const added = await addNode(dataDir, { io, fromHeight });
-    io.out(`${added.node.name} decides from height ${added.fromHeight} on: ${added.node.dashboardUrl}\n`);
+    io.out(`${added.node.name} votes from height ${added.fromHeight}: ${added.node.dashboardUrl}\n`);
     return EXIT.ok;
   },
 };
@@ -151,5 +151,5 @@ async function waitMember(
     { timeoutMs: JOIN_TIMEOUT_MS, signal },
   );
   if (came === undefined)
-    throw new DevnetError('not-ready', [`${name} does not decide after ${JOIN_TIMEOUT_MS / 1000} s`]);
+    throw new DevnetError('not-ready', [`${name} is not voting after ${JOIN_TIMEOUT_MS / 1000} s`]);
 }

@@ -76,7 +76,7 @@ HL7 v2 listener and an OpenID provider (see "env"). It needs four nodes, takes a
         `\n${clinicInvitation(plan)}\nTo list all accounts, run "${DEVNET_COMMAND} accounts${place}".\n`,
       );
     if (options.flag('detach')) {
-      io.out(`running in the background; end it with "${DEVNET_COMMAND} down${place}"\n`);
+      io.out(`running in the background; stop it with "${DEVNET_COMMAND} down${place}"\n`);
       return EXIT.ok;
     }
     io.out('Ctrl-C ends it\n');
@@ -148,10 +148,10 @@ export async function startDevnet(
 /** A failed build is not fatal, since the API and the command line work without the pages. */
 async function buildPages(io: Pick<CliIo, 'out'>): Promise<void> {
   try {
-    await ensureBuilt(() => io.out('building the pages of the dashboard\n'));
+    await ensureBuilt(() => io.out('building the dashboard\n'));
   } catch (error) {
     const reason = error instanceof Error ? (error.message.split('\n')[0] ?? '') : 'unknown';
-    io.out(`the pages of the dashboard could not be built, so the nodes answer 503 for them: ${reason}\n`);
+    io.out(`the dashboard could not be built, so the nodes answer 503 for its pages: ${reason}\n`);
   }
 }
 

@@ -29,17 +29,21 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
   const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];
   const patient = maria.person;
   const emergency = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
-  await assertRefused(bob.call('openEmergency', emergency), ['no-access'], 'an emergency on one word alone');
+  await assertRefused(
+    bob.call('openEmergency', emergency),
+    ['no-access'],
+    'emergency access without a countersignature',
+  );
   await assertRefused(
     demo.actor('north-admin-1').call('countersignEmergency', emergency),
     ['other-institution'],
-    'a countersignature from elsewhere',
+    'a countersignature from another institution',
   );
   await demo.actor('east-admin-1').call('countersignEmergency', emergency);
   const opening = await bob.call('openEmergency', emergency);
   const card = demo.results.marias.filter(({ category }) => category === 'emergency');
   const ofCard = opening.opened.filter((one) => card.some(({ digest }) => digest === one.digest));
-  assertEqual(opening.opened.length - ofCard.length, 1, 'summaries that her software keeps beside the card');
+  assertEqual(opening.opened.length - ofCard.length, 1, 'automatic summaries besides the emergency card');
   assertSameItems(digestsOf(ofCard), digestsOf(card), 'the emergency card that Bob opens, byte for byte');
   const genesis = new Uint8Array(readFileSync(genesisFile(demo.dataDir)));
   const [, receipt] = opening.receipts;
@@ -50,7 +54,7 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
       (node) => demo.genesis.institutions.find(({ id }) => toHex(id) === toHex(node))?.name ?? '',
     ),
     awake,
-    'institutions that released, by the receipt',
+    'releasing institutions named in the receipt',
   );
   const [notice] = await maria.call('emergencyNotices');
   assertEqual(`${notice?.phase} by ${notice?.doctor}`, `open by ${bob.person}`, 'what Maria is told');
@@ -58,7 +62,7 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
   await assertRefused(
     bob.call('openEmergency', emergency),
     ['not-enough-conversions'],
-    'a try after the end',
+    'an attempt after the emergency ended',
   );
   const [review] = await demo.actor('north-admin-1').call('emergencyNotices');
   assertThat(

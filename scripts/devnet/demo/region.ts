@@ -63,7 +63,7 @@ export class Region {
       async () => ((await client.head({ signal })).height >= height ? true : undefined),
       { timeoutMs: CATCH_UP_TIMEOUT_MS, signal },
     );
-    assertThat(head !== undefined, `block ${height} at another node`, 'not there in time');
+    assertThat(head !== undefined, `block ${height} at another node`, 'a timeout');
   }
 
   /** Restarts the nodes with their clocks set ahead, and does the same for the clients. */

@@ -84,7 +84,7 @@ async function assertNoAccessBeforeApproval(demo: DemoContext): Promise<void> {
   const applied = APPLICANTS.filter(({ home }) => home === 'north').map(
     ({ name }) => demo.actor(name).person,
   );
-  assertSameItems(people, applied, 'applications that wait at north');
+  assertSameItems(people, applied, 'pending applications at north');
   const foreign = demo.actor('east-admin-1');
   await assertRefused(
     foreign.call('approve', maria.person),

@@ -58,7 +58,7 @@ export const searchStep: DemoStep = {
       'hits of the planted keyword',
     );
     const nothing = await alice.call('search', { ...weight, months: ['2026-11'], keywords: 'no-such-word' });
-    assertEqual(nothing.hits.length, 0, 'hits of a word that nowhere stands');
+    assertEqual(nothing.hits.length, 0, 'hits for a word that is in no record');
     assertThat(nothing.complete, 'a proven absence', 'an unproven one');
     await assertRefused(
       alice.call('searchTampered', weight),

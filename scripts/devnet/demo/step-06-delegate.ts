@@ -76,7 +76,7 @@ async function assertOutOfScopeRefused(demo: DemoContext): Promise<string[]> {
     record: requireResult(demo.results.opened[0], 'an opened record'),
   });
   demo.results.accesses.push(inside.access);
-  assertThat(inside.opened, 'the attack tools to open a granted record', 'it stayed shut');
+  assertThat(inside.opened, 'the attack tools to open a granted record', 'it could not be decrypted');
   for (const [what, { record, category, month }] of [
     ['category', otherCategory],
     ['month', otherMonth],
@@ -90,7 +90,7 @@ async function assertOutOfScopeRefused(demo: DemoContext): Promise<string[]> {
       `conversions of a record of another ${what} (the proxies do not know the condition)`,
       forced.conversions,
     );
-    assertThat(!forced.opened, `a record of another ${what} shut`, 'it opened');
+    assertThat(!forced.opened, `a record of another ${what} to stay unreadable`, 'it opened');
   }
   await assertRefused(
     bob.call('forceOpen', { grant, record: otherPatient.record }),

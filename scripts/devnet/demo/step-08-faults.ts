@@ -56,9 +56,9 @@ async function oneDown(demo: DemoContext): Promise<string[]> {
     },
   );
   if (killed === undefined)
-    throw new DemoAssertionError('a kill in the middle of an upload', 'the upload was over before');
+    throw new DemoAssertionError('a kill in the middle of an upload', 'the upload had already finished');
   await killed;
-  assertEqual(uploaded.records.length, BURST_RECORDS, 'records uploaded over the death of a node');
+  assertEqual(uploaded.records.length, BURST_RECORDS, 'records uploaded while a node crashed');
   demo.results.marias.push(...uploaded.records);
   const rest = demo.nodeNames.filter((name) => name !== 'south');
   const without = await waitForAgreement(demo, rest);
@@ -96,17 +96,17 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
     patient,
     category: 'document',
     month: 'all',
-    text: 'written while two are away',
+    text: 'written while two nodes are down',
     keywords: ['away'],
   };
   const refused = await assertRefused(
     maria.call('uploadNote', note),
     ['no-quorum'],
-    'an upload with two nodes dead',
+    'an upload with two nodes down',
   );
   const still = await fetchStatuses(demo, ['north', 'east']);
   for (const { name, height } of still)
-    assertEqual(height, stopped.height, `height of ${name} while two are dead`);
+    assertEqual(height, stopped.height, `height of ${name} while two nodes are down`);
   // Maria can still read her own records, because each has a holder among the running nodes.
   const select = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
   const found = await maria.call('search', select);
@@ -114,7 +114,7 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
   assertSameItems(
     digestsOf(opened),
     digestsOf(vitalSigns(demo).filter(({ month }) => month === '2026-11')),
-    'records that Maria reads while two are dead',
+    'records that Maria reads while two nodes are down',
   );
 
   for (const name of ['south', 'west']) startDevnetNode(demo.dataDir, name);

@@ -16,7 +16,7 @@ export const revokeStep: DemoStep = {
     const { height } = await maria.call('revoke', grant);
     for (const { access, records } of [old, recent]) {
       const after = await bob.call('convert', access);
-      assertEqual(after.answers.length, 0, 'proxies that convert a banked request after the revocation');
+      assertEqual(after.answers.length, 0, 'proxies that convert an earlier request after the revocation');
       assertSameItems(
         after.refusals.map(({ node }) => node),
         demo.nodeNames,

@@ -32,7 +32,7 @@ export const auditStep: DemoStep = {
     assertEqual(
       demo.results.opened.filter((record) => !named.has(record)).length,
       0,
-      'opened records that no line names',
+      'opened records that are missing from the audit log',
     );
     const kinds = (kind: string, actor: string) =>
       seen.lines.filter((line) => line.kind === kind && line.actor === actor).length;

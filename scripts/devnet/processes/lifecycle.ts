@@ -39,7 +39,7 @@ export function startDevnetNode(
   const node = requireNode(dataDir, name);
   const known = requireDevnetState(dataDir).processes.get(name);
   if (known !== undefined && processState(known) !== 'gone') {
-    throw new DevnetError('already-running', [`${name} runs as pid ${known.pid}`]);
+    throw new DevnetError('already-running', [`${name} is already running as pid ${known.pid}`]);
   }
   const id = spawnNode(dataDir, node, entry, clockAheadMs);
   recordProcess(dataDir, name, id);
@@ -57,7 +57,7 @@ export async function signalNode(
   if (id === undefined || !signalProcess(id, signal))
     throw new DevnetError('not-running', [`${name} does not run`]);
   if (signal === 'SIGKILL' && !(await waitForExit(id, SIGNAL_TIMEOUT_MS))) {
-    throw new DevnetError('node-ended', [`${name} (pid ${id.pid}) did not go`]);
+    throw new DevnetError('node-ended', [`${name} (pid ${id.pid}) did not exit`]);
   }
   return id;
 }

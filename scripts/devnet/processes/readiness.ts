@@ -41,7 +41,7 @@ export async function inspectNodes(
 export function requireAlive(dataDir: string, { node, process }: DevnetNodeState): void {
   if (process !== 'gone') return;
   throw new DevnetError('node-ended', [
-    `${node.name} ended before it was ready; its last words:`,
+    `${node.name} exited before it was ready; its last output:`,
     ...lastLogLines(dataDir, node.name),
   ]);
 }

@@ -107,7 +107,7 @@ export const STUDIES = {
 export function requireClinicHomes(plan: DevnetPlan): void {
   if (HOMES.every((home) => plan.nodes.some(({ name }) => name === home))) return;
   throw new DevnetError('wrong-plan', [
-    `the scenario clinic needs the institutions ${HOMES.join(', ')}: use --nodes 4 or more`,
+    `the clinic scenario needs the institutions ${HOMES.join(', ')}: use --nodes 4 or more`,
   ]);
 }
 

@@ -120,7 +120,7 @@ async function playPeople({ cast, plan, report, signal }: ScenarioContext): Prom
     }),
   );
   const waiting = plan.people.filter(hasOutcome('pending', 'half')).map(clinicDisplayName);
-  report(`administrators have decided; ${waiting.join(', ')} wait for approval`);
+  report(`applications are decided; ${waiting.join(', ')} still await approval`);
 }
 
 /** The identifiers that let doctors find a patient by name. */
@@ -174,7 +174,7 @@ async function playAssignments({ cast, plan, report, signal }: ScenarioContext):
     }),
   );
   const active = plan.assignments.filter(({ state }) => state === 'active').length;
-  report(`${active} patients have a doctor in charge; one assignment waits, one has ended`);
+  report(`${active} patients have a doctor in charge; one assignment is pending and one has ended`);
 }
 
 async function playCharts({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
@@ -211,7 +211,7 @@ async function playWearables({ cast, plan, report, signal }: ScenarioContext, da
     }),
   );
   const objects = counts.reduce((sum, count) => sum + count, 0);
-  report(`${days} days of ${plan.wearables.length} wearables: ${objects} objects of a day and sign each`);
+  report(`${days} days of readings from ${plan.wearables.length} wearables, in ${objects} records`);
 }
 
 async function playDocuments({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
@@ -236,7 +236,7 @@ async function playMoves({ cast, plan, report, signal }: ScenarioContext): Promi
     const profile = { ...clinicProfile(person), number: '', message: 'I live nearer to you now.' };
     await cast.client(patient).people.move({ home: cast.nodeId(to), profile }, { signal });
   }
-  report(`${plan.moves.length} patients ask another institution to be their home`);
+  report(`${plan.moves.length} patients have asked to move to another institution`);
 }
 
 /** One administrator of the patient's home proposes, the other one confirms, and the patient accepts. */

@@ -14,9 +14,7 @@ export async function playGrants(context: ScenarioContext): Promise<void> {
   const opened = await Promise.all(plan.grants.map((grant) => playGrant(context, grant)));
   const accesses = opened.reduce((sum, count) => sum + count, 0);
   const revoked = plan.grants.filter((grant) => grant.revoked).length;
-  report(
-    `${plan.grants.length} grants under conditions, ${revoked} taken back; delegates have opened ${accesses} records`,
-  );
+  report(`${plan.grants.length} grants, ${revoked} revoked; delegates have opened ${accesses} records`);
 }
 
 async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promise<number> {
@@ -88,7 +86,7 @@ export async function playRequests(context: ScenarioContext): Promise<void> {
   );
   await noteNames(context);
   const waiting = plan.requests.filter(({ refusal }) => refusal === null).length;
-  report(`${waiting} access requests wait, ${plan.requests.length - waiting} refused`);
+  report(`${waiting} access requests pending, ${plan.requests.length - waiting} refused`);
 }
 
 /**

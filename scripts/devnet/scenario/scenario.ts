@@ -65,12 +65,12 @@ export async function playScenario(
     const what = ledgerRefusalOf(cause) ?? (cause instanceof Error ? cause.message : 'an unknown failure');
     throw new DevnetError(
       'scenario-failed',
-      [`the scenario ${scenario} was not played to its end: ${what}`, 'begin anew with --fresh'],
+      [`the scenario ${scenario} did not finish: ${what}`, 'start again with --fresh'],
       { cause },
     );
   }
   writeDevnetState(dataDir, { ...requireDevnetState(dataDir), scenario });
   io.out(
-    `played in ${((performance.now() - begun) / 1000).toFixed(0)} s; "${DEVNET_COMMAND} accounts" has names and passphrases\n`,
+    `set up in ${((performance.now() - begun) / 1000).toFixed(0)} s; "${DEVNET_COMMAND} accounts" lists the names and passphrases\n`,
   );
 }

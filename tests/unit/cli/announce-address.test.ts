@@ -57,6 +57,6 @@ it.each([
   '/dns4/phr.north.example',
   '/dns4/phr.north.example/tcp/74000',
 ])('phr init refuses to announce %s, and writes nothing', async (text) => {
-  await expect(init(text)).rejects.toThrow('expected a name, an IP address');
+  await expect(init(text)).rejects.toThrow('must be a host name, an IP address');
   expect(existsSync(join(cwd, 'node'))).toBe(false);
 });

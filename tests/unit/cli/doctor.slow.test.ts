@@ -379,7 +379,7 @@ describe('phr doctor', () => {
   it('warns in time of the end of the certificate, and so do status and check', async () => {
     const days = (count: number): number => Date.now() + count * 86_400_000 + 60_000;
     const said = new Map([
-      [days(15), /^certificate +good for 15 days$/m],
+      [days(15), /^certificate +valid for 15 days$/m],
       [days(13), /^CERTIFICATE +expires in 13 days: .*renew it\.$/m],
       [days(-1), /^CERTIFICATE +has expired/m],
     ]);
@@ -403,7 +403,7 @@ describe('phr doctor', () => {
 
   it('looks at the certificate that the node itself serves', async () => {
     const pairs = [
-      ['sound', 'sound', 'phr.hospital.example', /good for/],
+      ['sound', 'sound', 'phr.hospital.example', /valid for/],
       ['sound', 'sound', 'phr.clinic.example', /does not cover the name/],
       ['expired', 'expired', 'phr.hospital.example', /expired/],
       ['sound', 'expired', 'phr.hospital.example', /certificate-key-differs/],
@@ -414,7 +414,7 @@ describe('phr doctor', () => {
       change({ api: { port: ports['api'], publicOrigin: `https://${name}`, tls } });
       const [point] = (await doctor()).of('tls');
       expect(point?.text).toMatch(text);
-      expect(point?.state).toBe(text.source === 'good for' ? 'ok' : 'failed');
+      expect(point?.state).toBe(text.source === 'valid for' ? 'ok' : 'failed');
       if (point?.state === 'failed')
         expect(point).toMatchObject({ safe: expect.any(String), mend: expect.any(String) });
     }
@@ -429,7 +429,7 @@ describe('phr doctor', () => {
     expect(exposed.of('member')).toHaveLength(4);
     chmodSync(key, 0o600);
     change({ name: 'east' });
-    expect((await doctor()).of('key')[0]?.text).toContain('the key is that of north');
+    expect((await doctor()).of('key')[0]?.text).toContain('the key belongs to north');
     rmSync(join(directory, 'north', 'genesis.cbor'));
     const early = await doctor();
     expect(early.of('genesis')[0]).toMatchObject({ state: 'failed' });

@@ -32,7 +32,7 @@ it('undoes an import that was interrupted twice, with a torn line in its journal
   await expect(run({ signal: afterBlocks(network, 2) })).rejects.toThrow('aborted');
   expect(await run()).toContain('resumed');
   expect(existsSync(`${path}.phr-checkpoint`)).toBe(false);
-  expect(await run({ undo: true })).toBe('pulse.csv: 330 records taken back\n');
+  expect(await run({ undo: true })).toBe('pulse.csv: 330 records removed\n');
   expect(await storedIds(maria)).toEqual([]);
   await expect(run({ undo: true })).rejects.toThrow('nothing to undo');
 });
@@ -43,7 +43,7 @@ it('keeps what an earlier file of the same name stored', async () => {
   const before = await storedIds(maria);
   writeFileSync(path, pulseTable(5));
   await run();
-  expect(await run({ undo: true })).toMatch(/3 records taken back\n.*Earlier imports of this file: 1/);
+  expect(await run({ undo: true })).toMatch(/3 records removed\n.*Earlier imports of this file: 1/);
   expect(await storedIds(maria)).toEqual(before);
   // Erased readings come back only with the file whose import was undone.
   expect(await maria.chart().import(pulseTable(5))).toMatchObject({ stored: 0 });

@@ -155,7 +155,7 @@ describe('keys, init and genesis', () => {
     expect((await phr(genesisWords([...files.slice(0, 3), files[0]!]), { cwd })).err).toMatch(/same name/);
     expect((await phr(genesisWords(files, 'x', 'devnet-test'), { cwd })).err).toMatch(/development networks/);
     const cases: [(entry: Record<string, unknown>, index: number) => void, RegExp][] = [
-      [(entry, index) => index === 1 && (entry['administrators'] = []), /names no administrator/],
+      [(entry, index) => index === 1 && (entry['administrators'] = []), /has no administrator/],
       [(entry, index) => index === 1 && (entry['devnet'] = true), /development network/],
       [
         (entry) =>

@@ -112,9 +112,9 @@ describe('phr read', () => {
 
   it.each([
     ['empty', '', 'it is empty'],
-    ['cut off at once', '{"resourceType":"Patient","id', 'breaks off in line 1'],
+    ['cut off at once', '{"resourceType":"Patient","id', 'cut off at line 1'],
     ['a letter', 'Dear colleague,\nshe is well.', 'not a table with headings'],
-    ['a cut XML', '<Patient xmlns="http://hl7.org/fhir">\n<id', 'breaks off in line 2'],
+    ['a cut XML', '<Patient xmlns="http://hl7.org/fhir">\n<id', 'cut off at line 2'],
     ['a web page', '<!DOCTYPE html><html></html>', 'a web page'],
     ['an archive', 'PK\u0003\u0004', 'an archive'],
     ['other JSON', '{"a":1}', 'no FHIR resource'],
@@ -133,7 +133,7 @@ describe('phr read', () => {
     const file = saved('cut.json', whole.slice(0, whole.indexOf('Asthma')));
     const { code, out, err } = await phr(['read', '--as', 'list', file]);
     expect({ code, out }).toEqual({ code: 1, out: 'Gout\n' });
-    expect(err).toMatch(/breaks off in line \d\d; only what comes before is shown\n$/);
+    expect(err).toMatch(/cut off at line \d\d; only what comes before is shown\n$/);
   });
 
   it('reads a table, as an import does', async () => {

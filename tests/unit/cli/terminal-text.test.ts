@@ -82,7 +82,7 @@ describe('a command that ends before its time', () => {
 
   it('says that it was stopped, exit code 130, and hides no other failure behind that', async () => {
     const stopped = await run((signal) => Promise.reject(signal.reason as Error));
-    expect(stopped).toEqual({ code: EXIT.interrupted, err: 'x work: stopped, as you asked\n' });
+    expect(stopped).toEqual({ code: EXIT.interrupted, err: 'x work: interrupted\n' });
     const failed = await run(() => Promise.reject(new Error('disk failed')));
     expect(failed.code).toBe(EXIT.error);
     expect(failed.err).toBe(`x work: ${'a failure '.repeat(12)}\n`);

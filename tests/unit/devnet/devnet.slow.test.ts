@@ -163,7 +163,7 @@ describe('processes', () => {
       answers: false,
     });
     startDevnetNode(dataDir, 'north', ENTRY);
-    expect(() => startDevnetNode(dataDir, 'north', ENTRY)).toThrow(/north runs as pid/);
+    expect(() => startDevnetNode(dataDir, 'north', ENTRY)).toThrow(/north is already running as pid/);
 
     await signalNode(dataDir, 'south', 'SIGSTOP');
     await expect

@@ -230,8 +230,8 @@ describe('the environment', () => {
   });
 
   it.each([
-    ['PHR_API_PROT', '1', /PHR_API_PROT is no setting: PHR_API_PORT is the nearest/],
-    ['PHR_LOGLEVEL', 'warn', /PHR_LOG_LEVEL is the nearest/],
+    ['PHR_API_PROT', '1', /PHR_API_PROT is not a setting; did you mean PHR_API_PORT/],
+    ['PHR_LOGLEVEL', 'warn', /did you mean PHR_LOG_LEVEL/],
     ['PHR_API_PORT', 'soon', /api\.port \(PHR_API_PORT\)/],
     ['PHR_LISTEN', 'x', /listen\.0 \(PHR_LISTEN\)/],
   ])('refuses %s=%s and names the variable', (name, text, issue) => {
