@@ -153,6 +153,10 @@ function exitCodeFor(error: unknown): ExitCode {
 /** Formats an error's facts, such as ids, counts and addresses; '' if it has none. */
 function formatErrorFacts(error: Error): string {
   if (!('facts' in error) || typeof error.facts !== 'object' || error.facts === null) return '';
-  const facts = Object.entries(error.facts).map(([name, value]) => `${name} ${String(value)}`);
+  // The message of an SDK error explains `what`, unless the error came from the node.
+  const isExplained = error instanceof ClientError && error.api === undefined;
+  const facts = Object.entries(error.facts)
+    .filter(([name]) => !(isExplained && name === 'what'))
+    .map(([name, value]) => `${name} ${String(value)}`);
   return facts.length === 0 ? '' : ` (${facts.join(', ')})`;
 }

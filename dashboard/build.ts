@@ -41,6 +41,12 @@ const LOCK_POLL_MS = 100;
 const LOCK_WAIT_MAX_MS = 180_000;
 /** Smaller ones gain nothing. */
 const COMPRESS_BYTES_MIN = 512;
+/** The pages explain errors from their own catalogues, so the SDK's English sentences would only slow the first load. */
+const OMIT_ERROR_SENTENCES = {
+  name: 'omit-error-sentences',
+  load: (id: string) =>
+    id.endsWith('node/api/client-error-sentences.ts') ? 'export const CLIENT_ERROR_SENTENCES = {};' : null,
+};
 
 /** SHA-256 over names and contents of all inputs, hex: the same inputs need no second build. */
 export function inputsHash(root: string = ROOT): string {
@@ -175,10 +181,10 @@ async function bundleApp(outDir: string): Promise<Chunks> {
     base: '/',
     logLevel: 'warn',
     publicDir: false,
-    plugins: [recordChunks(ROOT, chunks)],
+    plugins: [OMIT_ERROR_SENTENCES, recordChunks(ROOT, chunks)],
     worker: {
       format: 'es',
-      plugins: () => [recordChunks(ROOT, chunks)],
+      plugins: () => [OMIT_ERROR_SENTENCES, recordChunks(ROOT, chunks)],
       rollupOptions: { output },
     },
     build: {
@@ -223,7 +229,7 @@ async function bundleServiceWorker(outDir: string, chunks: Chunks): Promise<void
     root: join(DASHBOARD, 'app'),
     logLevel: 'warn',
     publicDir: false,
-    plugins: [recordChunks(ROOT, chunks)],
+    plugins: [OMIT_ERROR_SENTENCES, recordChunks(ROOT, chunks)],
     define: { SHELL: JSON.stringify(shell), SHELL_NAME: JSON.stringify(`phr-shell-${name}`) },
     build: {
       outDir,

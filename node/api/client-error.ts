@@ -1,6 +1,7 @@
 import { CodedError } from '#base';
 import type { ApiErrorBody } from './schemas/error.ts';
 import { CLIENT_ERROR_REASONS, type ClientErrorReason } from './client-error-reasons.ts';
+import { CLIENT_ERROR_SENTENCES } from './client-error-sentences.ts';
 
 /** Every `code` of a `ClientError`. docs/ERRORS.md explains each. */
 export const CLIENT_ERROR_CODES = [
@@ -64,11 +65,25 @@ export class ClientError extends CodedError<ClientErrorCode, ClientFacts> {
     facts: ClientFacts = {},
     options: { cause?: unknown; api?: ApiErrorBody; reason?: ClientErrorReason } = {},
   ) {
-    const detail = options.api?.code ?? (typeof facts['what'] === 'string' ? facts['what'] : undefined);
-    super(code, { message: detail === undefined ? code : `${code}: ${detail}`, facts, cause: options.cause });
+    super(code, { message: messageOf(code, facts['what'], options.api), facts, cause: options.cause });
     this.reason = options.reason;
     this.api = options.api;
   }
+}
+
+/** The code, followed by the node's own code or by a sentence that explains `what`. */
+function messageOf(code: ClientErrorCode, what: unknown, api: ApiErrorBody | undefined): string {
+  if (api !== undefined) return `${code}: ${api.code}`;
+  return typeof what === 'string' ? `${code}: ${sentenceFor(code, what)}` : code;
+}
+
+function sentenceFor(code: ClientErrorCode, what: string): string {
+  const sentence = CLIENT_ERROR_SENTENCES[code]?.[what];
+  if (typeof sentence === 'string') return sentence;
+  if (code === 'not-found') return `The ${what} was not found.`;
+  if (code === 'answer-malformed') return `The node's response has an unexpected format (${what}).`;
+  // A single word names the argument. Any other text is already a sentence.
+  return code === 'input-invalid' && !what.includes(' ') ? `The value of "${what}" is not valid.` : what;
 }
 
 /** Creates the error for a reason, with that reason's code. */

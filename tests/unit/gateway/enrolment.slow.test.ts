@@ -53,12 +53,12 @@ describe('the enrolment code', () => {
     const late = GATEWAY_NOW_MS + ENROLMENT_TIMEOUT_MS;
     expect(() => readDeviceAnswer(backend, { code, answer, nowMs: late })).toThrow('expired');
     expect(() => readDeviceAnswer(backend, { code: invitation(), answer, nowMs: GATEWAY_NOW_MS })).toThrow(
-      'enrolment answer',
+      'answer to the enrolment code is not valid',
     );
     // Somebody in between puts in the keys of another device, under the authentication code of the first.
     const mixed = encodeDeviceAnswer(backend, { ...code, secret: new Uint8Array(32) }, other);
     expect(() => readDeviceAnswer(backend, { code, answer: mixed, nowMs: GATEWAY_NOW_MS })).toThrow(
-      'enrolment answer',
+      'answer to the enrolment code is not valid',
     );
   });
 });

@@ -133,12 +133,14 @@ describe('a passphrase that other institutions take part in', () => {
     services.away = [1, 2, 3];
     sent.length = 0;
     expect((await open({ name: ' Night Shift' })).root).toEqual(maria.root);
-    await expect(open({ passphrase: 'five owls in the old barn' })).rejects.toThrow('known-device');
+    await expect(open({ passphrase: 'five owls in the old barn' })).rejects.toMatchObject({
+      reason: 'known-device',
+    });
     // The device could not tell the wrong guess from the right one, and the node saw neither's own lookup.
     expect(sent.filter(({ path }) => path === '/unlock')).toHaveLength(2);
     expect(isSent(toHex((await secretsFromPassphrase({ ...unlock, chainId, nodeId })).lookup))).toBe(false);
     await client().account.removeWrap(lookup);
-    await expect(open()).rejects.toThrow('known-device');
+    await expect(open()).rejects.toMatchObject({ reason: 'known-device' });
   });
 
   it('is not given to a node that evaluates by itself in the name of others', async () => {

@@ -78,7 +78,9 @@ describe('an answer', () => {
     [api.wrapsSchema, 'wraps', { lookup: ID, kind: 'passkey', label: '', createdAtMs: 2 ** 53 }],
   ])('is refused at the first bad item of a list: case %#', (schema, field, item) => {
     const { list, seen } = counted(item, 1000);
-    expect(() => api.parseAnswer(schema, { [field]: list }, field)).toThrow(`answer-malformed: ${field}`);
+    expect(() => api.parseAnswer(schema, { [field]: list }, field)).toThrow(
+      `answer-malformed: The node's response has an unexpected format (${field})`,
+    );
     expect(seen.reads).toBe(1);
   });
 });

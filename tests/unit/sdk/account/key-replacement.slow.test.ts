@@ -159,10 +159,12 @@ describe('replacing keys', () => {
     for (const way of credentials()) expect(await node.opens(way)).toBe(true);
 
     const renamed = { ...OLD, name: 'another name' };
-    await expect(old.rotation.replaceKeys({ recoveryCode, credential: renamed })).rejects.toThrow(
-      'passphrase-used',
-    );
-    await expect(old.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toThrow('recovery-code-used');
+    await expect(old.rotation.replaceKeys({ recoveryCode, credential: renamed })).rejects.toMatchObject({
+      reason: 'passphrase-used',
+    });
+    await expect(old.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toMatchObject({
+      reason: 'recovery-code-used',
+    });
     const { client } = await old.rotation.replaceKeys({ recoveryCode, credential: NEW });
 
     for (const way of credentials()) expect(await node.opens(way)).toBe(false);
@@ -170,9 +172,9 @@ describe('replacing keys', () => {
     expect(await failureCode(old.people.myself())).toBe('unauthorized');
     expect(await node.opens({ kind: 'passphrase', ...NEW })).toBe(true);
     expect(await client.account.wraps()).toHaveLength(3);
-    await expect(client.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toThrow(
-      'recovery-code-used',
-    );
+    await expect(client.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toMatchObject({
+      reason: 'recovery-code-used',
+    });
   });
 
   it('seals each patient’s keyring to a doctor’s new keys, and keeps open those that it cannot seal yet', async () => {
@@ -266,7 +268,9 @@ describe('replacing keys', () => {
     network.timeMs += RECOVERY_WINDOW_MS;
     await administrators[1]!.recoveries.finish(keys.id);
     const recovered = await node.connect(keys);
-    await expect(recovered.rotation.replaceKeys({ recoveryCode })).rejects.toThrow('record-sealed');
+    await expect(recovered.rotation.replaceKeys({ recoveryCode })).rejects.toMatchObject({
+      reason: 'record-sealed',
+    });
     await alice.care.giveKeys(keys.id, keys.id);
     const { client } = await recovered.rotation.replaceKeys({ recoveryCode });
     expect(await client.care.readers(keys.id)).toContainEqual({ id: keys.id, hasKeys: true });

@@ -153,17 +153,17 @@ describe('a receipt', () => {
       return framed({ ...file, facts: { ...file.facts, proxies: which.map((i) => proxies[i]) } });
     };
     expect(() => verify(parts([0, 1, 2]))).not.toThrow();
-    expect(() => verify(parts([0, 1]))).toThrow('fewer institutions');
+    expect(() => verify(parts([0, 1]))).toThrow('too few institutions');
     for (const which of [
       [0, 1, 1],
       [1, 0, 2],
     ])
-      expect(() => verify(parts(which))).toThrow('order of the answers');
+      expect(() => verify(parts(which))).toThrow('out of order or repeated');
     const borrowed = remade(({ answers: [a, b], ...rest }) => ({
       ...rest,
       answers: [a!, b!, others.answers[2]!],
     }));
-    expect(() => verify(borrowed)).toThrow('did not sign');
+    expect(() => verify(borrowed)).toThrow('not signed by its proxy');
     expect(() => verify(remade((proof) => ({ ...proof, access: others.access })))).toThrow(ClientError);
     const mixed = { transaction: others.access['transaction'] };
     expect(() => verify(remade((proof) => ({ ...proof, access: { ...proof.access, ...mixed } })))).toThrow(

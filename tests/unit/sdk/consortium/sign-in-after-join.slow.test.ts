@@ -106,7 +106,7 @@ describe('signing in more than 30 days after a member joined', () => {
     expect((await list(TRUST_NODE)).out).toContain(`fingerprint  ${fingerprint}`);
     const wrong = await list(WRONG_FINGERPRINT);
     expect(wrong.code).toBe(1);
-    expect(wrong.err).toContain('members-unconfirmed: the given fingerprint does not match');
+    expect(wrong.err).toContain('members-unconfirmed: The given fingerprint does not match');
   });
 });
 

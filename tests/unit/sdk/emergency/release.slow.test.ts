@@ -124,8 +124,8 @@ describe('an emergency', () => {
       return verifyEmergencyReceipt(nobleBackend, clinic.network.genesisBytes, made);
     };
     expect(verify([0, 1, 2])).not.toThrow();
-    expect(verify([0, 1])).toThrow('fewer institutions');
-    expect(verify([0, 1, 1])).toThrow('order of the answers');
+    expect(verify([0, 1])).toThrow('too few institutions');
+    expect(verify([0, 1, 1])).toThrow('out of order or repeated');
   });
 
   it('opens neither for a colleague who asks for it nor for somebody who intercepts the answers', async () => {

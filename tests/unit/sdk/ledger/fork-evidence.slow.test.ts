@@ -137,7 +137,7 @@ describe('evidence of two certificates signed by an institution that joined late
     expect(unnamedSigners(nobleBackend, network.genesis, both, changes())).toEqual([]);
     const named = () =>
       encodeTwoCertificates(nobleBackend, network.genesis, both, { changes: changes(), names: names() });
-    expect(named).toThrow('names of nobody');
+    expect(named).toThrow('names that it does not need');
   });
 
   it('is rejected if the name is changed in both the proof and the facts', () => {

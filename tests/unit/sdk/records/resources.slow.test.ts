@@ -107,7 +107,7 @@ describe('searchResources', () => {
     ['either patient or grant', { patient: new Uint8Array(32), grant: new Uint8Array(32) }],
     ['resource type', { type: 'lab results' }],
     ['nothing to search for', { text: '?' }],
-    ['range-code', { text: '4548-4>=6' }],
+    ['cannot be searched by range', { text: '4548-4>=6' }],
     ['CATEGORIES', { categories: ['labs'] }],
     ['YYYY-MM', { months: ['2026-13'] }],
     ['YYYY-MM', { months: [] }],
