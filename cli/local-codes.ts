@@ -68,9 +68,9 @@ export function unmappedCodesOption({
       return false;
     }
   };
-  const isThere = existsSync(file);
+  const exists = existsSync(file);
   if (!append('')) throw new UsageError('--unmapped-codes cannot be written');
-  const listed = new Set(isThere ? readFileSync(file, 'utf8').split('\n') : []);
+  const listed = new Set(exists ? readFileSync(file, 'utf8').split('\n') : []);
   return (code) => {
     const line = formatUnmappedCode(code);
     if (listed.has(line) || listed.size > UNMAPPED_LINES_MAX) return;

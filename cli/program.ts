@@ -132,10 +132,15 @@ export function describeError(error: unknown): ErrorReport {
   // The ledger's refusal code is more specific than the node's.
   const refusal = ledgerRefusalOf(error);
   const api = error instanceof ClientError ? error.api : undefined;
-  const said: unknown = refusal ?? api?.code ?? ('code' in error ? error.code : undefined);
+  const reportedCode: unknown = refusal ?? api?.code ?? ('code' in error ? error.code : undefined);
   // Every command signs in automatically, also after a session ends, so `unauthorized` means that the key was
   // refused.
-  const code = said === 'unauthorized' ? 'person-key-unknown' : typeof said === 'string' ? said : 'failed';
+  const code =
+    reportedCode === 'unauthorized'
+      ? 'person-key-unknown'
+      : typeof reportedCode === 'string'
+        ? reportedCode
+        : 'failed';
   const explanation = explainErrorCode(code);
   if (explanation === undefined) return { code, message: error.message, exitCode };
   const message = `${error.message}${refusal === undefined ? formatErrorFacts(error) : ` (${refusal})`}`;

@@ -57,8 +57,8 @@ export function withEnvironment(
       put(value, setting.name.split('.'), parseSettingValue(setting, text));
       variables.set(setting.name, variable);
     } else {
-      const meant = findMisspelledName(variable, settings);
-      if (meant !== undefined) issues.push(`${variable} is not a setting; did you mean ${meant}?`);
+      const suggestion = findMisspelledName(variable, settings);
+      if (suggestion !== undefined) issues.push(`${variable} is not a setting; did you mean ${suggestion}?`);
     }
   }
   return { value, variables, issues };

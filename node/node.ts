@@ -173,7 +173,7 @@ class RunningNode implements PhrNode {
           .toSorted((a, b) => a.index - b.index)
           .map(({ id }) => id),
       status: () => this.#status(),
-      quorumInReach: () => this.#inReach() >= quorum(parts.roster.members().length),
+      quorumInReach: () => this.#reachableCount() >= quorum(parts.roster.members().length),
       subscribe: (listener) => this.#events.subscribe(listener),
       converted: (answers) => parts.evidence.answers(answers, (items) => Math.floor(Math.random() * items)),
       now: () => context.clock.now(),
@@ -341,7 +341,7 @@ class RunningNode implements PhrNode {
   }
 
   /** The number of reachable members, including this node if it is a member. */
-  #inReach(): number {
+  #reachableCount(): number {
     const near = [this.#context.keys.id, ...this.#parts.network.connected()];
     return this.#parts.roster.members().filter(({ id }) => near.some((one) => equalBytes(one, id))).length;
   }

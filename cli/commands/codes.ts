@@ -65,8 +65,13 @@ function check(args: CommandArgs): ExitCode {
 
 function formatSender(sender: NonNullable<LocalCodes['senders']>[number]): string {
   const { facility, application = 'any application', category, obx14, zone, flags } = sender;
-  const habits = [category, obx14 && `OBX-14 is when a result was ${obx14}`, zone, `flags: ${flags.length}`];
-  return `  Sender ${application} at "${facility}": ${habits.filter(Boolean).join(', ')}`;
+  const conventions = [
+    category,
+    obx14 && `OBX-14 is when a result was ${obx14}`,
+    zone,
+    `flags: ${flags.length}`,
+  ];
+  return `  Sender ${application} at "${facility}": ${conventions.filter(Boolean).join(', ')}`;
 }
 
 /** A limit as it will be applied, so that a wrong unit or a forgotten age shows. */

@@ -110,8 +110,9 @@ async function run(args: CommandArgs): Promise<ExitCode> {
   const place = { ...(await gatewayStore(args)), members: options.text('members') };
   const backend = await loadNativeBackend();
   const { enrolments, leftOut } = await openEnrolments({ ...place, backend });
-  const say = (event: string, facts: object): void => io.err(jsonLine({ event, ...facts }));
-  for (const { name, error } of leftOut) say('left-out', { enrolment: name, ...failureLogFields(error) });
+  const logEvent = (event: string, facts: object): void => io.err(jsonLine({ event, ...facts }));
+  for (const { name, error } of leftOut)
+    logEvent('left-out', { enrolment: name, ...failureLogFields(error) });
   const gateway = new Gateway({
     enrolments,
     leftOut: leftOut.map(({ name }) => name),
@@ -123,8 +124,11 @@ async function run(args: CommandArgs): Promise<ExitCode> {
     ...(quietMinutes === undefined ? {} : { quietMs: quietMinutes * MINUTE_MS }),
     open: (name) => openGatewayEnrolment({ ...place, backend, name }),
     onEnrolment: ({ kind, ...facts }) =>
-      say(kind, 'error' in facts ? { enrolment: facts.enrolment, ...failureLogFields(facts.error) } : facts),
-    onFailure: (error, enrolment) => say('failure', { enrolment, ...failureLogFields(error) }),
+      logEvent(
+        kind,
+        'error' in facts ? { enrolment: facts.enrolment, ...failureLogFields(facts.error) } : facts,
+      ),
+    onFailure: (error, enrolment) => logEvent('failure', { enrolment, ...failureLogFields(error) }),
   });
   const opened = await gateway.start();
   const names = enrolments.map(({ name }) => name);

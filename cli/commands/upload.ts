@@ -49,7 +49,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
     throw new UsageError(`--title takes 1 to ${FILE_TITLE_LENGTH_MAX} characters`);
   if (title !== undefined && positionals.length > 1) throw new UsageError('--title is for one file');
   const labels = labelsOption(options);
-  const patienceMs = retryTimeoutOption(options);
+  const retryTimeoutMs = retryTimeoutOption(options);
   const isJson = options.flag('json');
   const named = options.id('patient');
   const client = await connectPerson(args);
@@ -75,7 +75,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
           display.show(() => formatProgressLine(progress.stored, size, uploadKeywords(progress)));
         },
         signal: io.signal,
-        patienceMs,
+        patienceMs: retryTimeoutMs,
       });
       assert(uploaded !== undefined);
       display.end();

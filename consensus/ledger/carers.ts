@@ -176,10 +176,10 @@ export function lockedReaders(get: Get, patient: Uint8Array, timeMs: number): Lo
   const { card, emergency } = care;
   const periods = runningPeriods(care, timeMs);
   const dormant = get(STATE.care.key(patient)) && STATE.dormantTeam.read(get, patient);
-  const isAwake = periods.some(({ team, scope }) => scope === 'full' && isSameId(dormant, team));
+  const isReactivated = periods.some(({ team, scope }) => scope === 'full' && isSameId(dormant, team));
   return [
     ...periods.map(({ team, scope }) => lockedReaderOf(get, team, scope)),
-    ...(dormant && !isAwake ? [lockedReaderOf(get, dormant, 'full')] : []),
+    ...(dormant && !isReactivated ? [lockedReaderOf(get, dormant, 'full')] : []),
     ...(card ? [lockedReaderOf(get, card, 'full'), lockedReaderOf(get, card, 'summary')] : []),
     ...(emergency ? [lockedReaderOf(get, EMERGENCY_READER, 'summary')] : []),
   ].filter((reader) => reader !== undefined);

@@ -188,8 +188,9 @@ function admit(
   if (nonce > expected) return refusal('nonce-ahead', { expected, given: nonce });
   if (kind === 'person.register') return known === undefined ? sender : refusal('already-registered');
   const { by, alsoBy, since = 1, objection = false } = KINDS[kind];
-  const isHeard = objection && sender.status === 'suspended' && rulesAt(get, height) >= RULES.objections;
-  if (sender.status !== 'active' && !isHeard) return refusal('sender-not-active', { status: sender.status });
+  const mayObject = objection && sender.status === 'suspended' && rulesAt(get, height) >= RULES.objections;
+  if (sender.status !== 'active' && !mayObject)
+    return refusal('sender-not-active', { status: sender.status });
   const isAdded = alsoBy?.roles.includes(sender.role) === true && rulesAt(get, height) >= alsoBy.since;
   if (!by.includes(sender.role) && !isAdded) return refusal('role-not-allowed', { role: sender.role, kind });
   // Staff act for their institution and need it to be a member. Patients and their devices do not.

@@ -42,7 +42,7 @@ export class ValidatorHistory {
   readonly #sets: KnownSet[];
   readonly #changes: SetChange[] = [];
   /** The next set, as announced by a verified header. The current set is not accepted from that height on. */
-  #promise: { readonly fromHeight: number; readonly hash: Uint8Array } | undefined;
+  #nextSet: { readonly fromHeight: number; readonly hash: Uint8Array } | undefined;
 
   constructor(backend: Backend, genesis: Genesis) {
     this.genesis = genesis;
@@ -71,7 +71,7 @@ export class ValidatorHistory {
     if (known !== undefined) return check(equalBytes(known.hash, hash), 'validators');
     check(fromHeight > this.#last().fromHeight, 'order');
     check(!equalBytes(header.validatorsHash, header.nextValidatorsHash), 'no-change');
-    this.#promise = undefined;
+    this.#nextSet = undefined;
     this.#sets.push({ fromHeight, validators: sorted(change.validators), hash });
     this.#changes.push(change);
   }
@@ -98,7 +98,7 @@ export class ValidatorHistory {
   #verified(headerBytes: Uint8Array, certificateBytes: Uint8Array): Header {
     const { header, certificate } = decodeHead(headerBytes, certificateBytes);
     const { validators, hash } = this.#setAt(header.height);
-    check(header.height < (this.#promise?.fromHeight ?? Number.POSITIVE_INFINITY), 'validatorsHash');
+    check(header.height < (this.#nextSet?.fromHeight ?? Number.POSITIVE_INFINITY), 'validatorsHash');
     check(equalBytes(header.chainId, this.chainId), 'chainId');
     check(equalBytes(header.validatorsHash, hash), 'validatorsHash');
     check(certificate.height === header.height, 'height');
@@ -114,11 +114,11 @@ export class ValidatorHistory {
     if (next !== undefined) return check(equalBytes(next.hash, nextValidatorsHash), 'nextValidatorsHash');
     const isLast = this.#setAt(height) === this.#last();
     const stays = equalBytes(validatorsHash, nextValidatorsHash);
-    const promise = this.#promise;
+    const promise = this.#nextSet;
     if (promise?.fromHeight === fromHeight)
       check(equalBytes(promise.hash, nextValidatorsHash), 'nextValidatorsHash');
     else if (!isLast) check(stays, 'nextValidatorsHash');
-    else if (!stays) this.#promise = { fromHeight, hash: nextValidatorsHash };
+    else if (!stays) this.#nextSet = { fromHeight, hash: nextValidatorsHash };
   }
 
   #last(): KnownSet {

@@ -112,8 +112,8 @@ export function grantThresholdLeast(genesis: Genesis, n: number): number {
  */
 export function thresholdAmong(genesis: Genesis, threshold: number, before: number, after: number): number {
   const least = grantThresholdLeast(genesis, after);
-  const kept = threshold + least - grantThresholdLeast(genesis, before);
-  return Math.min(after, Math.max(least, kept));
+  const adjustedThreshold = threshold + least - grantThresholdLeast(genesis, before);
+  return Math.min(after, Math.max(least, adjustedThreshold));
 }
 
 /**

@@ -4,17 +4,17 @@ import type { Get } from './schema/index.ts';
 
 /** Buffers writes on top of an unchanged state. Overlays stack: one for the block, and one for each transaction. */
 export class Overlay {
-  readonly #below: Get;
+  readonly #underlying: Get;
   readonly #writes = new Map<string, StateChange>();
 
   constructor(below: Get) {
-    this.#below = below;
+    this.#underlying = below;
   }
 
   readonly get: Get = (key) => {
     // Most reads come before the first write, so skip the key conversion while the overlay is empty.
     const written = this.#writes.size === 0 ? undefined : this.#writes.get(bytesToText(key));
-    return written === undefined ? this.#below(key) : (written[1] ?? undefined);
+    return written === undefined ? this.#underlying(key) : (written[1] ?? undefined);
   };
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -33,8 +33,8 @@ export function lockOf(held: Held): Uint8Array | undefined {
 
 /** The threshold after re-sharing among `members` holders. It keeps its distance from the minimum. */
 export function reshareThreshold(genesis: Genesis, held: Held, members: number): number {
-  const kept = thresholdAmong(genesis, held.threshold, held.shares.length, members);
-  return isGrant(held) ? kept : Math.min(members, Math.max(DEPOSIT_THRESHOLD_LEAST, kept));
+  const newThreshold = thresholdAmong(genesis, held.threshold, held.shares.length, members);
+  return isGrant(held) ? newThreshold : Math.min(members, Math.max(DEPOSIT_THRESHOLD_LEAST, newThreshold));
 }
 
 /** Whether a grant or deposit is still in force. */

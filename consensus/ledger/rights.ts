@@ -55,7 +55,7 @@ const KEY_HOLDERS = { patient: KEYS, guardian: KEYS, doctor: KEYS, cover: KEYS }
 const IN_CHARGE = { patient: YES, guardian: KEYS, doctor: YES, cover: YES } satisfies Rights;
 const TEAM_DOCTORS = { 'home-doctor': YES, 'team-doctor': YES } satisfies Rights;
 const FULL_TEAM = { ...TEAM_DOCTORS, nurse: YES, program: YES } satisfies Rights;
-const HER_CIRCLE = { patient: YES, guardian: YES, doctor: YES, 'home-doctor': YES } satisfies Rights;
+const PATIENT_CIRCLE = { patient: YES, guardian: YES, doctor: YES, 'home-doctor': YES } satisfies Rights;
 
 export const RIGHTS = {
   /** Read the whole record, correct anybody's entry and renew the keys. */
@@ -81,7 +81,7 @@ export const RIGHTS = {
   /** Exchange messages in the patient's record. */
   message: { ...KEY_HOLDERS, 'home-doctor': YES },
   /** Be told of an emergency, and read its reason. */
-  'emergency-reason': { ...HER_CIRCLE, cover: YES },
+  'emergency-reason': { ...PATIENT_CIRCLE, cover: YES },
   /** Give the keys to anybody who is in charge. */
   'give-keys': { ...KEY_HOLDERS, 'home-doctor': { since } },
   /** Give the keys back to the patient herself. */
@@ -104,9 +104,9 @@ export const RIGHTS = {
   /** Ask for a doctor or an erasure. */
   request: { patient: YES, guardian: YES },
   /** Stop a recovery outright. */
-  veto: HER_CIRCLE,
+  veto: PATIENT_CIRCLE,
   /** Object to a recovery, guardianship or erasure, and block the card. A suspended person keeps this right alone. */
-  object: { ...HER_CIRCLE, 'former-doctor': YES },
+  object: { ...PATIENT_CIRCLE, 'former-doctor': YES },
 } satisfies Record<string, Rights>;
 
 /** Something that a person may do for a patient, or with her record. */

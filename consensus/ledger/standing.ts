@@ -45,7 +45,8 @@ export function standing(get: Get, patient: Uint8Array, person: Uint8Array, mome
   const summary = grounds.some((ground) => SUMMARY_READERS.has(ground)) ? 'summary' : null;
   const status = judge.statusOf(person);
   const permitted = ACTS.filter(
-    (act) => isHeard(status, act) && grounds.some((one) => judge.meets(rightOf(one, act), () => hasKeys)),
+    (act) =>
+      statusAllows(status, act) && grounds.some((one) => judge.meets(rightOf(one, act), () => hasKeys)),
   );
   return {
     grounds,
@@ -63,7 +64,7 @@ export function peopleWith(get: Get, patient: Uint8Array, act: Act, moment: Mome
     .positions({ isWanted: (ground) => rightOf(ground, act) !== undefined })
     .filter(({ person, ground }) => {
       const hasKeys = (): boolean => wasGivenKeys(get, patient, person, moment.timeMs);
-      return judge.meets(rightOf(ground, act), hasKeys) && isHeard(judge.statusOf(person), act);
+      return judge.meets(rightOf(ground, act), hasKeys) && statusAllows(judge.statusOf(person), act);
     });
   return [...new Map(entitled.map(({ person }) => [toHex(person), person])).values()];
 }
@@ -84,7 +85,7 @@ export const lacksKeysFor = ({ grounds, hasKeys }: Standing, act: Act): boolean 
 
 type Status = 'active' | 'suspended' | 'gone';
 
-const isHeard = (status: Status, act: Act): boolean =>
+const statusAllows = (status: Status, act: Act): boolean =>
   status === 'active' || (status === 'suspended' && act === 'object');
 
 /** The facts about one patient at one moment on which rights depend. */

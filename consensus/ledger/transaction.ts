@@ -158,7 +158,7 @@ interface Remembered {
 export class TransactionDecoder {
   readonly #known = new Map<string, Remembered>();
   /** Lookup by array identity, which avoids hashing bytes that are decoded repeatedly while their block is built. */
-  readonly #same = new WeakMap<Uint8Array, Remembered>();
+  readonly #byIdentity = new WeakMap<Uint8Array, Remembered>();
   readonly #bytesMax: number;
   #bytes = 0;
 
@@ -168,19 +168,19 @@ export class TransactionDecoder {
 
   /** @throws LedgerError `transaction-malformed`; failures are not cached */
   decode(wire: Uint8Array): DecodedTransaction {
-    return this.#same.get(wire)?.decoded ?? this.#decodeOnce(wire);
+    return this.#byIdentity.get(wire)?.decoded ?? this.#decodeOnce(wire);
   }
 
   /**
    * Like `decode`, but adds nothing to the cache. A pass over old blocks would fill it with entries that nobody evicts.
    */
   peek(wire: Uint8Array): DecodedTransaction {
-    return this.#same.get(wire)?.decoded ?? decodeTransaction(wire);
+    return this.#byIdentity.get(wire)?.decoded ?? decodeTransaction(wire);
   }
 
   /** Evicts these arrays, which will not be decoded again. */
   forget(wires: readonly Uint8Array[]): void {
-    for (const wire of wires) this.#drop(this.#same.get(wire));
+    for (const wire of wires) this.#drop(this.#byIdentity.get(wire));
   }
 
   #decodeOnce(wire: Uint8Array): DecodedTransaction {
@@ -189,7 +189,7 @@ export class TransactionDecoder {
     const known = this.#known.get(name);
     const decoded = known?.decoded ?? decodeWithId(wire, id);
     const remembered = known ?? { name, decoded };
-    this.#same.set(wire, remembered);
+    this.#byIdentity.set(wire, remembered);
     if (known !== undefined) return decoded;
     this.#known.set(name, remembered);
     this.#bytes += wire.length;

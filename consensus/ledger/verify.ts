@@ -94,17 +94,17 @@ function faultOf(
 }
 
 /**
- * Checks that new keys have a proof of possession and have signed their assignment to `whose`, which `isMeant`
+ * Checks that new keys have a proof of possession and have signed their assignment to `owner`, which `verifyConsent`
  * verifies.
  */
 function newKeysFault(
   backend: Backend,
   chainId: Uint8Array,
-  whose: Uint8Array,
+  owner: Uint8Array,
   { keys, signature }: RotateKeysBody,
-  isMeant: typeof verifyKeyChange,
+  verifyConsent: typeof verifyKeyChange,
 ): { code: RefusalCode; facts: Facts } | undefined {
-  const isGood = verifyPublicKeys(backend, keys) && isMeant(backend, chainId, whose, keys, signature);
+  const isGood = verifyPublicKeys(backend, keys) && verifyConsent(backend, chainId, owner, keys, signature);
   return isGood ? undefined : { code: 'keys-invalid', facts: {} };
 }
 

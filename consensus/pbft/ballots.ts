@@ -13,11 +13,11 @@ export type Put =
  * and a different second one is returned as a conflict (equivocation).
  */
 export class Ballots<B> {
-  readonly #keptOf: (kind: VoteKind) => number;
+  readonly #roundsMaxOf: (kind: VoteKind) => number;
   readonly #slots = new Map<VoteKind, Map<number, Map<number, Message<B>>>>();
 
   constructor(keptOf: (kind: VoteKind) => number) {
-    this.#keptOf = keptOf;
+    this.#roundsMaxOf = keptOf;
   }
 
   put(message: Message<B>): Put {
@@ -33,7 +33,7 @@ export class Ballots<B> {
         : { kind: 'conflict', first: earlier.vote };
     }
     rounds.set(round, message);
-    if (rounds.size > this.#keptOf(kind)) rounds.delete(Math.min(...rounds.keys()));
+    if (rounds.size > this.#roundsMaxOf(kind)) rounds.delete(Math.min(...rounds.keys()));
     return { kind: 'new' };
   }
 

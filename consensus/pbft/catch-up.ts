@@ -3,9 +3,9 @@ import { faultBound } from '../block.ts';
 /** An unanswered request goes to another peer after this long. */
 export const SYNC_REQUEST_TIMEOUT_MS = 3_000;
 /** How long a peer is avoided after a timeout or a bad answer. It is asked sooner if no other peer has the blocks. */
-export const SYNC_SHUN_MS = 60_000;
+export const SYNC_BAN_MS = 60_000;
 /** How long a node may be one block behind before it asks for the block. A shorter lag is normal while votes arrive. */
-export const SYNC_PATIENCE_MS = 1_000;
+export const SYNC_RETRY_MS = 1_000;
 
 export interface SyncRequest {
   readonly validator: number;
@@ -32,7 +32,7 @@ export class CatchUp {
    */
   #cursor = 0;
   /** When a peer last failed. */
-  readonly #shunnedAtMs = new Map<number, number>();
+  readonly #bannedAtMs = new Map<number, number>();
 
   /** `voters` are the numbers of the peers that decide the next height. They may or may not include this node. */
   constructor(self: number, voters: readonly number[]) {
@@ -75,7 +75,7 @@ export class CatchUp {
   failed(validator: number, nowMs: number): void {
     if (validator !== this.#asked?.validator) return;
     this.#asked = undefined;
-    this.#shunnedAtMs.set(validator, nowMs);
+    this.#bannedAtMs.set(validator, nowMs);
   }
 
   /** The request to send now, if any. The caller must send exactly this request. */
@@ -84,12 +84,12 @@ export class CatchUp {
       if (isWithin(SYNC_REQUEST_TIMEOUT_MS, this.#asked.atMs, nowMs)) return undefined;
       this.failed(this.#asked.validator, nowMs);
     }
-    const patient = isWithin(SYNC_PATIENCE_MS, this.#headSinceMs, nowMs);
+    const patient = isWithin(SYNC_RETRY_MS, this.#headSinceMs, nowMs);
     const ahead = this.#inTurn().filter((peer) => {
       const lag = (this.#claims[peer] ?? 0) - this.#head;
       return lag > 1 || (lag === 1 && !patient);
     });
-    const validator = ahead.find((peer) => !this.#isShunned(peer, nowMs)) ?? ahead[0];
+    const validator = ahead.find((peer) => !this.#isBanned(peer, nowMs)) ?? ahead[0];
     if (validator === undefined) return undefined;
     this.#cursor = validator + 1;
     this.#asked = { validator, atMs: nowMs };
@@ -101,9 +101,9 @@ export class CatchUp {
     return this.#claims.map((_, step) => (this.#cursor + step) % n);
   }
 
-  #isShunned(peer: number, nowMs: number): boolean {
-    const atMs = this.#shunnedAtMs.get(peer);
-    return atMs !== undefined && isWithin(SYNC_SHUN_MS, atMs, nowMs);
+  #isBanned(peer: number, nowMs: number): boolean {
+    const atMs = this.#bannedAtMs.get(peer);
+    return atMs !== undefined && isWithin(SYNC_BAN_MS, atMs, nowMs);
   }
 }
 

@@ -145,12 +145,12 @@ export class PbftCore<B> {
     const { height, round, validator } = message.vote;
     if (height < at.height) return this.#emit({ kind: 'answer', validator, height });
     if (height > at.height) {
-      if (height === at.height + 1) this.#keep(this.#next, message);
+      if (height === at.height + 1) this.#recordVote(this.#next, message);
       return this.#emit({ kind: 'syncFrom', validator, height });
     }
     if (at.deciding || validator === this.#self || termOf(round) !== at.term) return;
     if (message.kind === 'round-change' && !isJustifiedRoundChange(this.#rules, message, this.#n)) return;
-    if (!this.#keep(at.ballots, message)) return;
+    if (!this.#recordVote(at.ballots, message)) return;
     this.#activate();
     this.#arm();
     this.#take(message);
@@ -159,7 +159,7 @@ export class PbftCore<B> {
   /**
    * Stores a message, and returns whether it is the first in its slot. A different second one is reported as evidence.
    */
-  #keep(ballots: Ballots<B>, message: Message<B>): boolean {
+  #recordVote(ballots: Ballots<B>, message: Message<B>): boolean {
     const put = ballots.put(message);
     if (put.kind === 'conflict' && !this.#at.accused.has(message.vote.validator)) {
       this.#at.accused.add(message.vote.validator);
@@ -332,12 +332,12 @@ export class PbftCore<B> {
     if (round !== undefined && round > at.round && this.#mayVote()) this.#enterRound(round, 'change');
   }
 
-  #enterRound(round: number, why: 'change' | 'proposal'): void {
+  #enterRound(round: number, reason: 'change' | 'proposal'): void {
     const at = this.#at;
     at.round = round;
     at.accepted = undefined;
     at.built = undefined;
-    if (why === 'change') this.#castRoundChange();
+    if (reason === 'change') this.#castRoundChange();
     this.#runTimers();
     this.#resumeRound();
   }
@@ -394,8 +394,8 @@ export class PbftCore<B> {
    * disk.
    */
   #repeatTo(to: number | 'all'): void {
-    const theirs = to === 'all' ? [] : this.#at.ballots.of(to);
-    for (const message of [...this.#at.repeated(), ...theirs]) this.#emit({ kind: 'send', to, message });
+    const peerVotes = to === 'all' ? [] : this.#at.ballots.of(to);
+    for (const message of [...this.#at.repeated(), ...peerVotes]) this.#emit({ kind: 'send', to, message });
   }
 
   #mayVote(): boolean {

@@ -122,8 +122,8 @@ export class Height<B> {
   bodyOf(hash: BlockHash): Proposal<B> | undefined {
     if (this.accepted?.block.hash === hash) return this.accepted.block;
     if (this.lock?.block.hash === hash) return this.lock.block;
-    const kept = this.#validated.get(hash) ?? this.#fetched.get(hash);
-    if (kept !== undefined) return kept;
+    const cached = this.#validated.get(hash) ?? this.#fetched.get(hash);
+    if (cached !== undefined) return cached;
     for (const message of this.ballots.all()) {
       if (message.kind === 'pre-prepare' && message.block.hash === hash) return message.block;
       if (message.kind === 'round-change' && message.block?.hash === hash) return message.block;

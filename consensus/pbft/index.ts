@@ -2,9 +2,9 @@
 export {
   CatchUp,
   isWithin,
-  SYNC_PATIENCE_MS,
+  SYNC_RETRY_MS,
   SYNC_REQUEST_TIMEOUT_MS,
-  SYNC_SHUN_MS,
+  SYNC_BAN_MS,
   type SyncRequest,
 } from './catch-up.ts';
 export { PbftCore } from './core.ts';

@@ -140,9 +140,9 @@ export class PeerBackup {
     const { ask, logger } = this.#init;
     const signal = this.#task.deadline(ASK_TIMEOUT_MS);
     try {
-      const theirs = decodeRevisions(await ask(node, { kind: 'revisions' }, signal));
+      const peerRevisions = decodeRevisions(await ask(node, { kind: 'revisions' }, signal));
       let taken = 0;
-      for (const [page, revision] of theirs.entries()) {
+      for (const [page, revision] of peerRevisions.entries()) {
         const own = this.#source?.revisionOf(page);
         if (own === undefined || this.#source === undefined) return false;
         if (revision > own) {

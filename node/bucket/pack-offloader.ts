@@ -133,7 +133,7 @@ export class PackOffloader {
     );
     const known = new Set(blockstore.packs().map(({ name }) => name));
     const unknown = [...stored].filter((name) => !known.has(name));
-    this.#save({ location: bucket.location, orphans: this.#sight(unknown, 'orphans') });
+    this.#save({ location: bucket.location, orphans: this.#firstSeenTimes(unknown, 'orphans') });
     // After an index rebuild, a remote pack has no length until compaction has indexed it.
     const isIndexing = remote.some(({ bytes }) => bytes === 0);
     if (this.#wasIndexing && !isIndexing) onInventoryChange();
@@ -146,7 +146,7 @@ export class PackOffloader {
     if (unlisted.length > 0 && location !== bucket.location) throw new BucketError('LocationChanged');
     const missing = new Map(
       Object.entries(
-        this.#sight(
+        this.#firstSeenTimes(
           unlisted.map(({ name }) => name),
           'missing',
         ),
@@ -258,7 +258,7 @@ export class PackOffloader {
     return this.#init.blockstore.packs().filter(({ place }) => place === 'remote');
   }
 
-  #sight(names: readonly string[], kind: 'missing' | 'orphans'): Record<string, number> {
+  #firstSeenTimes(names: readonly string[], kind: 'missing' | 'orphans'): Record<string, number> {
     return Object.fromEntries(names.map((name) => [name, this.#notes[kind][name] ?? this.#init.clock.now()]));
   }
 

@@ -60,7 +60,7 @@ export class BlockGossip {
     } catch {
       return 'reject';
     }
-    return this.#judge(block);
+    return this.#validate(block);
   }
 
   /** Re-examines the blocks that arrived early. Call it after each commit. */
@@ -69,24 +69,24 @@ export class BlockGossip {
     const known = this.#init.knownHeight();
     for (const block of this.#unverified.splice(0)) {
       if (block.certificate.height > known) this.#unverified.push(block);
-      else this.#judge(block);
+      else this.#validate(block);
     }
   }
 
-  #judge(block: Unverified): GossipVerdict {
+  #validate(block: Unverified): GossipVerdict {
     const { application } = this.#init.ports;
     const { item, certificate } = block;
     const { height, round } = certificate;
     if (!application.knowsRules() || this.#seen.has(identityOf(certificate))) return 'ignore';
     if (height > this.#init.knownHeight()) return this.#postpone(block);
     const head = application.head();
-    if (height > head.height) return termOf(round) < this.#init.term() ? 'ignore' : this.#judgeNew(block);
+    if (height > head.height) return termOf(round) < this.#init.term() ? 'ignore' : this.#validateNew(block);
     const own = application.blockAt(height);
     // A node that started from a snapshot lacks the older blocks for a while.
     if (own === undefined) return 'ignore';
     const ownCertificate = decodeCertificate(own.certificate);
     if (termOf(round) < termOf(ownCertificate.round)) return 'ignore';
-    if (!equalBytes(own.block, item.block)) return this.#judgeNew(block);
+    if (!equalBytes(own.block, item.block)) return this.#validateNew(block);
     if (height < head.height - GOSSIP_HEIGHTS_MAX) return 'ignore';
     // A committed block is still forwarded, since a neighbour may lack it. Only its certificate can be new.
     const isValid =
@@ -97,7 +97,7 @@ export class BlockGossip {
     return 'accept';
   }
 
-  #judgeNew(block: Unverified): GossipVerdict {
+  #validateNew(block: Unverified): GossipVerdict {
     const proposal = this.#verify(block);
     if (proposal === undefined) return 'reject';
     this.#remember(block.certificate);

@@ -124,7 +124,7 @@ class Driver implements ConsensusDriver {
       signing: this.#signing,
       timers: this.#timers,
       step: (event) => this.#step(event),
-      look: () => this.#look(),
+      look: () => this.#checkSyncState(),
       takeRange: (from, blocks) => this.#takeRange(from, blocks),
       queueRange: (from, blocks) => this.#push({ kind: 'range', from, blocks }),
     });
@@ -328,7 +328,7 @@ class Driver implements ConsensusDriver {
       case 'syncFrom': {
         const peer = this.#validatorIndex.peerAt(effect.height, effect.validator);
         if (peer !== undefined) this.#catchUp.claim(peer, effect.height - 1);
-        this.#look();
+        this.#checkSyncState();
       }
     }
   }
@@ -375,7 +375,7 @@ class Driver implements ConsensusDriver {
     // Abstain before the core starts the next height, since it may hold votes that it would answer at once.
     if (!application.knowsRules()) this.#step({ kind: 'abstain', on: true });
     this.#step({ kind: 'committed', height: proposal.height, hash: proposal.hash, next });
-    this.#look();
+    this.#checkSyncState();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     for (const listener of this.#onCommit) listener(block, commitCertificate);
     await this.#peers?.committed(proposal.height, certificate.round);
@@ -420,7 +420,7 @@ class Driver implements ConsensusDriver {
     this.#ticksSinceCommit += 1;
     this.#isRestartCheckDue = true;
     this.#checkClock();
-    this.#look();
+    this.#checkSyncState();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     this.#timers.set(
       'tick',
@@ -442,7 +442,7 @@ class Driver implements ConsensusDriver {
   }
 
   /** Decides whether this node must abstain, and requests blocks if it is behind. */
-  #look(): void {
+  #checkSyncState(): void {
     const { application, clock } = this.#ports;
     if (!application.knowsRules()) return this.#waitForRelease();
     const on = this.#doubleSignGuard.isSilent() || this.#catchUp.isBehind() || this.#isPaused();

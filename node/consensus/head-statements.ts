@@ -38,7 +38,7 @@ export class HeadStatements {
   readonly #ports: ConsensusPorts;
   readonly #validatorIndex: ValidatorIndex;
   /** By peer number. */
-  readonly #heard = new Map<number, ReceivedStatement>();
+  readonly #received = new Map<number, ReceivedStatement>();
   #clockDiffers = false;
 
   constructor(ports: ConsensusPorts, validatorIndex: ValidatorIndex) {
@@ -72,7 +72,7 @@ export class HeadStatements {
   ): number | undefined {
     const { backend, clock } = this.#ports;
     const signer = this.#validator(peer);
-    const before = this.#heard.get(peer);
+    const before = this.#received.get(peer);
     const nowMs = clock.now();
     const { height, hash, timeMs, signature } = statement;
     const newer = before === undefined || timeMs > before.statedAtMs;
@@ -84,13 +84,15 @@ export class HeadStatements {
     const earlier = before !== undefined && isFresh(before, nowMs) ? before.clockSamples : [];
     const clockSamples = [timeMs - seenAtMonotonicMs, ...earlier].slice(0, CLOCK_SAMPLES);
     const times = { statedAtMs: timeMs, seenAtMs: nowMs, seenAtMonotonicMs, clockSamples };
-    this.#heard.set(peer, { height, isSilent, isPaused, ...times });
+    this.#received.set(peer, { height, isSilent, isPaused, ...times });
     return before === undefined ? Number.POSITIVE_INFINITY : nowMs - before.seenAtMs;
   }
 
   /** The newest statement of each other current validator, however old. */
   heard(): Pick<ReceivedStatement, 'height' | 'isSilent'>[] {
-    return [...this.#heard].flatMap(([peer, heard]) => (this.#validator(peer) === undefined ? [] : [heard]));
+    return [...this.#received].flatMap(([peer, heard]) =>
+      this.#validator(peer) === undefined ? [] : [heard],
+    );
   }
 
   freshness(): HeadFreshness {
@@ -98,7 +100,7 @@ export class HeadStatements {
     const nowMs = this.#ports.clock.now();
     let statements = this.#validator(this.#validatorIndex.self) === undefined ? 0 : 1;
     let newest = height;
-    for (const [peer, heard] of this.#heard) {
+    for (const [peer, heard] of this.#received) {
       const isOld = !isFresh(heard, nowMs) || heard.statedAtMs < nowMs - HEAD_STATED_MS;
       if (isOld || this.#validator(peer) === undefined) continue;
       if (heard.height <= height) statements++;
@@ -109,7 +111,7 @@ export class HeadStatements {
 
   /** How far the clocks of the others are ahead of ours (ms): the median of the unpaused ones heard just now, or 0 if fewer than two are. */
   clockOffsetMs(): number {
-    const offsets = [...this.#heard.values()]
+    const offsets = [...this.#received.values()]
       .filter(({ isPaused }) => !isPaused)
       .flatMap((heard) => this.#aheadMs(heard, HEAD_FRESH_MS) ?? [])
       .toSorted((a, b) => a - b);
@@ -121,7 +123,7 @@ export class HeadStatements {
   }
 
   peerClocks(): PeerClock[] {
-    return [...this.#heard].flatMap(([peer, heard]) => {
+    return [...this.#received].flatMap(([peer, heard]) => {
       const aheadMs = this.#validator(peer) && this.#aheadMs(heard, WITNESS_MS);
       return aheadMs === undefined ? [] : [{ aheadMs, isPaused: heard.isPaused }];
     });
@@ -140,7 +142,7 @@ export class HeadStatements {
   }
 
   lastSeen(): PeerHead[] {
-    return [...this.#heard].flatMap(([peer, heard]) => {
+    return [...this.#received].flatMap(([peer, heard]) => {
       const { height, seenAtMs, isSilent, isPaused } = heard;
       const id = this.#validatorIndex.idOf(peer);
       const aheadMs = this.#aheadMs(heard, HEAD_FRESH_MS);

@@ -259,7 +259,7 @@ export class ConsensusPeers {
       case 'range':
         return this.#takeRange(from, message.blocks);
       case 'need':
-        return this.#giveBody(from, message.height, message.hash);
+        return this.#sendBody(from, message.height, message.hash);
       case 'body': {
         const block = decodeProposal(message.block);
         if (bodyMatchesHeader(block.body.block)) step({ kind: 'block', block });
@@ -291,12 +291,12 @@ export class ConsensusPeers {
     if (validatorIndex.indexAt(height, from) !== validator && !own) return;
     const verified = verifyMessage(message, signing.verifier(set));
     if (verified === undefined) return this.refuse(from, 'unverified');
-    if (own) return this.#recall(verified.vote);
+    if (own) return this.#checkPastVote(verified.vote);
     if (standby !== undefined) this.#standby.follow(verified.vote, standby);
     step({ kind: 'message', message: verified });
   }
 
-  #recall(vote: SignedVote): void {
+  #checkPastVote(vote: SignedVote): void {
     if (this.#init.doubleSignGuard.recalled(vote)) this.#init.step({ kind: 'abstain', on: true });
   }
 
@@ -308,7 +308,7 @@ export class ConsensusPeers {
     const { catchUp, ports, signing } = this.#init;
     catchUp.claim(from, vote.height - 1);
     this.#dropped = { from, height: vote.height };
-    if (signing.isSignedBy(vote, ports.identity.publicKey)) this.#recall(vote);
+    if (signing.isSignedBy(vote, ports.identity.publicKey)) this.#checkPastVote(vote);
     this.#init.look();
   }
 
@@ -321,7 +321,7 @@ export class ConsensusPeers {
     this.#init.ports.logger.warn({ peer: toHex(peer), code, count }, 'message-refused');
   }
 
-  #giveBody(to: number, height: number, hash: Uint8Array): void {
+  #sendBody(to: number, height: number, hash: Uint8Array): void {
     const { core, ports } = this.#init;
     if (!this.#server.mayAnswer(`${to}/body`)) return;
     const held =
@@ -337,7 +337,7 @@ export class ConsensusPeers {
  */
 class EmptyBlockRequests {
   readonly #ports: ConsensusPorts;
-  readonly #heardAtMs = new Map<number, number>();
+  readonly #lastSeenAtMs = new Map<number, number>();
   #through = 0;
 
   constructor(ports: ConsensusPorts) {
@@ -347,10 +347,10 @@ class EmptyBlockRequests {
   request(peer: number, height: number): void {
     const { application, clock } = this.#ports;
     const { height: head } = application.head();
-    const [heardAtMs, nowMs] = [this.#heardAtMs.get(peer), clock.now()];
+    const [lastSeenAtMs, nowMs] = [this.#lastSeenAtMs.get(peer), clock.now()];
     if (height <= head || height > head + AHEAD_MAX) return;
-    if (heardAtMs !== undefined && isWithin(REQUEST_INTERVAL_MS, heardAtMs, nowMs)) return;
-    this.#heardAtMs.set(peer, nowMs);
+    if (lastSeenAtMs !== undefined && isWithin(REQUEST_INTERVAL_MS, lastSeenAtMs, nowMs)) return;
+    this.#lastSeenAtMs.set(peer, nowMs);
     this.#through = Math.max(this.#through, height);
   }
 

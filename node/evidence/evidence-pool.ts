@@ -45,7 +45,7 @@ export class EvidencePool {
     const { rows } = this.#init;
     const gone: (readonly [key: Uint8Array, value: null])[] = [];
     for (const [key, bytes] of rows.list(ROW_NAMESPACE)) {
-      const item = this.#judged(bytes);
+      const item = this.#validate(bytes);
       if (typeof item === 'string' || toHex(item.key) !== toHex(key)) gone.push([key, null]);
       else this.#items.set(toHex(key), item);
     }
@@ -53,7 +53,7 @@ export class EvidencePool {
   }
 
   admit(bytes: Uint8Array): EvidenceAdmission {
-    const item = this.#judged(bytes);
+    const item = this.#validate(bytes);
     if (typeof item === 'string') return item;
     this.#init.rows.update(ROW_NAMESPACE, [[item.key, item.bytes]]);
     this.#items.set(toHex(item.key), item);
@@ -76,7 +76,7 @@ export class EvidencePool {
     );
   }
 
-  #judged(bytes: Uint8Array): Item | Exclude<EvidenceAdmission, 'new'> {
+  #validate(bytes: Uint8Array): Item | Exclude<EvidenceAdmission, 'new'> {
     const verdict = this.#init.check(bytes);
     if (!verdict.ok) return verdict.code === 'evidence-known' ? 'known' : 'invalid';
     const { node: accused, slot } = verdict.fault;

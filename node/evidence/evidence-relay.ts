@@ -49,8 +49,8 @@ export class EvidenceRelay {
 
   constructor(init: EvidenceRelayInit) {
     this.#init = init;
-    const kept = init.store.get(ROW_NAMESPACE, FORK);
-    if (kept !== undefined) this.#fork = this.#checked(kept);
+    const stored = init.store.get(ROW_NAMESPACE, FORK);
+    if (stored !== undefined) this.#fork = this.#checked(stored);
   }
 
   /** The proof of two certified blocks at one height; undefined if no fork is known. */

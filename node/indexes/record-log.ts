@@ -148,7 +148,7 @@ export class RecordLog {
       }
       if (transaction.kind !== 'record.anchor' && transaction.kind !== 'record.erase') return [];
       const { patient } = transaction.body;
-      if (this.#isGone(patient)) return [];
+      if (this.#isPatientErased(patient)) return [];
       paths ??= transactionPaths(transactions);
       const path = paths[index] ?? [];
       const place: Place = [head.height, header, span, index, transactions.length, path];
@@ -167,7 +167,7 @@ export class RecordLog {
     });
   }
 
-  #isGone(patient: Uint8Array): boolean {
+  #isPatientErased(patient: Uint8Array): boolean {
     return readPerson(readsOf(this.#init.state()), patient)?.status === 'revoked';
   }
 

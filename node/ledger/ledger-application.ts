@@ -107,7 +107,7 @@ export class LedgerApplication {
   readonly #overlays = new BoundedMap<string, Applied>(OVERLAYS_MAX);
   readonly #newest: RecentBlockCache;
   /** The last block whose header and last commit passed validation, so that they are not checked again. */
-  #judged: Block | undefined;
+  #lastValidated: Block | undefined;
   readonly #listeners = new Set<(committed: CommittedBlock) => void>();
   readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#state)(key);
   #changes: { number: number; promised: boolean; list: readonly SetChange[] } | undefined;
@@ -281,13 +281,13 @@ export class LedgerApplication {
    */
   validate(block: Block, certified = false): { ok: true } | { ok: false; code: string } {
     const hash = hashHeader(block.header);
-    if (certified && block === this.#judged && this.#overlays.has(toHex(hash))) return { ok: true };
+    if (certified && block === this.#lastValidated && this.#overlays.has(toHex(hash))) return { ok: true };
     if (!certified && block.header.time > this.#init.now() + CLOCK_AHEAD_MS_MAX)
       return { ok: false, code: 'time-ahead' };
     const code = findHeaderError(block, { ...this.#init, get: this.#get, head: this.head() });
     if (code !== undefined) return { ok: false, code };
     if (!certified && this.rules.isEarly(block.transactions)) return { ok: false, code: 'rules-not-ready' };
-    this.#judged = block;
+    this.#lastValidated = block;
     if (this.#overlays.has(toHex(hash))) return { ok: true };
     const { backend } = this.#init;
     const context = { ...this.#context(block.header.height), timeMs: block.header.time };

@@ -125,7 +125,7 @@ export class StateStore {
     const { keys, bytes } = this.#changed;
     this.#changed = { keys: keys + changes.length, bytes: bytes + bytesOf(changes) };
     if (!this.#states.isWriting) {
-      if (!this.#isMuch(this.#changed) || this.#pages.isSaving) return state;
+      if (!this.#isWorthStoring(this.#changed) || this.#pages.isSaving) return state;
       this.#states.begin(state);
       [this.#height, this.#changed] = [height, NOTHING];
     }
@@ -146,10 +146,10 @@ export class StateStore {
    * Whether enough has changed to write the state. One held in memory waits longer, as almost all its pages
    * change.
    */
-  #isMuch({ keys, bytes }: typeof NOTHING, times = 1): boolean {
+  #isWorthStoring({ keys, bytes }: typeof NOTHING, times = 1): boolean {
     const { isHeld, weight } = this.#states;
-    const tenfolds = Math.log10(Math.max(1, weight / SHARING_WEIGHT_MAX));
-    const keyBytes = isHeld ? HELD_KEY_BYTES : READ_KEY_BYTES * (1 + tenfolds);
+    const magnitude = Math.log10(Math.max(1, weight / SHARING_WEIGHT_MAX));
+    const keyBytes = isHeld ? HELD_KEY_BYTES : READ_KEY_BYTES * (1 + magnitude);
     return bytes + keys * keyBytes >= times * this.#limits.changedBytesMax;
   }
 
@@ -172,7 +172,7 @@ export class StateStore {
    * Each step yields the height reached (0 before the first) and the number of rows written.
    */
   *storeAll(): Generator<Step> {
-    const rest = yield* this.#storeMost();
+    const rest = yield* this.#storeOlderChanges();
     if (rest.newest.size > 0) yield* this.#storeChanges(rest);
   }
 
@@ -180,16 +180,16 @@ export class StateStore {
    * Replays the changes that the pages lack from the ledger's rows. That is slow only if there were no pages.
    */
   #catchUp(): LedgerState {
-    const rest = resultOf(this.#storeMost());
+    const rest = resultOf(this.#storeOlderChanges());
     const { newest } = rest;
-    if (!this.#states.isHeld && this.#isMuch({ keys: newest.size, bytes: rest.bytes }, HELD_AT_START))
+    if (!this.#states.isHeld && this.#isWorthStoring({ keys: newest.size, bytes: rest.bytes }, HELD_AT_START))
       resultOf(this.#storeChanges(rest));
     this.#changed = { keys: newest.size, bytes: rest.bytes };
     return this.#states.open().with(newest.values());
   }
 
   /** Stores all but the most recent changes, and returns those, which are too few to be worth writing yet. */
-  *#storeMost(): Generator<Step, Changes> {
+  *#storeOlderChanges(): Generator<Step, Changes> {
     const { baseHeight } = this.#rows;
     if (this.#pages.saved.height < baseHeight) {
       // These pages predate the installed snapshot.

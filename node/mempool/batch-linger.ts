@@ -54,10 +54,13 @@ export class BatchLinger {
   committed(transactions: readonly { readonly sender: Uint8Array }[]): void {
     this.stop();
     const senders = new Set(transactions.map(({ sender }) => toHex(sender)));
-    this.#judgeWait(senders);
-    const regulars = [...senders].filter((sender) => this.#before.some((earlier) => earlier.has(sender)));
+    this.#evaluateWait(senders);
+    const repeatSenders = [...senders].filter((sender) =>
+      this.#before.some((earlier) => earlier.has(sender)),
+    );
     this.#before = [senders, ...this.#before.slice(0, 1)];
-    this.#expected = this.#backoffBlocks === 0 && regulars.length >= REPEAT_SENDERS_MIN ? regulars : [];
+    this.#expected =
+      this.#backoffBlocks === 0 && repeatSenders.length >= REPEAT_SENDERS_MIN ? repeatSenders : [];
     if (this.#expected.length === 0) return;
     this.#cancel = this.#init.clock.setTimeout(() => {
       this.#cancel = undefined;
@@ -65,11 +68,11 @@ export class BatchLinger {
     }, LINGER_MS_MAX);
   }
 
-  #judgeWait(senders: ReadonlySet<string>): void {
+  #evaluateWait(senders: ReadonlySet<string>): void {
     this.#backoffBlocks = Math.max(0, this.#backoffBlocks - 1);
     if (this.#expected.length === 0) return;
-    const come = this.#expected.filter((sender) => senders.has(sender)).length;
-    this.#wastedLingers = come < this.#expected.length / 2 ? this.#wastedLingers + 1 : 0;
+    const arrived = this.#expected.filter((sender) => senders.has(sender)).length;
+    this.#wastedLingers = arrived < this.#expected.length / 2 ? this.#wastedLingers + 1 : 0;
     if (this.#wastedLingers >= WASTED_LINGERS_MAX) this.#backoffBlocks = LINGER_BACKOFF_BLOCKS;
   }
 }

@@ -156,10 +156,10 @@ export class TransactionForwarder {
   #watch(): void {
     if (this.#cancel !== undefined || this.#own.length + this.#taken.length === 0) return;
     this.#isMoving = false;
-    this.#cancel = this.#init.clock.setTimeout(() => this.#look(), FORWARD_TIMEOUT_MS);
+    this.#cancel = this.#init.clock.setTimeout(() => this.#forwardIfDue(), FORWARD_TIMEOUT_MS);
   }
 
-  #look(): void {
+  #forwardIfDue(): void {
     const { mempool } = this.#init;
     if (!this.#isMoving && this.#init.openBlock()?.isNear !== false) {
       // A transaction that a later block made invalid would stay until this node proposes, and make it time

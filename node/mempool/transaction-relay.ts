@@ -41,7 +41,7 @@ export class TransactionRelay {
   /** Whether the queue has resent transactions, which apparently did not reach every member. */
   #isRepeating = false;
   /** Hashes of the recent transactions from peers that this node did not relay. */
-  readonly #notPassedOn = new Set<string>();
+  readonly #unforwarded = new Set<string>();
   #attempt = 0;
   #cancelRepeat: (() => void) | undefined;
 
@@ -106,7 +106,7 @@ export class TransactionRelay {
       if (admission.kind === 'malformed') return 'reject';
       if (admission.kind === 'refused' && admission.refusal.code === 'signature-invalid') return 'reject';
       isNew ||= admission.kind === 'new';
-      isToPassOn = this.#isToPassOn(admission, batch.isEverywhere) || isToPassOn;
+      isToPassOn = this.#shouldForward(admission, batch.isEverywhere) || isToPassOn;
     }
     if (isNew) this.#init.notifyWork();
     return isToPassOn ? 'accept' : 'ignore';
@@ -116,13 +116,13 @@ export class TransactionRelay {
    * Relays each transaction at most once: when it is new, or, if its origin had reached all members, when it
    * is resent.
    */
-  #isToPassOn(admission: MempoolAdmission, isEverywhere: boolean): boolean {
+  #shouldForward(admission: MempoolAdmission, isEverywhere: boolean): boolean {
     if (admission.kind !== 'new' && admission.kind !== 'known') return false;
     const name = toHex(admission.hash);
-    if (!isEverywhere) return this.#notPassedOn.delete(name) || admission.kind === 'new';
-    if (admission.kind === 'new') this.#notPassedOn.add(name);
-    if (this.#notPassedOn.size > UNFORWARDED_MAX)
-      for (const oldest of this.#notPassedOn) if (this.#notPassedOn.delete(oldest)) break;
+    if (!isEverywhere) return this.#unforwarded.delete(name) || admission.kind === 'new';
+    if (admission.kind === 'new') this.#unforwarded.add(name);
+    if (this.#unforwarded.size > UNFORWARDED_MAX)
+      for (const oldest of this.#unforwarded) if (this.#unforwarded.delete(oldest)) break;
     return false;
   }
 

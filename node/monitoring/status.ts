@@ -73,7 +73,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
   const { inForce, known, next } = init.rules;
   const isOutdated = inForce > known;
   const newest = next?.version ?? Math.max(known, ...validators.map(({ rules }) => rules ?? 0));
-  const coming = newest > inForce ? newest : null;
+  const upcoming = newest > inForce ? newest : null;
   const lost = init.lost.filter((part) => !isBack(part, init));
   const futureBlock = futureBlockOf(init);
   const status: NodeStatus = {
@@ -121,7 +121,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     ...(init.setAside ? { setAside: init.setAside } : {}),
     ...(init.joining && { joining: init.joining }),
     ...(init.networkKey && { networkKey: init.networkKey }),
-    rules: { inForce, known, next, coming },
+    rules: { inForce, known, next, coming: upcoming },
     ...(init.fork && { fork: { height: init.fork.height, evidence: toBase64Url(init.fork.file) } }),
   };
   status.isReady = isReady(status);

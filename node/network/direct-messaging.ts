@@ -22,9 +22,9 @@ export class DirectMessaging implements NetworkDirect {
   readonly #inbound = new Map<string, FrameStream>();
   readonly #handlers: DirectHandler[] = [];
   /** Connected members that have advertised the protocol. */
-  readonly #speakers = new Set<string>();
+  readonly #supportingPeers = new Set<string>();
   /** Members that have sent a message since `hasSpoken` was last called for them. */
-  readonly #heard = new Set<string>();
+  readonly #recentSenders = new Set<string>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
@@ -38,7 +38,7 @@ export class DirectMessaging implements NetworkDirect {
     libp2p.addEventListener('peer:identify', ({ detail: { peerId, protocols, connection } }) => {
       const member = this.#init.membership.ofPeer(peerId);
       if (member === undefined || connection.status !== 'open') return;
-      if (protocols.includes(this.#protocol)) this.#speakers.add(member.key);
+      if (protocols.includes(this.#protocol)) this.#supportingPeers.add(member.key);
       // The peer now runs an earlier release, so drop the queue instead of retrying for ever.
       else this.#channels.get(member.key)?.stop();
     });
@@ -61,24 +61,24 @@ export class DirectMessaging implements NetworkDirect {
   peerChanged(node: NodeId, state: 'up' | 'down'): void {
     const channel = this.#channels.get(toHex(node));
     if (state === 'up') return channel?.kick();
-    this.#speakers.delete(toHex(node));
+    this.#supportingPeers.delete(toHex(node));
     channel?.reset();
   }
 
   reaches(node: NodeId): boolean {
-    return this.#speakers.has(toHex(node)) && this.#init.membership.ofNode(node) !== undefined;
+    return this.#supportingPeers.has(toHex(node)) && this.#init.membership.ofNode(node) !== undefined;
   }
 
   /** Whether this member has sent a message since the last call. */
   hasSpoken(member: KnownMember): boolean {
-    return this.#heard.delete(member.key);
+    return this.#recentSenders.delete(member.key);
   }
 
   /** Drops the queues of nodes that are no longer members or have changed their key. */
   prune(): void {
     for (const [key, channel] of this.#channels) {
       if (this.#init.membership.ofPeer(channel.member.peer)?.key === key) continue;
-      this.#speakers.delete(key);
+      this.#supportingPeers.delete(key);
       channel.stop();
       this.#channels.delete(key);
     }
@@ -135,8 +135,8 @@ export class DirectMessaging implements NetworkDirect {
         // Checked for every message, so that a member's removal takes effect at once.
         const still = this.#init.membership.ofPeer(connection.remotePeer);
         if (still === undefined) return frames.abort();
-        this.#heard.add(still.key);
-        return this.#hand(still, bytes);
+        this.#recentSenders.add(still.key);
+        return this.#dispatch(still, bytes);
       });
     } catch (error) {
       const code = error instanceof NetworkError ? error.code : 'internal';
@@ -148,14 +148,14 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   /** Calls the handlers in order. It stays synchronous until one of them returns a promise. */
-  #hand(member: KnownMember, bytes: Uint8Array, first = 0): Promise<void> | void {
+  #dispatch(member: KnownMember, bytes: Uint8Array, first = 0): Promise<void> | void {
     for (let at = first; at < this.#handlers.length; at++) {
       try {
         const pending = this.#handlers[at]?.(member.node, bytes);
         if (pending !== undefined)
           return pending
             .catch((error: unknown) => this.#failed(member, error))
-            .then(() => this.#hand(member, bytes, at + 1));
+            .then(() => this.#dispatch(member, bytes, at + 1));
       } catch (error) {
         this.#failed(member, error);
       }

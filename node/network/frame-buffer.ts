@@ -70,8 +70,8 @@ export class FrameBuffer {
   #reserve(extra: number): void {
     if (this.#end + extra <= this.#bytes.byteLength) return;
     const held = this.byteLength;
-    const isRoomy = held + extra <= this.#bytes.byteLength / 2;
-    const target = isRoomy ? this.#bytes : new Uint8Array(Math.max(this.#bytes.byteLength * 2, held + extra));
+    const hasRoom = held + extra <= this.#bytes.byteLength / 2;
+    const target = hasRoom ? this.#bytes : new Uint8Array(Math.max(this.#bytes.byteLength * 2, held + extra));
     target.set(this.#bytes.subarray(this.#start, this.#end));
     this.#bytes = target;
     this.#start = 0;

@@ -51,11 +51,11 @@ export class MemberGossip implements NetworkGossip {
 
   #attach(pubsub: GossipSub, topic: string): void {
     // Set the validator first, so that no message arrives on a subscription without one.
-    pubsub.topicValidators.set(topic, async (peer, message) => this.#judge(topic, peer, message));
+    pubsub.topicValidators.set(topic, async (peer, message) => this.#validate(topic, peer, message));
     pubsub.subscribe(topic);
   }
 
-  async #judge(topic: string, peer: PeerId, message: Message): Promise<TopicValidatorResult> {
+  async #validate(topic: string, peer: PeerId, message: Message): Promise<TopicValidatorResult> {
     const member = this.#init.membership.ofPeer(peer);
     const validate = this.#validators.get(topic)?.validate;
     if (member === undefined || validate === undefined) return TopicValidatorResult.Ignore;

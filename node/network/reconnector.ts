@@ -46,7 +46,7 @@ export class Reconnector {
     libp2p.addEventListener('peer:connect', this.#onConnect);
     libp2p.addEventListener('peer:disconnect', this.#onDisconnect);
     // Peers that dialled us while we were starting.
-    for (const peer of libp2p.getPeers()) this.#welcome(peer);
+    for (const peer of libp2p.getPeers()) this.#onPeerConnected(peer);
     this.#timer = setInterval(this.tick, this.#init.limits.keepIntervalMs);
     this.#timer.unref();
     this.#heartbeat = setInterval(this.#beat, this.#init.limits.heartbeatMs);
@@ -66,14 +66,14 @@ export class Reconnector {
   readonly tick = (): void => {
     const { libp2p, membership } = this.#init;
     for (const peer of libp2p.getPeers()) {
-      if (membership.ofPeer(peer) === undefined) this.#hangUp(peer);
+      if (membership.ofPeer(peer) === undefined) this.#disconnect(peer);
     }
     for (const member of membership.others()) {
       if (libp2p.getConnections(member.peer).length === 0) this.#consider(member);
     }
   };
 
-  readonly #onConnect = (event: CustomEvent<PeerId>): void => this.#welcome(event.detail);
+  readonly #onConnect = (event: CustomEvent<PeerId>): void => this.#onPeerConnected(event.detail);
 
   readonly #onDisconnect = (event: CustomEvent<PeerId>): void => {
     const member = this.#init.membership.ofPeer(event.detail);
@@ -130,10 +130,10 @@ export class Reconnector {
     }
   }
 
-  #welcome(peer: PeerId): void {
+  #onPeerConnected(peer: PeerId): void {
     const member = this.#init.membership.ofPeer(peer);
     if (member === undefined) {
-      this.#hangUp(peer);
+      this.#disconnect(peer);
       return;
     }
     this.#backoff.delete(member.key);
@@ -141,7 +141,7 @@ export class Reconnector {
     this.#init.onPeer(member.node, 'up');
   }
 
-  #hangUp(peer: PeerId): void {
+  #disconnect(peer: PeerId): void {
     this.#init.logger.warn({ peerId: peer.toString() }, 'non-member-hung-up');
     const signal = AbortSignal.timeout(this.#init.limits.dialTimeoutMs);
     this.#init.libp2p.hangUp(peer, { signal }).catch((error: unknown) => {

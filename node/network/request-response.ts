@@ -217,7 +217,7 @@ function codeOf(error: unknown): string {
 class RequestLimiter {
   readonly #max: number;
   readonly maxOfPeer: number;
-  readonly #ofPeer = new Map<string, number>();
+  readonly #activeByPeer = new Map<string, number>();
   #taken = 0;
 
   constructor(max: number) {
@@ -227,15 +227,15 @@ class RequestLimiter {
 
   /** A release function, or undefined when the bound is reached. */
   take(peer: string): (() => void) | undefined {
-    const ofPeer = this.#ofPeer.get(peer) ?? 0;
+    const ofPeer = this.#activeByPeer.get(peer) ?? 0;
     if (this.#taken >= this.#max || ofPeer >= this.maxOfPeer) return undefined;
     this.#taken += 1;
-    this.#ofPeer.set(peer, ofPeer + 1);
+    this.#activeByPeer.set(peer, ofPeer + 1);
     return () => {
       this.#taken -= 1;
-      const left = (this.#ofPeer.get(peer) ?? 1) - 1;
-      if (left === 0) this.#ofPeer.delete(peer);
-      else this.#ofPeer.set(peer, left);
+      const left = (this.#activeByPeer.get(peer) ?? 1) - 1;
+      if (left === 0) this.#activeByPeer.delete(peer);
+      else this.#activeByPeer.set(peer, left);
     };
   }
 }

@@ -79,22 +79,22 @@ export class PeerRoster {
     this.#height = height;
     const { last } = readSchedule(this.#get);
     const members = membersAt(this.#get, height + 1);
-    const coming = membersAt(this.#get, last.fromHeight);
-    const entries = [...members, ...coming];
+    const upcoming = membersAt(this.#get, last.fromHeight);
+    const entries = [...members, ...upcoming];
     if (entries.length === this.#entries.length && entries.every((entry, i) => entry === this.#entries[i]))
       return;
     this.#entries = entries;
-    const told = this.#context.config.peers.map(({ node, peerId, addresses }) => ({
+    const fromConfig = this.#context.config.peers.map(({ node, peerId, addresses }) => ({
       id: new Uint8Array(Buffer.from(node, 'hex')),
       peerId,
       addresses,
     }));
-    const strangers = told.filter(({ id }) => this.institution(id) === undefined);
+    const strangers = fromConfig.filter(({ id }) => this.institution(id) === undefined);
     const peers = new Map(
       [...entries, ...strangers].map((peer): [string, RosterPeer] => {
         // Configured addresses come first, in case the member has moved since the ledger recorded its
         // address.
-        const configured = findById(told, peer.id) ?? peer;
+        const configured = findById(fromConfig, peer.id) ?? peer;
         const addresses = [...new Set([...configured.addresses, ...peer.addresses])];
         // A ledger that is behind does not know a new key yet. A key that it knows as replaced never counts.
         const isReplaced = this.formerKeys(peer.id).some(({ peerId }) => peerId === configured.peerId);

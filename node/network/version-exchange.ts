@@ -38,13 +38,13 @@ export interface VersionExchangeInit {
  */
 export class VersionExchange {
   readonly #init: VersionExchangeInit;
-  readonly #heard = new Map<string, PeerVersion>();
+  readonly #peerVersions = new Map<string, PeerVersion>();
   readonly #aborter = new AbortController();
   #cancel: (() => void) | undefined;
 
   constructor(init: VersionExchangeInit) {
     this.#init = init;
-    this.#heard.set(toHex(init.self), init.own);
+    this.#peerVersions.set(toHex(init.self), init.own);
   }
 
   start(): void {
@@ -63,7 +63,7 @@ export class VersionExchange {
 
   /** A node's latest report since this node started; undefined if there is none. */
   heard(node: Uint8Array): PeerVersion | undefined {
-    return this.#heard.get(toHex(node));
+    return this.#peerVersions.get(toHex(node));
   }
 
   async #round(): Promise<void> {
@@ -71,7 +71,7 @@ export class VersionExchange {
     const near = network.connected().filter((node) => toHex(node) !== toHex(self));
     await Promise.all(near.map((node) => this.#ask(node)));
     if (this.#aborter.signal.aborted) return;
-    const isComplete = this.#init.peers().every(({ id }) => this.#heard.has(toHex(id)));
+    const isComplete = this.#init.peers().every(({ id }) => this.#peerVersions.has(toHex(id)));
     this.#cancel = clock.setTimeout(() => void this.#round(), isComplete ? POLL_INTERVAL_MS : POLL_SOON_MS);
   }
 
@@ -79,15 +79,15 @@ export class VersionExchange {
     const { signal } = this.#aborter;
     const options = { signal, bytesMax: VERSION_MESSAGE_BYTES_MAX, timeoutMs: ANSWER_TIMEOUT_MS };
     try {
-      const said = decodePeerVersion(
+      const peerVersion = decodePeerVersion(
         await this.#init.network.request(node, VERSION_EXCHANGE_PROTOCOL, encode([]), options),
       );
-      if (said !== undefined) this.#heard.set(toHex(node), said);
+      if (peerVersion !== undefined) this.#peerVersions.set(toHex(node), peerVersion);
     } catch (error) {
       // A refusal means that the member was downgraded. A member that is merely offline keeps its last
       // report.
       if (error instanceof Error && 'code' in error && error.code === 'refused')
-        this.#heard.delete(toHex(node));
+        this.#peerVersions.delete(toHex(node));
     }
   }
 }

@@ -63,14 +63,14 @@ export class DepositReleaser {
       requesterSeal: requester.seal,
       capsules,
     });
-    const said = {
+    const statement = {
       node: keys.id,
       index,
       height,
       sharesHeight: sharing.sharesHeight,
       view: { height: view.height, hash: view.hash },
     };
-    return encodeReleaseAnswer({ ...request, ...said, box }, (payload) =>
+    return encodeReleaseAnswer({ ...request, ...statement, box }, (payload) =>
       signTagged(backend, DOMAIN.releaseAnswer, payload, keys.validator.secretKey),
     );
   }

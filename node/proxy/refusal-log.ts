@@ -66,8 +66,10 @@ export class RefusalLog {
   constructor(init: { store?: RefusalStore; setTimeout?: (fn: () => void, ms: number) => () => void } = {}) {
     this.#store = init.store;
     this.#setTimeout = init.setTimeout ?? (() => () => undefined);
-    const kept = [...(init.store?.list(ROW_NAMESPACE) ?? [])].flatMap(([, value]) => entryFrom(value) ?? []);
-    for (const entry of kept.toSorted((a, b) => a.lastMs - b.lastMs || compareBytes(a.access, b.access)))
+    const stored = [...(init.store?.list(ROW_NAMESPACE) ?? [])].flatMap(
+      ([, value]) => entryFrom(value) ?? [],
+    );
+    for (const entry of stored.toSorted((a, b) => a.lastMs - b.lastMs || compareBytes(a.access, b.access)))
       this.#mapOf(entry).set(nameOf(entry), entry);
   }
 

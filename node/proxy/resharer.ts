@@ -112,7 +112,7 @@ export class Resharer {
   /** When to retry opening this node's shares, by the hex id of the grant or deposit. */
   readonly #later = new Map<string, number>();
   /** Whether this node's box in a deal is valid, by the deal's hex id. */
-  readonly #judged = new Map<string, boolean>();
+  readonly #dealVerdicts = new Map<string, boolean>();
   /** The epoch and the position up to which the list of grants and deposits has been scanned. */
   #scanned = { epoch: 0, position: 0 };
   /** Whether a block followed the last round's transaction for a network key, so that the next step may be due. */
@@ -232,8 +232,8 @@ export class Resharer {
       // Move the entry to the back, so that one that waits for other nodes does not block the rest.
       this.#due.delete(name);
       this.#due.set(name, id);
-      const made = (await this.#deal(held, signal, boxes)) ?? (await this.#confirm(held, signal));
-      if (made !== undefined) bodies.push(made);
+      const submitted = (await this.#deal(held, signal, boxes)) ?? (await this.#confirm(held, signal));
+      if (submitted !== undefined) bodies.push(submitted);
     }
     if (bodies.length === 0 && !this.#isFinished() && !this.#isMoving(epoch))
       bodies.push({ kind: 'reshare.finish', body: { epoch: epoch.number } });
@@ -257,7 +257,7 @@ export class Resharer {
     this.#due.delete(name);
     this.#later.delete(name);
     this.#shareStore.forget(name);
-    if (this.#due.size === 0) this.#judged.clear();
+    if (this.#due.size === 0) this.#dealVerdicts.clear();
     this.#init.logger.info({ owner: toHex(id) }, 'reshared');
   }
 
@@ -266,10 +266,10 @@ export class Resharer {
     const first = readNonce(this.#get, keys.id);
     const expiresAtHeight = height + EXPIRY_HEIGHTS;
     await Promise.all(
-      bodies.map(async (made, i) => {
+      bodies.map(async (submitted, i) => {
         const nonce = first + i;
         const envelope = { version: 1, chainId, sender: keys.id, nonce, expiresAtHeight } as const;
-        const transaction: Transaction = { ...envelope, ...made };
+        const transaction: Transaction = { ...envelope, ...submitted };
         await this.#init.submit(signTransaction(backend, transaction, keys.validator.secretKey), signal);
       }),
     );
@@ -280,7 +280,7 @@ export class Resharer {
     const { backend, keys, genesis } = this.#init;
     const epoch = this.#epoch();
     if (!held.shares.some(({ node }) => equalBytes(node, keys.id))) return undefined;
-    const known = this.#underWay(held);
+    const known = this.#resharingInProgress(held);
     const dealers = (known?.deals ?? []).flatMap((id) => readDeal(this.#get, id)?.node ?? []);
     if (dealers.some((node) => equalBytes(node, keys.id))) return undefined;
     if ((this.#later.get(toHex(held.id)) ?? 0) > this.#init.clock.now()) return undefined;
@@ -323,19 +323,20 @@ export class Resharer {
 
   async #confirm(held: Held, signal: AbortSignal): Promise<Body | undefined> {
     const { keys, head } = this.#init;
-    const known = this.#underWay(held);
+    const known = this.#resharingInProgress(held);
     if (known === undefined || known.deals.length < held.threshold) return undefined;
     const good = new Set<string>();
-    for (const id of known.deals) if (await this.#isGood(held, id, signal)) good.add(toHex(id));
+    for (const id of known.deals) if (await this.#isValidDeal(held, id, signal)) good.add(toHex(id));
     const deals = selectDeals(known, { self: keys.id, threshold: held.threshold, good });
     if (deals === undefined) return undefined;
-    const said = known.confirmations.find(({ node }) => equalBytes(node, keys.id))?.deals;
-    const isSaid = said !== undefined && said.map(toHex).join() === deals.map(toHex).join();
-    if (isSaid && !isReshareWindowOver(this.#get, deals, head().timeMs)) return undefined;
+    const confirmedDeals = known.confirmations.find(({ node }) => equalBytes(node, keys.id))?.deals;
+    const isConfirmed =
+      confirmedDeals !== undefined && confirmedDeals.map(toHex).join() === deals.map(toHex).join();
+    if (isConfirmed && !isReshareWindowOver(this.#get, deals, head().timeMs)) return undefined;
     return { kind: 'reshare.confirm', body: { owner: held.id, epoch: known.epoch, deals } };
   }
 
-  #underWay(held: Held): Resharing | undefined {
+  #resharingInProgress(held: Held): Resharing | undefined {
     const known = readResharing(this.#get, held.id);
     return known?.epoch === this.#epoch().number ? known : undefined;
   }
@@ -344,9 +345,9 @@ export class Resharer {
    * Verifies this node's box in a deal, and caches the result. An unavailable box is requested again next
    * time.
    */
-  async #isGood(held: Held, id: Uint8Array, signal: AbortSignal): Promise<boolean> {
+  async #isValidDeal(held: Held, id: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const name = toHex(id);
-    const known = this.#judged.get(name);
+    const known = this.#dealVerdicts.get(name);
     if (known !== undefined) return known;
     const { backend, keys, fetchBlock } = this.#init;
     const deal = readDeal(this.#get, id);
@@ -376,7 +377,7 @@ export class Resharer {
       isGood = false;
       this.#init.logger.info({ dealer: toHex(dealer.id), owner: toHex(held.id) }, 'reshare-box-false');
     }
-    if (this.#judged.size < VERIFIED_DEALS_MAX) this.#judged.set(name, isGood);
+    if (this.#dealVerdicts.size < VERIFIED_DEALS_MAX) this.#dealVerdicts.set(name, isGood);
     return isGood;
   }
 }

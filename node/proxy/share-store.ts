@@ -128,10 +128,10 @@ export class ShareStore {
 
   async #issued(held: Held, signal: AbortSignal): Promise<HeldPart> {
     const { keys, state, fetchBlock } = this.#init;
-    const mine = held.shares.find(({ node }) => toHex(node) === toHex(keys.id));
+    const ownShare = held.shares.find(({ node }) => toHex(node) === toHex(keys.id));
     // The issuer may have replaced her keys since, so use those that were valid at the issuing block.
     const signKeys = readSignKeysAt((key) => state().get(key), held.issuer, held.height);
-    const [link] = mine?.boxes ?? [];
+    const [link] = ownShare?.boxes ?? [];
     if (link === undefined || signKeys.length === 0) throw new ProxyRefusal('no-share');
     const box = await fetchBlock(link, signal);
     let fault: unknown;

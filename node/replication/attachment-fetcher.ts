@@ -76,22 +76,22 @@ export class AttachmentFetcher {
     const isEnd = wanted.length < ROUND_MAX;
     const isWhole = isEnd && this.#from === NONE;
     this.#from = isEnd ? NONE : concatBytes(wanted.at(-1) ?? NONE, Uint8Array.of(0));
-    const brought: Uint8Array[] = [];
+    const fetched: Uint8Array[] = [];
     const open = wanted.values();
     const worker = async (): Promise<void> => {
-      for (const key of open) if (await this.#bring(key)) brought.push(key);
+      for (const key of open) if (await this.#fetchAttachment(key)) fetched.push(key);
     };
     await Promise.all(Array.from({ length: CONCURRENCY }, worker));
     if (this.#task.isStopped) return;
     // If a power cut loses this write, the next round finds that the block is already stored.
-    if (brought.length > 0) store.writeSoon(brought.map((key) => [ROW_NAMESPACE, key, null]));
+    if (fetched.length > 0) store.writeSoon(fetched.map((key) => [ROW_NAMESPACE, key, null]));
     if (isWhole && wanted.length === 0) return;
-    const isStuck = brought.length === 0 && isEnd;
+    const isStuck = fetched.length === 0 && isEnd;
     if (isStuck) this.#delayMs = Math.min(this.#delayMs * 2, RETRY_MS_MAX);
     this.#schedule(isStuck ? this.#delayMs : 0);
   }
 
-  async #bring(key: Uint8Array): Promise<boolean> {
+  async #fetchAttachment(key: Uint8Array): Promise<boolean> {
     if (this.#task.isStopped) return false;
     try {
       const cid = parseLink(new TextDecoder().decode(key));

@@ -15,7 +15,7 @@ const MISSED_STEP_MS = 60_000;
  * over.
  */
 const HEADERS_AT_ONCE = 2048;
-const ASKED_ANEW_MS = 10 * MINUTE_MS;
+const REFRESH_MS = 10 * MINUTE_MS;
 /** How many records beyond this node's own are tracked for a member. It bounds the memory that a false summary can take. */
 const RECORDS_AHEAD_MAX = 2 ** 20;
 
@@ -78,7 +78,7 @@ export class InventoryPoller {
       watched.askedFromMs = undefined;
     } catch (error) {
       if (!(error instanceof NetworkError) || error.code !== 'refused') throw error;
-      await this.#lookInto(watched, expected, signal);
+      await this.#pollPeer(watched, expected, signal);
     }
   }
 
@@ -109,10 +109,10 @@ export class InventoryPoller {
   /**
    * Queries a member of an earlier release by header, since it stores a header only with the record's body.
    */
-  async #lookInto(watched: Watched, expected: number, signal: AbortSignal): Promise<void> {
+  async #pollPeer(watched: Watched, expected: number, signal: AbortSignal): Promise<void> {
     const nowMs = this.#init.now();
     const { copies } = watched;
-    if (watched.askedFromMs === undefined || nowMs - watched.askedFromMs > ASKED_ANEW_MS) {
+    if (watched.askedFromMs === undefined || nowMs - watched.askedFromMs > REFRESH_MS) {
       watched.askedFromMs = nowMs;
       copies.forget();
     }

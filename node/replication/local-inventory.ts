@@ -41,7 +41,7 @@ export class LocalInventory {
   #through = 0;
   #gone = 0;
   /** The range of records to check again. */
-  #again = { from: 0, to: 0 };
+  #recheck = { from: 0, to: 0 };
   /** Hashes of the sections as last saved. */
   #written: Uint8Array[] = [];
 
@@ -68,7 +68,7 @@ export class LocalInventory {
     });
     if (sections.length === 0 && !isStopping) return;
     const counts = concatBytes(uint32(this.#through), uint32(this.#gone));
-    const isSure = isStopping && this.#again.from >= this.#again.to;
+    const isSure = isStopping && this.#recheck.from >= this.#recheck.to;
     this.#init.rows.write([...sections, [STOPPED, NOTED, counts], [STOPPED, KEY, isSure ? counts : null]]);
     this.#written = hashes;
   }
@@ -111,7 +111,7 @@ export class LocalInventory {
       await this.look(this.#through);
       this.#through += 1;
     }
-    for (let again = this.#again; again.from < again.to; again = this.#again) {
+    for (let again = this.#recheck; again.from < again.to; again = this.#recheck) {
       if (isOver()) return true;
       await this.look(again.from);
       again.from += 1;
@@ -121,12 +121,12 @@ export class LocalInventory {
 
   /** Schedules a check of every record, because the disk may have lost several. */
   markSuspect(): void {
-    this.#again = { from: 0, to: this.#through };
+    this.#recheck = { from: 0, to: this.#through };
   }
 
   /** Starts again from record 0, because the disk does not match the saved inventory. */
   #forget(): void {
-    this.#again = { from: 0, to: 0 };
+    this.#recheck = { from: 0, to: 0 };
     this.#through = 0;
     this.#gone = 0;
     this.gone.clear();
@@ -140,7 +140,8 @@ export class LocalInventory {
       return false;
     }
     // An unreachable bucket says nothing about its contents, so keep the previous answer.
-    const isHere = (await this.#isWhole(record.header).catch(absentIfUnreadable)) ?? this.held.has(number);
+    const isHere =
+      (await this.#hasAllBlocks(record.header).catch(absentIfUnreadable)) ?? this.held.has(number);
     this.held.set(number, isHere);
     return isHere;
   }
@@ -151,7 +152,7 @@ export class LocalInventory {
     this.held.set(number, false);
   }
 
-  async #isWhole(header: CID): Promise<boolean> {
+  async #hasAllBlocks(header: CID): Promise<boolean> {
     const blocks = await this.#init.blocksOf(header);
     if (blocks === undefined) return false;
     for (const cid of blocks) if (!(await this.#init.has(cid))) return false;

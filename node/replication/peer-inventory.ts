@@ -54,7 +54,7 @@ export class PeerInventory {
   take({ through }: InventorySummary, expected: number, nowMs: number): void {
     this.#marks.splice(sectionCount(through));
     this.#through = through;
-    this.#told(expected, nowMs);
+    this.#onReport(expected, nowMs);
   }
 
   takeSection(index: number, bits: Uint8Array, summary: InventorySummary): void {
@@ -68,10 +68,10 @@ export class PeerInventory {
       this.#held.set(this.#through, isHeld);
       this.#through += 1;
     }
-    this.#told(expected, nowMs);
+    this.#onReport(expected, nowMs);
   }
 
-  #told(expected: number, nowMs: number): void {
+  #onReport(expected: number, nowMs: number): void {
     if (this.#through >= expected) this.#confirmedAtMs = nowMs;
     // The member now admits that it lacks these records, so it may be sent them again.
     for (const number of this.#refuted) if (!this.claims(number)) this.#refute(number, false);

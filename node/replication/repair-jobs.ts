@@ -37,22 +37,22 @@ export async function planRepairJobs(
   const jobs: RepairJob[] = [];
   const open = new Map<string, RepairJob>();
   for (const { number, lacks } of work) {
-    const kept = record(number);
-    const bytes = kept && (await bytesOf(kept.header));
-    if (kept === undefined || bytes === undefined) continue;
+    const stored = record(number);
+    const bytes = stored && (await bytesOf(stored.header));
+    if (stored === undefined || bytes === undefined) continue;
     const free = candidates.filter((member) => number < member.through && !member.claims(number));
     const ids = free.map(({ id }) => id);
-    for (const id of placement(kept.header.multihash.digest, ids, lacks)) {
+    for (const id of placement(stored.header.multihash.digest, ids, lacks)) {
       const to = free.find((member) => member.id === id);
       if (to === undefined) continue;
-      const key = `${toHex(id)}/${toHex(kept.patient)}`;
+      const key = `${toHex(id)}/${toHex(stored.patient)}`;
       let job = open.get(key);
       if (job === undefined || job.records.length === HEADERS_MAX || job.bytes + bytes > BYTES_MAX) {
-        job = { to, patient: kept.patient, records: [], bytes: 0 };
+        job = { to, patient: stored.patient, records: [], bytes: 0 };
         open.set(key, job);
         jobs.push(job);
       }
-      job.records.push({ number, header: kept.header });
+      job.records.push({ number, header: stored.header });
       job.bytes += bytes;
     }
   }

@@ -44,18 +44,18 @@ export interface ReplicaCensusInit {
 export class ReplicaCensus {
   readonly work: UnderReplicatedRecord[] = [];
   readonly #init: ReplicaCensusInit;
-  readonly #near: readonly PeerInventory[];
-  #short = 0;
+  readonly #reachable: readonly PeerInventory[];
+  #underReplicated = 0;
   #away = 0;
   #lost = 0;
 
   constructor(init: ReplicaCensusInit) {
     this.#init = init;
-    this.#near = init.others.filter(init.isInReach);
+    this.#reachable = init.others.filter(init.isInReach);
   }
 
   get result(): ReplicaCounts {
-    return { short: this.#short, away: this.#away, lost: this.#lost };
+    return { short: this.#underReplicated, away: this.#away, lost: this.#lost };
   }
 
   /**
@@ -72,7 +72,7 @@ export class ReplicaCensus {
       for (const member of others) add(moreThan, member.counted(from, nowMs, awayMs));
       const short = maskBefore(to, from) & ~own.gone.word(from) & ~(moreThan[copies - 1] ?? 0);
       if (short === 0) continue;
-      this.#short += countOf(short);
+      this.#underReplicated += countOf(short);
       this.#find(from, short & ~held);
       for (let i = 0; i < WORD_RECORDS && this.work.length < WORK_MAX; i += 1) {
         if ((((short & held) >>> i) & 1) === 0) continue;
@@ -84,15 +84,15 @@ export class ReplicaCensus {
   /** Queues a record if it is this node's turn among the reachable holders. */
   #consider(number: number, lacks: number): void {
     const { self, nowMs } = this.#init;
-    const holders = [self, ...this.#near.filter((one) => one.holds(number)).map(({ id }) => id)];
+    const holders = [self, ...this.#reachable.filter((one) => one.holds(number)).map(({ id }) => id)];
     const turn = Math.floor(number / RUN) + Math.floor(nowMs / TURN_MS);
     if (holders.toSorted(compareBytes)[turn % holders.length] === self) this.work.push({ number, lacks });
   }
 
-  #find(from: number, lacking: number): void {
+  #find(from: number, missing: number): void {
     const { others } = this.#init;
-    let [unheld, asked] = [lacking, this.#near.length === others.length ? -1 : 0];
-    for (const member of this.#near) {
+    let [unheld, asked] = [missing, this.#reachable.length === others.length ? -1 : 0];
+    for (const member of this.#reachable) {
       unheld &= ~member.holding(from);
       asked &= maskBefore(member.through, from);
     }

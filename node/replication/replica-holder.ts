@@ -52,7 +52,7 @@ export interface PendingBlockPolicy {
  */
 export class ReplicaHolder {
   readonly #init: ReplicaHolderInit;
-  #looks = 0;
+  #lookups = 0;
 
   constructor(init: ReplicaHolderInit) {
     this.#init = init;
@@ -63,7 +63,7 @@ export class ReplicaHolder {
     const request = decodeReplicaRequest(bytes);
     switch (request.kind) {
       case 'have':
-        return encodeReplicaResponse({ kind: 'missing', cids: await this.#lacking(request.cids) });
+        return encodeReplicaResponse({ kind: 'missing', cids: await this.#findMissing(request.cids) });
       case 'store':
         await this.#store(request.blocks);
         return encodeReplicaResponse({ kind: 'missing', cids: [] });
@@ -103,18 +103,18 @@ export class ReplicaHolder {
     await this.#init.network.blocks.putMany(blocks);
   }
 
-  async #lacking(cids: readonly CID[]): Promise<CID[]> {
-    const lacking: CID[] = [];
+  async #findMissing(cids: readonly CID[]): Promise<CID[]> {
+    const missingCids: CID[] = [];
     for (const cid of cids) {
       await this.#step();
-      if (!(await this.#init.network.blocks.has(cid))) lacking.push(cid);
+      if (!(await this.#init.network.blocks.has(cid))) missingCids.push(cid);
     }
-    return lacking;
+    return missingCids;
   }
 
   async #step(): Promise<void> {
-    this.#looks += 1;
-    if (this.#looks % BLOCKS_AT_ONCE === 0) await setImmediate();
+    this.#lookups += 1;
+    if (this.#lookups % BLOCKS_AT_ONCE === 0) await setImmediate();
   }
 
   async #readWhole(cid: CID): Promise<Uint8Array | undefined> {

@@ -34,7 +34,7 @@ const SETTLE_MS = 2_000;
  */
 const RECORDS_PER_MS = 10_000;
 /** How often the local inventory is saved, which bounds its age after a crash. */
-const KEPT_MS = 10 * MINUTE_MS;
+const SAVE_INTERVAL_MS = 10 * MINUTE_MS;
 const ASK_TIMEOUT_MS = 20_000;
 const JOB_CONCURRENCY = 4;
 const REFUSAL_BACKOFF_MS = 30_000;
@@ -83,16 +83,16 @@ export class ReplicaRepair {
   #round: Promise<void> = Promise.resolve();
   #cancel: (() => void) | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
-  #keptAtMs: number;
+  #savedAtMs: number;
   #status: CopyStatus | undefined;
   /** Recent samples of the number of records checked. */
-  readonly #looks: { readonly atMs: number; readonly through: number }[] = [];
+  readonly #progressSamples: { readonly atMs: number; readonly through: number }[] = [];
   #counts: { readonly atMs: number; readonly left: number }[] = [];
 
   constructor(init: ReplicaRepairInit) {
     this.#init = init;
     const { numbering, clock, self } = init;
-    this.#keptAtMs = clock.now();
+    this.#savedAtMs = clock.now();
     this.#own = new LocalInventory(init);
     this.#watch = new InventoryPoller({
       ...init,
@@ -229,14 +229,14 @@ export class ReplicaRepair {
     let isBusy = false;
     try {
       const expected = this.#own.through;
-      isBusy = await this.#lookAround();
-      await Promise.all(this.#near().map(async (member) => this.#follow(member, expected)));
+      isBusy = await this.#checkNewRecords();
+      await Promise.all(this.#reachablePeers().map(async (member) => this.#follow(member, expected)));
       this.#watch.note();
-      this.#keep();
+      this.#saveIfDue();
       const work = isBusy ? [] : await this.#count();
       if (isReady()) {
         isBusy = (await this.#copy(work)) || isBusy;
-        await Promise.all(this.#near().map(async (member) => this.#challenge(member)));
+        await Promise.all(this.#reachablePeers().map(async (member) => this.#challenge(member)));
       }
     } catch (error) {
       if (this.#stopping.signal.aborted) return;
@@ -245,15 +245,15 @@ export class ReplicaRepair {
     this.wake(isBusy ? 0 : ROUND_MS);
   }
 
-  #keep(): void {
+  #saveIfDue(): void {
     const nowMs = this.#init.clock.now();
-    if (Math.abs(nowMs - this.#keptAtMs) < KEPT_MS) return;
-    this.#keptAtMs = nowMs;
+    if (Math.abs(nowMs - this.#savedAtMs) < SAVE_INTERVAL_MS) return;
+    this.#savedAtMs = nowMs;
     this.#own.keep(false);
   }
 
   /** Numbers new records and checks whether they are stored here. Returns true if more remain. */
-  async #lookAround(): Promise<boolean> {
+  async #checkNewRecords(): Promise<boolean> {
     const { numbering, clock } = this.#init;
     const untilMs = clock.now() + ROUND_MS;
     for (;;) {
@@ -268,14 +268,14 @@ export class ReplicaRepair {
   }
 
   /** The other members that are reachable. */
-  #near(): PeerInventory[] {
+  #reachablePeers(): PeerInventory[] {
     const connected = new Set(this.#init.connected().map(toHex));
     return this.#watch.all().filter(({ id }) => connected.has(toHex(id)));
   }
 
   async #follow(member: PeerInventory, expected: number): Promise<void> {
     try {
-      await this.#watch.follow(member, expected, this.#patience());
+      await this.#watch.follow(member, expected, this.#requestSignal());
     } catch (error) {
       this.#init.logger.debug({ peer: toHex(member.id), code: errorCode(error) }, 'copies-not-told');
     }
@@ -283,7 +283,7 @@ export class ReplicaRepair {
 
   async #count(): Promise<ReplicaCensus['work']> {
     const { self, members, clock } = this.#init;
-    const near = new Set(this.#near());
+    const near = new Set(this.#reachablePeers());
     const census = new ReplicaCensus({
       self,
       own: this.#own,
@@ -311,18 +311,20 @@ export class ReplicaRepair {
     const { through } = this.#own;
     const nowMs = this.#init.clock.now();
     const isOld = ({ atMs }: { atMs: number }): boolean => atMs <= nowMs - YOUNG_MS;
-    this.#looks.push({ atMs: nowMs, through });
-    const newest = this.#looks.findLastIndex(isOld);
-    this.#looks.splice(0, newest);
-    return Math.min(through, this.#looks[0]?.through ?? through);
+    this.#progressSamples.push({ atMs: nowMs, through });
+    const newest = this.#progressSamples.findLastIndex(isOld);
+    this.#progressSamples.splice(0, newest);
+    return Math.min(through, this.#progressSamples[0]?.through ?? through);
   }
 
   /** Sends the missing copies. Returns true if any were made. */
   async #copy(work: ReplicaCensus['work']): Promise<boolean> {
     const { numbering, bodyBytesOf, clock, logger } = this.#init;
     if (work.length === 0) return false;
-    const willing = this.#near().filter((one) => !one.isDoubted && one.unwillingUntilMs <= clock.now());
-    const jobs = await planRepairJobs(work, willing, (number) => numbering.record(number), bodyBytesOf);
+    const accepting = this.#reachablePeers().filter(
+      (one) => !one.isDoubted && one.unwillingUntilMs <= clock.now(),
+    );
+    const jobs = await planRepairJobs(work, accepting, (number) => numbering.record(number), bodyBytesOf);
     const budget = new BandwidthLimiter(this.#init.clock);
     let records = 0;
     const open = jobs.values();
@@ -330,7 +332,7 @@ export class ReplicaRepair {
       for (const job of open) {
         if (this.#stopping.signal.aborted) return;
         if (job.to.unwillingUntilMs > clock.now()) continue;
-        const sent = await this.#bring(job);
+        const sent = await this.#sendCopies(job);
         if (sent === undefined) continue;
         records += job.records.length;
         await this.#pause(budget.spend(sent));
@@ -341,7 +343,7 @@ export class ReplicaRepair {
     return records > 0;
   }
 
-  async #bring({ to, patient, records }: RepairJob): Promise<number | undefined> {
+  async #sendCopies({ to, patient, records }: RepairJob): Promise<number | undefined> {
     const { copy, clock, logger } = this.#init;
     const headers = records.map(({ header }) => header);
     try {
@@ -366,7 +368,7 @@ export class ReplicaRepair {
   async #challenge(member: PeerInventory): Promise<void> {
     const { numbering, blocksOf, read, ask, logger } = this.#init;
     if (!this.#watch.speaks(member)) return;
-    const number = this.#draw(member);
+    const number = this.#pickRecord(member);
     const record = number === undefined ? undefined : numbering.record(number);
     const blocks = record && (await blocksOf(record.header));
     const cid = blocks?.[randomInt(blocks.length)];
@@ -374,7 +376,11 @@ export class ReplicaRepair {
     if (number === undefined || cid === undefined || block === undefined) return;
     const nonce = new Uint8Array(randomBytes(32));
     try {
-      const answer = await ask(member.id, { kind: 'prove', record: number, cid, nonce }, this.#patience());
+      const answer = await ask(
+        member.id,
+        { kind: 'prove', record: number, cid, nonce },
+        this.#requestSignal(),
+      );
       const isGood = equalBytes(decodePossessionProof(answer), proofOf(nonce, member.id, block));
       // The record was erased during the request, so the member need not have it.
       if (!isGood && numbering.record(number) === undefined) return;
@@ -389,7 +395,7 @@ export class ReplicaRepair {
    * Picks a record to challenge: one whose proof failed before, or a random one that both nodes claim to
    * hold.
    */
-  #draw(member: PeerInventory): number | undefined {
+  #pickRecord(member: PeerInventory): number | undefined {
     const { refuted } = member;
     if (refuted !== undefined && randomInt(2) === 0) return refuted;
     const count = Math.min(this.#own.through, member.through);
@@ -400,7 +406,7 @@ export class ReplicaRepair {
     return undefined;
   }
 
-  #patience(): AbortSignal {
+  #requestSignal(): AbortSignal {
     return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(ASK_TIMEOUT_MS)]);
   }
 

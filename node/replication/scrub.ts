@@ -58,7 +58,7 @@ export class Scrub {
   }
 
   start(): void {
-    this.#after(0, () => this.#look(NONE));
+    this.#after(0, () => this.#checkAttachments(NONE));
   }
 
   async stop(): Promise<void> {
@@ -74,13 +74,13 @@ export class Scrub {
     );
   }
 
-  async #look(from: Uint8Array): Promise<void> {
+  async #checkAttachments(from: Uint8Array): Promise<void> {
     const { attachments, has } = this.#init;
     const { cids, next } = attachments(from, LOOK_ROWS);
     const lost: CID[] = [];
     for (const cid of cids) if (!(await has(cid))) lost.push(cid);
     this.#miss(lost);
-    this.#after(0, () => (next === undefined ? this.#read() : this.#look(next)));
+    this.#after(0, () => (next === undefined ? this.#read() : this.#checkAttachments(next)));
   }
 
   async #read(): Promise<void> {

@@ -84,7 +84,7 @@ export class BlockReferences {
   link(owner: Uint8Array, person: Uint8Array, cids: readonly CID[], claim: ReferenceKind): PrivateRow[] {
     const rows = cids.flatMap((cid): PrivateRow[] => {
       const digest = digestOf(cid);
-      const isDisputed = claim === REFERENCE_KIND.attachment && this.#isOfAnother(digest, person);
+      const isDisputed = claim === REFERENCE_KIND.attachment && this.#belongsToAnother(digest, person);
       const key = isDisputed ? concatBytes(digest, DISPUTED, person, owner) : concatBytes(digest, owner);
       const comesBack =
         claim === REFERENCE_KIND.body && this.#store.get(ERASED, digest)?.[0] === REFERENCE_KIND.body;
@@ -97,7 +97,7 @@ export class BlockReferences {
     return [[OF_PERSON, concatBytes(person, owner), NONE], ...rows];
   }
 
-  #isOfAnother(digest: Uint8Array, person: Uint8Array): boolean {
+  #belongsToAnother(digest: Uint8Array, person: Uint8Array): boolean {
     if (this.#store.get(ERASED, digest)?.[1] === UNSEEN) return true;
     return this.#store
       .range(OF_BLOCK, digest, 2)

@@ -262,12 +262,12 @@ export class BlockRetention {
       case 'keep':
         return [
           ...references.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment),
-          ...this.#ofTheGone(one),
+          ...this.#deletionRowsIfErased(one),
         ];
       case 'record': {
         const row = concatBytes(one.person, one.header.bytes);
         const header = references.link(one.owner, one.person, [one.header], REFERENCE_KIND.header);
-        return [...header, [UNREAD, one.owner, row], ...this.#ofTheGone(one)];
+        return [...header, [UNREAD, one.owner, row], ...this.#deletionRowsIfErased(one)];
       }
       case 'newest': {
         const slot = concatBytes(one.person, utf8(one.slot));
@@ -286,11 +286,11 @@ export class BlockRetention {
   }
 
   /** Schedules the deletion of an owner whose person has been erased, whether before or after this link. */
-  #ofTheGone({ owner, person }: { owner: Uint8Array; person: Uint8Array }): PrivateRow[] {
-    return this.#isGone(person) ? [[LEAVING, owner, person]] : [];
+  #deletionRowsIfErased({ owner, person }: { owner: Uint8Array; person: Uint8Array }): PrivateRow[] {
+    return this.#isErased(person) ? [[LEAVING, owner, person]] : [];
   }
 
-  #isGone(person: Uint8Array): boolean {
+  #isErased(person: Uint8Array): boolean {
     return readPerson(readsOf(this.#init.state()), person)?.status === 'revoked';
   }
 
@@ -303,23 +303,23 @@ export class BlockRetention {
   /** Marks the blocks that only this owner is known to keep as erased, and schedules their deletion. */
   #leaving(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
     const { references } = this.#init;
-    const going = references.blocksOf(owner).filter(({ isKept, isDisputed }) => !isKept && !isDisputed);
-    return [[LEAVING, owner, person], ...going.map((block) => references.erased(block, false))];
+    const deletable = references.blocksOf(owner).filter(({ isKept, isDisputed }) => !isKept && !isDisputed);
+    return [[LEAVING, owner, person], ...deletable.map((block) => references.erased(block, false))];
   }
 
   async #leave(): Promise<void> {
     const { store } = this.#init;
     this.#isIdle ||= TO_DO.every((namespace) => store.range(namespace, NONE, 1).length === 0);
     // New ledger blocks are processed between batches, so that their erasures take effect at once.
-    if (!this.#isIdle && (await this.#readOn())) return this.wake();
-    if (!this.#isIdle) await this.#letAll();
+    if (!this.#isIdle && (await this.#readNextHeaders())) return this.wake();
+    if (!this.#isIdle) await this.#releaseAll();
     if (store.get(UNSCRUBBED, HEIGHT) === undefined) return;
     if (store.scrub()) store.delete(UNSCRUBBED, HEIGHT);
     else this.#schedule(SCRUB_AGAIN_MS);
   }
 
   /** Reads the next batch of headers that a crash may have left unread. Returns false if none was left. */
-  async #readOn(): Promise<boolean> {
+  async #readNextHeaders(): Promise<boolean> {
     if (this.#unreadFrom === undefined) return false;
     const [rows = []] = this.#pages(UNREAD, this.#unreadFrom);
     const last = rows.at(-1)?.[0];
@@ -328,7 +328,7 @@ export class BlockRetention {
     return last !== undefined;
   }
 
-  async #letAll(): Promise<void> {
+  async #releaseAll(): Promise<void> {
     const { store, references } = this.#init;
     for (const rows of this.#pages(FORGETTING)) {
       for (const [person] of rows) {
@@ -337,24 +337,24 @@ export class BlockRetention {
           owners.length > 0;
           owners = references.ownersBy(person, owners.at(-1))
         ) {
-          for (const owner of owners) await this.#letOrPostpone(owner, person);
+          for (const owner of owners) await this.#releaseOrPostpone(owner, person);
         }
         store.delete(FORGETTING, person);
       }
     }
     for (const rows of this.#pages(LEAVING))
-      for (const [owner, person] of rows) await this.#letOrPostpone(owner, person);
+      for (const [owner, person] of rows) await this.#releaseOrPostpone(owner, person);
     this.#isOnlyPostponedLeft = this.#postponed.size > 0;
     // Scheduling replaces any wake that came during this round.
     if (this.#isOnlyPostponedLeft) this.#schedule(this.#through() < this.#init.height() ? 0 : RETRY_MS);
   }
 
   /** An owner with an unreadable block is refused now and deleted later, so that it holds up no other erasure. */
-  async #letOrPostpone(owner: Uint8Array, person: Uint8Array): Promise<void> {
+  async #releaseOrPostpone(owner: Uint8Array, person: Uint8Array): Promise<void> {
     const { store, clock, onRelease, logger } = this.#init;
     const id = toHex(owner);
     if (Math.abs(clock.now() - (this.#postponed.get(id) ?? -Infinity)) < POSTPONE_MS) return;
-    if (await this.#let(owner, person).then(() => true, absentIfUnreadable)) {
+    if (await this.#release(owner, person).then(() => true, absentIfUnreadable)) {
       this.#postponed.delete(id);
       return;
     }
@@ -377,14 +377,14 @@ export class BlockRetention {
   }
 
   /** Deletes what only `owner` keeps, and then every row about it. */
-  async #let(owner: Uint8Array, person: Uint8Array): Promise<void> {
+  async #release(owner: Uint8Array, person: Uint8Array): Promise<void> {
     const { store, references, onRelease, logger } = this.#init;
     if (this.#task.isStopped) throw new Error('stopped');
     // The body may have arrived after the record was committed.
     await this.#readAll([owner]);
-    const going = await this.#condemn(owner);
+    const deletable = await this.#markForDeletion(owner);
     // A body is pinned again if a live record links it meanwhile.
-    for (const { cid, claim } of going)
+    for (const { cid, claim } of deletable)
       await this.#delete(
         cid,
         () => claim !== REFERENCE_KIND.body || references.isErased(cid.multihash.digest),
@@ -396,33 +396,33 @@ export class BlockRetention {
       [LEAVING, owner, null],
       SECURE_DELETE_PENDING,
     ]);
-    logger.info({ blocks: going.length }, 'blocks-erased');
+    logger.info({ blocks: deletable.length }, 'blocks-erased');
   }
 
   /**
    * Marks the blocks that are deleted with `owner` as erased, and returns them. A block with an owner mark is
    * deleted only when that person is erased, whoever links it.
    */
-  async #condemn(owner: Uint8Array): Promise<LinkedBlock[]> {
+  async #markForDeletion(owner: Uint8Array): Promise<LinkedBlock[]> {
     const { store, references, read } = this.#init;
     const marks = new Map<string, Uint8Array | undefined>();
     for (const { cid } of references.blocksOf(owner)) {
       const bytes = await read(cid);
       if (bytes !== undefined) marks.set(String(cid), markedOwner(bytes));
     }
-    const going: LinkedBlock[] = [];
+    const deletable: LinkedBlock[] = [];
     // Listed again, because another record may have come to keep a block during the reads.
     const rows = references.blocksOf(owner).flatMap((block) => {
       const person = marks.get(String(block.cid));
-      if (person !== undefined && !this.#isGone(person)) return references.restore(block.cid, person);
+      if (person !== undefined && !this.#isErased(person)) return references.restore(block.cid, person);
       if (person === undefined && block.isKept) return [];
       const isSeen = marks.has(String(block.cid));
       // A disputed block may be arriving just now, and be somebody else's key box.
-      if (isSeen || !block.isDisputed) going.push(block);
+      if (isSeen || !block.isDisputed) deletable.push(block);
       return [references.erased(block, isSeen)];
     });
     store.write(rows);
-    return going;
+    return deletable;
   }
 
   async #readAll(owners: readonly Uint8Array[]): Promise<void> {

@@ -58,7 +58,7 @@ export class PendingUploads {
    */
   readonly #unwritten = new Map<string, boolean>();
   #timesWritten = -1;
-  #promising = 0;
+  #receiptsInProgress = 0;
   #deleting: Promise<unknown> = Promise.resolve();
 
   constructor(init: PendingUploadsInit) {
@@ -139,12 +139,12 @@ export class PendingUploads {
 
   /** Suspends deletion while `run` checks which blocks are stored and signs a receipt for them. */
   async undisturbed<T>(run: () => Promise<T>): Promise<T> {
-    this.#promising += 1;
+    this.#receiptsInProgress += 1;
     try {
       await this.#deleting;
       return await run();
     } finally {
-      this.#promising -= 1;
+      this.#receiptsInProgress -= 1;
     }
   }
 
@@ -164,7 +164,7 @@ export class PendingUploads {
     const oldMs = clock.now() - PENDING_UPLOAD_TTL_MS;
     let deleted = 0;
     for (const row of [...this.#rows()].filter(({ timeMs }) => timeMs <= oldMs)) {
-      if (this.#task.isStopped || this.#promising > 0 || !isSettled()) break;
+      if (this.#task.isStopped || this.#receiptsInProgress > 0 || !isSettled()) break;
       if (!this.isAbandoned(row.digest)) continue;
       const gone = this.#init.delete(linkOfDigest('raw', row.digest));
       this.#deleting = gone.catch(() => undefined);

@@ -57,7 +57,7 @@ export class SetAsideRemover {
   readonly #init: SetAsideRemoverInit;
   readonly #task: BackgroundTask;
   #paths: string[];
-  #completeLooks = 0;
+  #completeChecks = 0;
 
   constructor(init: SetAsideRemoverInit) {
     this.#init = init;
@@ -71,18 +71,18 @@ export class SetAsideRemover {
 
   start(delayMs = INTERVAL_MS): void {
     this.#paths = this.#paths.filter((path) => existsSync(path));
-    if (this.#paths.length > 0) this.#task.schedule(delayMs, () => this.#look());
+    if (this.#paths.length > 0) this.#task.schedule(delayMs, () => this.#check());
   }
 
   async stop(): Promise<void> {
     await this.#task.stop();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { status, hasAskedForAccounts, logger } = this.#init;
     try {
-      this.#completeLooks = hasAskedForAccounts() && isComplete(status()) ? this.#completeLooks + 1 : 0;
-      if (this.#completeLooks < COMPLETE_LOOKS_MIN) return this.start();
+      this.#completeChecks = hasAskedForAccounts() && isComplete(status()) ? this.#completeChecks + 1 : 0;
+      if (this.#completeChecks < COMPLETE_LOOKS_MIN) return this.start();
       for (const path of this.#paths) await this.#remove(path);
     } catch (error) {
       logger.warn({ code: errorCode(error) }, 'retention-waits');

@@ -82,7 +82,7 @@ export class ConsultRelay {
     const own = { note: posted.note, isOwn: true, box: copy };
     this.#requireRoom(posted.writer, parties.grant, own);
     if (equalBytes(parties.reader.home, nodeId)) this.#take(posted, parties);
-    else await this.#carry(posted, parties.reader.home, signal);
+    else await this.#relay(posted, parties.reader.home, signal);
     // Check again, because the writer may have sent other notes meanwhile.
     this.#requireRoom(posted.writer, parties.grant, own);
     this.#store.keep(posted.writer, parties.grant, own, clock.now());
@@ -115,9 +115,9 @@ export class ConsultRelay {
   #take({ note, box }: RelayedNote, { grant, reader }: Parties): void {
     const { nodeId, clock } = this.#init;
     if (!equalBytes(reader.home, nodeId)) throw new ServiceError('forbidden', { what: 'advice' });
-    const kept = { note, isOwn: false, box };
-    this.#requireRoom(reader.id, grant, kept);
-    if (this.#store.keep(reader.id, grant, kept, clock.now())) this.#init.onArrival(reader.id);
+    const entry = { note, isOwn: false, box };
+    this.#requireRoom(reader.id, grant, entry);
+    if (this.#store.keep(reader.id, grant, entry, clock.now())) this.#init.onArrival(reader.id);
   }
 
   #requireRoom(reader: Uint8Array, grant: Grant, note: StoredConsultNote): void {
@@ -150,7 +150,7 @@ export class ConsultRelay {
     return { grant, reader };
   }
 
-  async #carry(posted: RelayedNote, home: Uint8Array, signal: AbortSignal): Promise<void> {
+  async #relay(posted: RelayedNote, home: Uint8Array, signal: AbortSignal): Promise<void> {
     const options = { signal, bytesMax: CONSULT_LIMITS.responseBytesMax, timeoutMs: TIMEOUT_MS };
     let refused: unknown;
     try {

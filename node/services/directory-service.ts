@@ -118,7 +118,7 @@ export class DirectoryService {
     const signatures: { node: Uint8Array; signature: Uint8Array }[] = [];
     const enough = new AbortController();
     const options = { signal: enough.signal, bytesMax: DIRECTORY_MESSAGE_BYTES_MAX, timeoutMs: TIMEOUT_MS };
-    const said = directoryRootBytes(version.blockHash, version.ends.root);
+    const statement = directoryRootBytes(version.blockHash, version.ends.root);
     await Promise.all(
       validators.map(async ({ id, publicKey }) => {
         const isSelf = equalBytes(id, keys.id);
@@ -128,7 +128,7 @@ export class DirectoryService {
           : await request(id, DIRECTORY_PROTOCOL, encode(version.height), options).catch(
               () => new Uint8Array(),
             );
-        if (!verifyTagged(backend, DOMAIN.listRoot, said, signature, publicKey)) return;
+        if (!verifyTagged(backend, DOMAIN.listRoot, statement, signature, publicKey)) return;
         if (signatures.push({ node: id, signature }) >= needed) enough.abort();
       }),
     );
@@ -139,8 +139,8 @@ export class DirectoryService {
 
   #sign({ blockHash, ends }: DirectoryVersion): Uint8Array {
     const { backend, keys } = this.#init;
-    const said = directoryRootBytes(blockHash, ends.root);
-    return signTagged(backend, DOMAIN.listRoot, said, keys.validator.secretKey);
+    const statement = directoryRootBytes(blockHash, ends.root);
+    return signTagged(backend, DOMAIN.listRoot, statement, keys.validator.secretKey);
   }
 }
 

@@ -2,12 +2,12 @@ import { HOUR_MS } from '#base';
 
 /** A limit for each name in a fixed one-hour window, which starts with the name's first use. */
 export class HourlyRateLimit {
-  readonly #most: number;
+  readonly #countMax: number;
   readonly #clock: { now(): number };
   readonly #hours = new Map<string, { sinceMs: number; count: number }>();
 
   constructor(most: number, clock: { now(): number }) {
-    this.#most = most;
+    this.#countMax = most;
     this.#clock = clock;
   }
 
@@ -17,7 +17,7 @@ export class HourlyRateLimit {
     const known = this.#hours.get(name);
     const hour =
       known !== undefined && nowMs - known.sinceMs < HOUR_MS ? known : { sinceMs: nowMs, count: 0 };
-    if (hour.count + count > this.#most) return false;
+    if (hour.count + count > this.#countMax) return false;
     hour.count += count;
     this.#hours.set(name, hour);
     return true;

@@ -74,7 +74,7 @@ export function identityKeyStatement(init: {
 }): IdentityKeyStatement {
   const { backend, chainId, keys, identityKeys } = init;
   const { publicKey } = identityKeys;
-  const said = identityKeyBytes(chainId, keys.id, publicKey);
-  const signature = signTagged(backend, DOMAIN.identityKey, said, keys.validator.secretKey);
+  const statement = identityKeyBytes(chainId, keys.id, publicKey);
+  const signature = signTagged(backend, DOMAIN.identityKey, statement, keys.validator.secretKey);
   return { publicKey, signature };
 }

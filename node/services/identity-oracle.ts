@@ -221,8 +221,8 @@ export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint
  */
 export function maySearchPatientsAt(get: Get, person: Uint8Array, institution: Uint8Array): boolean {
   const found = readPerson(get, person);
-  const isSeeker = found?.role === 'doctor' || found?.role === 'staff' || found?.role === 'auditor';
-  return isSeeker && found.status === 'active' && equalBytes(found.home, institution);
+  const maySearch = found?.role === 'doctor' || found?.role === 'staff' || found?.role === 'auditor';
+  return maySearch && found.status === 'active' && equalBytes(found.home, institution);
 }
 
 /** Decodes an institution's reply. The client checks the proof. */

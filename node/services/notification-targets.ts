@@ -56,7 +56,7 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
       ? [{ kind: 'urgent-value', people: [body.patient] }]
       : [],
   );
-  const told = decoded.flatMap(({ transaction, hash }) => {
+  const notifications = decoded.flatMap(({ transaction, hash }) => {
     const { sender } = transaction;
     const subject = alertAbout(transaction, init.get);
     const found: NotificationTarget | undefined = subject
@@ -69,7 +69,7 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
     const people = [...others.values()];
     return people.length > 0 || found.isForOffice === true ? [{ ...found, people }] : [];
   });
-  return [...urgent, ...told];
+  return [...urgent, ...notifications];
 }
 
 /** The person whose objectors must hear of this transaction at once. */
@@ -206,8 +206,8 @@ function targetsForTransaction(
     case 'record.anchor': {
       // A wearable writes all day, so its records cause no notification.
       if (person(sender)?.role === 'device') return undefined;
-      const isHerOwn = equalBytes(sender, body.patient);
-      return { kind: 'news', people: isHerOwn ? doctors(body.patient) : withGuardians(body.patient) };
+      const isByPatient = equalBytes(sender, body.patient);
+      return { kind: 'news', people: isByPatient ? doctors(body.patient) : withGuardians(body.patient) };
     }
     case 'device.enrol-for':
       return { kind: 'news', people: [...withGuardians(body.patient), ...standIns(body.patient)] };

@@ -67,8 +67,11 @@ export class PassphraseHardener {
     this.#limit = new HourlyRateLimit(HARDENINGS_PER_HOUR, init.clock);
     const { backend, chainId, keys, hardeningKeys, formerHardeningKeys = [] } = init;
     this.#keys = [hardeningKeys, ...formerHardeningKeys.slice(-FORMER_KEYS_MAX)].map((pair, i) => {
-      const said = hardeningKeyStatement(chainId, keys.id, pair.publicKey, { isReplaced: i > 0 });
-      return { pair, signature: signTagged(backend, DOMAIN.hardeningKey, said, keys.validator.secretKey) };
+      const keyStatement = hardeningKeyStatement(chainId, keys.id, pair.publicKey, { isReplaced: i > 0 });
+      return {
+        pair,
+        signature: signTagged(backend, DOMAIN.hardeningKey, keyStatement, keys.validator.secretKey),
+      };
     });
   }
 

@@ -41,16 +41,16 @@ export class ViewerPresence {
 
   /** Called with the state keys that a client reads. */
   read(keys: readonly Uint8Array[]): void {
-    for (const key of keys) this.#look(key);
+    for (const key of keys) this.#checkPresence(key);
   }
 
   committed(events: readonly Pick<LedgerEvent, 'kind' | 'patient'>[]): void {
     if (this.#watched.size === 0) return;
     for (const { kind, patient } of events)
-      if (patient !== null && READING.has(kind)) this.#look(stateKeys.look(patient));
+      if (patient !== null && READING.has(kind)) this.#checkPresence(stateKeys.look(patient));
   }
 
-  #look(key: Uint8Array): void {
+  #checkPresence(key: Uint8Array): void {
     const watched = this.#watched.get(nameOf(key));
     if (watched === undefined) return;
     watched.lookedMs = this.#clock.now();

@@ -99,7 +99,7 @@ export class Backfill {
   #cancel: (() => void) | undefined;
   #work: Promise<void> = Promise.resolve();
   #isStopped = false;
-  #isWhole = true;
+  #isComplete = true;
   #turn = 0;
 
   constructor(init: BackfillInit) {
@@ -117,18 +117,18 @@ export class Backfill {
    * this.
    */
   get isWhole(): boolean {
-    return this.#isWhole;
+    return this.#isComplete;
   }
 
   /** Starts backfilling, or resumes it after `stop`. */
   start(): void {
     this.#isStopped = false;
-    this.#isWhole = this.progress === undefined;
+    this.#isComplete = this.progress === undefined;
     this.#schedule(0);
   }
 
   #schedule(delayMs: number): void {
-    if (this.#isStopped || this.#isWhole) return;
+    if (this.#isStopped || this.#isComplete) return;
     this.#cancel = this.#init.clock.setTimeout(() => void (this.#work = this.#run()), delayMs);
   }
 
@@ -140,9 +140,9 @@ export class Backfill {
 
   /** Fetches certified blocks from a peer, starting at `from`. They are not verified here. */
   async blocksFrom(peer: Uint8Array, from: number): Promise<StoredBlock[]> {
-    const said = decodePeerMessage(await this.#init.ask(peer, encode(from)));
-    if (said.kind !== 'range') throw new ConsensusError('malformed', 'past');
-    return said.blocks.map((block, i) => ({ height: from + i, ...block }));
+    const response = decodePeerMessage(await this.#init.ask(peer, encode(from)));
+    if (response.kind !== 'range') throw new ConsensusError('malformed', 'past');
+    return response.blocks.map((block, i) => ({ height: from + i, ...block }));
   }
 
   async #run(): Promise<void> {
@@ -170,7 +170,7 @@ export class Backfill {
     const { done, all } = this.progress ?? { done: 0, all: 0 };
     const step = createTimeSlicer(clock);
     const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
-    const here = this.#here(done + 1, all);
+    const here = this.#storedBlocks(done + 1, all);
     for (const block of here.length > 0 ? here : await this.blocksFrom(peer, done + 1)) {
       if (block.height > all) break;
       await step();
@@ -180,14 +180,14 @@ export class Backfill {
     if (this.#isStopped) return;
     const through = done + blocks.length;
     store.putBlocks(blocks);
-    this.#isWhole = through >= all;
-    store.writeSoon([this.#isWhole ? [ROW_NAMESPACE, KEY, null] : progressRow({ done: through, all })]);
-    if (this.#isWhole) logger.info({ blocks: through }, 'past-taken');
+    this.#isComplete = through >= all;
+    store.writeSoon([this.#isComplete ? [ROW_NAMESPACE, KEY, null] : progressRow({ done: through, all })]);
+    if (this.#isComplete) logger.info({ blocks: through }, 'past-taken');
     onBlocks();
   }
 
   /** Blocks that are already stored, such as the head of a snapshot or those between two snapshots, are not fetched. */
-  #here(from: number, to: number): StoredBlock[] {
+  #storedBlocks(from: number, to: number): StoredBlock[] {
     const blocks: StoredBlock[] = [];
     let bytes = 0;
     for (let at = from; at <= to && blocks.length < RANGE_BLOCKS_MAX && bytes < RANGE_BYTES_MAX; at += 1) {

@@ -94,7 +94,7 @@ export class LagDetector {
     // offers.
     const ownWeight = (): number => application.state.tree?.weight ?? 0;
     if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownWeight()) || !application.knowsRules()) {
-      if (newest() > 0) this.#tidy();
+      if (newest() > 0) this.#discardStaged();
       this.#retryMs = RETRY_MS;
       return WATCH_MS;
     }
@@ -102,7 +102,7 @@ export class LagDetector {
       onSnapshotInstalled();
       return WATCH_MS;
     }
-    this.#tidy();
+    this.#discardStaged();
     const waitMs = this.#retryMs;
     this.#retryMs = Math.min(2 * waitMs, RETRY_MS_MAX);
     return waitMs;
@@ -113,7 +113,7 @@ export class LagDetector {
     const { snapshotSync, whilePaused } = this.#init;
     const outcome = { isTaken: false };
     for (const offer of await snapshotSync.findOffers()) {
-      if (this.#task.isStopped || !(await this.#isWorth(offer))) continue;
+      if (this.#task.isStopped || !(await this.#isWorthFetching(offer))) continue;
       this.#mayHaveStaged = true;
       await whilePaused(async () => void (outcome.isTaken = await snapshotSync.install(offer)));
       if (outcome.isTaken) break;
@@ -121,7 +121,7 @@ export class LagDetector {
     return outcome.isTaken;
   }
 
-  async #isWorth(offer: SnapshotOffer): Promise<boolean> {
+  async #isWorthFetching(offer: SnapshotOffer): Promise<boolean> {
     const { application, logger, requireDisk } = this.#init;
     const { blocksMin, blockMs, blockByteMs } = this.#costs;
     const { height, hash } = application.head();
@@ -163,7 +163,7 @@ export class LagDetector {
     return this.#costs.installMs + weight * this.#costs.stateByteMs;
   }
 
-  #tidy(): void {
+  #discardStaged(): void {
     // When stopping, keep the staged rows so that the next start can reuse them.
     if (!this.#mayHaveStaged || this.#task.isStopped) return;
     this.#mayHaveStaged = false;

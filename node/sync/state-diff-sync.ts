@@ -50,7 +50,7 @@ export interface StateDiffSyncInit {
  */
 export class StateDiffSync {
   readonly #init: StateDiffSyncInit;
-  readonly #shunnedAtMs = new Map<string, number>();
+  readonly #bannedAtMs = new Map<string, number>();
   #turn = 0;
   #batch = NOTHING;
   /** The next batch, which is fetched while the current one is applied. */
@@ -66,7 +66,7 @@ export class StateDiffSync {
   async prefetchDiff(block: Block): Promise<boolean> {
     const { application, logger } = this.#init;
     const { height } = block.header;
-    if (!this.#isFar(height)) {
+    if (!this.#isFarBehind(height)) {
       [this.#batch, this.#prefetched] = [NOTHING, Promise.resolve(NOTHING)];
       return false;
     }
@@ -76,13 +76,13 @@ export class StateDiffSync {
     const { by } = this.#batch;
     const code = 'state-root';
     logger.warn({ peer: toHex(by), code, height }, 'message-refused');
-    this.#shun(by, code);
+    this.#ban(by, code);
     this.#batch = NOTHING;
     return false;
   }
 
   /** Block 1 is always executed, because it writes the genesis state to disk. */
-  #isFar(height: number): boolean {
+  #isFarBehind(height: number): boolean {
     return height > 1 && this.#init.newest() - height >= STATE_DIFF_LAG_MIN;
   }
 
@@ -90,35 +90,36 @@ export class StateDiffSync {
     const prefetched = await this.#prefetched;
     this.#batch = changesAt(prefetched, height) === undefined ? await this.#fetch(height) : prefetched;
     const next = this.#batch.from + this.#batch.blocks.length;
-    this.#prefetched = next > height && this.#isFar(next) ? this.#fetch(next) : Promise.resolve(NOTHING);
+    this.#prefetched =
+      next > height && this.#isFarBehind(next) ? this.#fetch(next) : Promise.resolve(NOTHING);
     return this.#batch;
   }
 
   async #fetch(from: number): Promise<Batch> {
     const { peers, ask, clock } = this.#init;
     const nowMs = clock.now();
-    const willing = peers().filter((peer) => {
-      const atMs = this.#shunnedAtMs.get(toHex(peer));
+    const eligible = peers().filter((peer) => {
+      const atMs = this.#bannedAtMs.get(toHex(peer));
       return atMs === undefined || !isWithin(PEER_BAN_MS, atMs, nowMs);
     });
     this.#turn += 1;
-    for (const step of willing.keys()) {
-      const by = willing[(this.#turn + step) % willing.length];
+    for (const step of eligible.keys()) {
+      const by = eligible[(this.#turn + step) % eligible.length];
       if (by === undefined) break;
       try {
         const blocks = decodeChanges(await ask(by, encode(from)));
         if (blocks.length > 0) return { from, by, blocks };
-        this.#shun(by, 'none');
+        this.#ban(by, 'none');
       } catch (error) {
-        this.#shun(by, errorCode(error));
+        this.#ban(by, errorCode(error));
       }
     }
     return NOTHING;
   }
 
-  #shun(peer: Uint8Array, code: string): void {
+  #ban(peer: Uint8Array, code: string): void {
     const { clock, logger } = this.#init;
-    this.#shunnedAtMs.set(toHex(peer), clock.now());
+    this.#bannedAtMs.set(toHex(peer), clock.now());
     logger.debug({ peer: toHex(peer), code }, 'changes-not-taken');
   }
 }

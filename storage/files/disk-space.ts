@@ -26,7 +26,7 @@ export class DiskSpace {
   readonly #directory: string;
   readonly #reserveBytes: number;
   #freeBytes = 0;
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #checkedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(directory: string, reserveBytes = DISK_RESERVE_BYTES) {
     this.#directory = directory;
@@ -47,9 +47,9 @@ export class DiskSpace {
   /** @throws StorageError `disk-full` when less than the reserve would be left */
   async require(bytes: number): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - this.#lookedMs >= LOOK_MS) {
+    if (nowMs - this.#checkedAtMs >= LOOK_MS) {
       this.#freeBytes = await this.freeBytes();
-      this.#lookedMs = nowMs;
+      this.#checkedAtMs = nowMs;
     }
     if (this.#freeBytes - bytes < this.#reserveBytes)
       throw new StorageError('disk-full', {

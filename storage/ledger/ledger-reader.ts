@@ -51,14 +51,14 @@ function openReader(file: string, options?: ReadOptions): LedgerReader {
   const chain = resources.adopt(new Chain(database, file, 'read'), (it) => it.close());
   // An open transaction would keep the node from emptying its write-ahead log.
   database.exec('COMMIT');
-  const kept = resources.move();
+  const owned = resources.move();
   return {
     height: chain.height,
     stateRows: new StateRows(database, chain),
     blockAt: (height) => chain.at(height),
     get: (namespace, key) => rows.get(namespace, key),
     range: (namespace, prefix, limit, from = prefix) => rows.range(namespace, prefix, limit, from),
-    [Symbol.dispose]: () => kept.dispose(),
+    [Symbol.dispose]: () => owned.dispose(),
   };
 }
 

@@ -246,8 +246,8 @@ class SqliteLedgerStore implements LedgerStore {
 
   writeSoon(rows: Iterable<PrivateRow>): void {
     this.#assertOpen();
-    const isMuch = this.#rows.writeSoon([...rows]);
-    if (isMuch) this.#unsynced(() => this.#rows.write([]));
+    const isFlushDue = this.#rows.writeSoon([...rows]);
+    if (isFlushDue) this.#unsynced(() => this.#rows.write([]));
   }
 
   get timesWritten(): number {

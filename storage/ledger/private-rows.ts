@@ -53,8 +53,8 @@ export class PrivateRows {
   #logBytes = 0;
   #moving: Moving | undefined;
   /** Deferred rows by name. They are already readable, and are saved with the next write. */
-  #soon = new Map<string, PrivateRow>();
-  #soonBytes = 0;
+  #deferred = new Map<string, PrivateRow>();
+  #deferredBytes = 0;
   #isWriting = false;
   #timesWritten = 0;
   /** Bytes that were appended to the log and not yet matched by bytes dropped from its start. */
@@ -143,16 +143,16 @@ export class PrivateRows {
       const [namespace, key, value] = row;
       const name = nameOf(namespace, key);
       this.#fresh.set(name, value && textOf(value));
-      this.#soon.set(name, row);
+      this.#deferred.set(name, row);
     }
-    this.#soonBytes += estimateRowBytes(rows);
-    return this.#soonBytes > SOON_BYTES_MAX;
+    this.#deferredBytes += estimateRowBytes(rows);
+    return this.#deferredBytes > SOON_BYTES_MAX;
   }
 
   /** Writes the deferred rows, and then these. */
   write(later: readonly PrivateRow[]): void {
     for (const [namespace, key, value] of later) this.#change(nameOf(namespace, key), value && textOf(value));
-    const rows = [...this.#soon.values(), ...later];
+    const rows = [...this.#deferred.values(), ...later];
     if (rows.length === 0) return;
     this.#isWriting = true;
     const encoded = encodeRows(rows);
@@ -175,8 +175,8 @@ export class PrivateRows {
       this.#moving = undefined;
       for (const [name, value] of this.#former) this.#put(name, value);
     } else if (this.#isWriting) {
-      this.#soon = new Map();
-      this.#soonBytes = 0;
+      this.#deferred = new Map();
+      this.#deferredBytes = 0;
       this.#timesWritten += 1;
     }
     this.#former.clear();

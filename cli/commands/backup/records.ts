@@ -73,8 +73,8 @@ export function describeCoverage(missing: Missing): string {
     ['keyrings and key shares', missing.attachments],
     ['ledger blocks, with their records', missing.ledgerBlocks],
   ] as const;
-  const lacking = parts.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}`);
-  return `INCOMPLETE: it is not enough on its own (missing ${lacking.join('; ')})`;
+  const missingParts = parts.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}`);
+  return `INCOMPLETE: it is not enough on its own (missing ${missingParts.join('; ')})`;
 }
 
 /** The given heights, then those above `after` up to `last`. */
@@ -189,30 +189,30 @@ async function complete(
 ): Promise<readonly Link[]> {
   const asked = new Set<string>();
   for (let open = links; ;) {
-    const lacking = await Promise.all(open.map((link) => lackingBlocks(link, store, needed)));
-    open = open.filter((_, i) => lacking[i]?.length !== 0);
-    const wanted = lacking.flat().filter((cid) => !asked.has(String(cid)));
+    const missingParts = await Promise.all(open.map((link) => missingBlocks(link, store, needed)));
+    open = open.filter((_, i) => missingParts[i]?.length !== 0);
+    const wanted = missingParts.flat().filter((cid) => !asked.has(String(cid)));
     if (supply === undefined || wanted.length === 0) return open;
     for (const cid of wanted) asked.add(String(cid));
     await supply(wanted, store);
   }
 }
 
-async function lackingBlocks({ kind, cid }: Link, store: BlockStore, needed?: BlockSet): Promise<CID[]> {
+async function missingBlocks({ kind, cid }: Link, store: BlockStore, needed?: BlockSet): Promise<CID[]> {
   needed?.add(cid);
   if (kind === 'attachments') return (await store.has(cid)) ? [] : [cid];
-  const lacking: CID[] = [];
+  const missingParts: CID[] = [];
   const body = await bodyBlocks(cid, async (link) => {
     needed?.add(link);
     const bytes = await store.find(link);
-    if (bytes === undefined) lacking.push(link);
+    if (bytes === undefined) missingParts.push(link);
     return bytes;
   });
   for (const part of body ?? []) {
     needed?.add(part);
-    if (isLink(part, 'raw') && !(await store.has(part))) lacking.push(part);
+    if (isLink(part, 'raw') && !(await store.has(part))) missingParts.push(part);
   }
-  return lacking;
+  return missingParts;
 }
 
 /** Deletes the blocks that the ledger in this directory knows to be erased. */

@@ -110,12 +110,12 @@ function ledgerFinding(fault: string, height: number, wanted: number): BackupFin
       restore: 'repairs',
       text: `${fault}. The chain is intact, and the node rebuilds its indexes. A consultation note or refused request in the damaged place is lost`,
     };
-  const kept =
+  const usablePart =
     height === 0 ? 'No block of the chain can be used' : `The chain is intact up to block ${height}`;
   return {
     ...failed,
     restore: 'omits',
-    text: `${fault}. ${kept}; the node asks the other members for the rest`,
+    text: `${fault}. ${usablePart}; the node asks the other members for the rest`,
   };
 }
 

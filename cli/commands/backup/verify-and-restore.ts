@@ -185,10 +185,10 @@ function swapIntoPlace(
   parts: readonly string[],
   dropped: readonly string[],
 ): string | null {
-  const there = [...parts, ...dropped].filter((part) => existsSync(join(dataDir, part))).toReversed();
-  const aside = there.length === 0 ? null : createSetAsideFolder(dataDir, 'before-restore', Date.now());
+  const existing = [...parts, ...dropped].filter((part) => existsSync(join(dataDir, part))).toReversed();
+  const aside = existing.length === 0 ? null : createSetAsideFolder(dataDir, 'before-restore', Date.now());
   if (aside !== null) {
-    for (const part of there) renameSync(join(dataDir, part), join(aside, part));
+    for (const part of existing) renameSync(join(dataDir, part), join(aside, part));
     syncDirectoryNow(aside);
   }
   for (const part of parts) renameSync(join(place, part), join(dataDir, part));

@@ -53,8 +53,8 @@ function checkBlocks(
   state: LedgerState,
 ): CheckFinding {
   const past = readBackfillProgress(store);
-  const isComing = (at: number): boolean => past !== undefined && at > past.done && at < past.all;
-  const heights = sampleHeights(height).filter((at) => !isComing(at));
+  const isAwaitingBackfill = (at: number): boolean => past !== undefined && at > past.done && at < past.all;
+  const heights = sampleHeights(height).filter((at) => !isAwaitingBackfill(at));
   const history = new ValidatorHistory(backend, genesis);
   try {
     const changes = readValidatorSetChanges(store, (key) => state.get(key), height);
@@ -64,7 +64,8 @@ function checkBlocks(
   }
   for (const at of heights) {
     const fault =
-      blockProblem(backend, store, history, at) ?? (isComing(at - 1) ? undefined : parentProblem(store, at));
+      blockProblem(backend, store, history, at) ??
+      (isAwaitingBackfill(at - 1) ? undefined : parentProblem(store, at));
     if (fault !== undefined) return { part: 'blocks', state: 'failed', text: `height ${at}: ${fault}` };
   }
   return {

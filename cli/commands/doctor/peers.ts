@@ -94,12 +94,12 @@ function listPeers(config: Config, genesis: Genesis | undefined): PeerTarget[] {
     name,
     addresses,
   }));
-  const told = config.peers.map(({ node, addresses }) => ({
+  const configured = config.peers.map(({ node, addresses }) => ({
     id: node,
     name: founders.find(({ id }) => id === node)?.name ?? node.slice(0, 16),
     addresses,
   }));
-  return [...told, ...founders.filter(({ id }) => !told.some((peer) => peer.id === id))];
+  return [...configured, ...founders.filter(({ id }) => !configured.some((peer) => peer.id === id))];
 }
 
 async function probePeer(address: string): Promise<Reachability> {

@@ -31,12 +31,12 @@ export async function openRegistrar(
   const passphrase = io.askSecret ? options.text(option) : options.requiredText(option);
   const administrator = await connectAs({ options, io }, { account, 'passphrase-file': passphrase });
   const people = [administrator, doctor].map((one) => one.people.myself({ signal: io.signal }));
-  const [lender, myself] = await Promise.all(people);
+  const [registrarPerson, ownPerson] = await Promise.all(people);
   const isFit =
-    lender?.role === 'administrator' &&
-    myself?.role === 'doctor' &&
-    equalBytes(lender.home, myself.home) &&
-    equalBytes(myself.home, doctor.nodeId);
+    registrarPerson?.role === 'administrator' &&
+    ownPerson?.role === 'doctor' &&
+    equalBytes(registrarPerson.home, ownPerson.home) &&
+    equalBytes(ownPerson.home, doctor.nodeId);
   if (!isFit)
     throw new UsageError(
       '--registrar takes an administrator, and the account must be a doctor of the same institution',

@@ -245,24 +245,26 @@ interface FileImport {
 async function resolveFileOptions(
   { options, io }: CommandArgs,
   { patientId, file, people }: FileImport,
-  said: ImportFileOptions,
+  givenOptions: ImportFileOptions,
 ) {
   const checkpointFile = checkpointPath(options, file);
   const place = readImportCheckpoint(checkpointFile, patientId);
-  const before = place && { ...place.answers, ...pickImportOptions(said) };
+  const before = place && { ...place.answers, ...pickImportOptions(givenOptions) };
   // With different options the checkpoint does not apply. The import starts again and skips what is already
   // stored.
   const checkpoint = isDeepStrictEqual(before, place?.answers ?? {}) ? place : undefined;
   const isAsked =
     io.ask !== undefined && ['json', 'yes'].every((name) => !options.flag(name)) && checkpoint === undefined;
-  const answered = isAsked ? await promptForImport(io, file, said, people) : { ...said, ...before };
+  const answered = isAsked
+    ? await promptForImport(io, file, givenOptions, people)
+    : { ...givenOptions, ...before };
   if (answered === undefined) return undefined;
   const own = selectPeople(people, answered.people);
   // Scripts of earlier releases rely on a file about one person being stored, however the name is spelt.
-  const isMeant = !isAsked && answered.people === undefined && people.length === 1;
+  const isOnlyPerson = !isAsked && answered.people === undefined && people.length === 1;
   // No such program sends HL7 v2, so its patient is always checked.
-  const taken = isMeant && !people[0]?.id.startsWith(HL7_ID_PREFIX) ? people : own;
-  if (isMeant && taken[0]?.isOther === true)
+  const taken = isOnlyPerson && !people[0]?.id.startsWith(HL7_ID_PREFIX) ? people : own;
+  if (isOnlyPerson && taken[0]?.isOther === true)
     io.err(
       `Warning: the person in ${file.name} does not match the patient of this record. The file is imported anyway; --undo reverses the import.\n`,
     );
@@ -274,13 +276,13 @@ async function importOne(
   args: CommandArgs,
   chart: Chart,
   one: FileImport,
-  said: ImportFileOptions,
+  givenOptions: ImportFileOptions,
 ): Promise<void> {
   const { options, io } = args;
   const { patientId, file, people } = one;
   const labels = labelsOption(options);
   const isJson = options.flag('json');
-  const how = await resolveFileOptions(args, one, said);
+  const how = await resolveFileOptions(args, one, givenOptions);
   if (how === undefined) return io.out(`${file.name}: nothing was stored\n`);
   const { checkpointFile, checkpoint, taken, init } = how;
   const display = new ProgressDisplay(io, isJson);

@@ -55,7 +55,7 @@ export function parseImportOptions(
   const format = options.choice('format', IMPORT_FORMATS);
   const units = options
     .list('unit')
-    .flatMap((said) => said.split(','))
+    .flatMap((argument) => argument.split(','))
     .map(unitOf);
   const columns = Object.fromEntries(options.list('column').map(columnOf));
   const people = options.list('about').map((one) => one.replace(/^Patient\//, ''));
@@ -76,17 +76,17 @@ export function pickImportOptions(init: ImportAnswers): ImportAnswers {
   return JSON.parse(JSON.stringify({ zone, units, dateOrder, daysSince, columns, people })) as ImportAnswers;
 }
 
-function unitOf(said: string): { measure?: string; unit: string } {
-  const at = said.lastIndexOf('=');
-  const [measure, unit] = [said.slice(0, Math.max(at, 0)).trim(), said.slice(at + 1).trim()];
+function unitOf(argument: string): { measure?: string; unit: string } {
+  const at = argument.lastIndexOf('=');
+  const [measure, unit] = [argument.slice(0, Math.max(at, 0)).trim(), argument.slice(at + 1).trim()];
   if (knownUnit(unit) === undefined)
     throw new UsageError('--unit takes a unit such as mg/dL, mmol/L, kg, lb, cm, in, °C or °F');
   return measure === '' ? { unit } : { measure, unit };
 }
 
-function columnOf(said: string): [string, string] {
-  const at = said.lastIndexOf('=');
-  const [heading, meaning] = [said.slice(0, at).trim(), said.slice(at + 1).trim()];
+function columnOf(argument: string): [string, string] {
+  const at = argument.lastIndexOf('=');
+  const [heading, meaning] = [argument.slice(0, at).trim(), argument.slice(at + 1).trim()];
   if (at < 1 || heading === '' || !isColumnMeaning(meaning))
     throw new UsageError(`--column takes "heading=measure"; the measures are ${COLUMN_MEANINGS.join(', ')}`);
   return [heading, meaning];

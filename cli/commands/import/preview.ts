@@ -87,8 +87,8 @@ const isAboutFiles = ({ code, about }: SkippedImportItem): boolean =>
 /** Formats a skipped item: its position, the reason and the suggested fix. */
 export function formatSkippedItem(left: SkippedImportItem): string {
   const count = left.about?.count ?? 1;
-  const mend = suggestedFix(left);
-  return `${rejectText(left.code, left.about)}${count > 1 ? ` (${count} ${isAboutFiles(left) ? 'files' : 'values'})` : ''}${mend === undefined ? '' : `; say ${mend}`}`;
+  const fix = suggestedFix(left);
+  return `${rejectText(left.code, left.about)}${count > 1 ? ` (${count} ${isAboutFiles(left) ? 'files' : 'values'})` : ''}${fix === undefined ? '' : `; say ${fix}`}`;
 }
 
 /** Formats an error that affects the whole file like a skipped item. */
@@ -242,11 +242,11 @@ export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
 /** Says whom records were about, and whether they were imported. */
 export function formatPersonOutcome(person: FilePerson): string {
   const { id, records, isOther, isTaken } = person;
-  const why = isOther === true ? 'is not the patient of this record' : 'may not be the patient';
+  const explanation = isOther === true ? 'is not the patient of this record' : 'may not be the patient';
   if (!isTaken)
-    return `${formatFilePerson(person)}, who ${why}: ${records} left out; if they belong here, use --about "${id}"`;
+    return `${formatFilePerson(person)}, who ${explanation}: ${records} left out; if they belong here, use --about "${id}"`;
   return isOther === true
-    ? `${formatFilePerson(person)}, who ${why}: ${records}; if they do not belong here, the same command with --undo removes them`
+    ? `${formatFilePerson(person)}, who ${explanation}: ${records}; if they do not belong here, the same command with --undo removes them`
     : `${formatFilePerson(person)}: ${records}`;
 }
 

@@ -25,14 +25,16 @@ import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts'
 export async function promptForImport(
   io: CliIo,
   file: ImportInputFile,
-  said: ImportFileOptions,
+  givenOptions: ImportFileOptions,
   people: readonly FilePerson[],
 ): Promise<ImportFileOptions | undefined> {
   const ask = io.ask ?? (() => Promise.resolve(''));
   const wanted =
-    said.people === undefined ? await promptForPatient(ask, file, people) : selectPeople(people, said.people);
+    givenOptions.people === undefined
+      ? await promptForPatient(ask, file, people)
+      : selectPeople(people, givenOptions.people);
   if (people.length > 0 && wanted.length === 0) return undefined;
-  let init = people.length === 0 ? said : { ...said, people: filePersonIds(wanted) };
+  let init = people.length === 0 ? givenOptions : { ...givenOptions, people: filePersonIds(wanted) };
   for (;;) {
     const display = new ProgressDisplay(io, false);
     const overview = await buildImportOverview(await openImportFile(file, init), init.subject, {

@@ -80,8 +80,8 @@ Founding a network takes at least four institutions, each with two administrator
       .find(existsSync);
     if (taken !== undefined) throw new UsageError(`${taken} already exists: choose another folder`);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    const made = await makeAdministrators(io, answers);
-    const forInit = initArguments(answers, plan, [...answers.administrators, ...made]);
+    const created = await makeAdministrators(io, answers);
+    const forInit = initArguments(answers, plan, [...answers.administrators, ...created]);
     await initNode({ options: new Options(forInit, io.cwd), io });
     const services = { ...plan, ...answers, configFile: join(directory, 'config.json') };
     const names = writeServiceFiles(io, services);
@@ -127,15 +127,15 @@ const keyFiles = ({ passphrases }: SetupAnswers): [keystore: string, publicKeys:
 
 /** @returns files with the public keys */
 async function makeAdministrators(io: CliIo, answers: SetupAnswers): Promise<string[]> {
-  const made: string[] = [];
+  const created: string[] = [];
   for (const [index, [keystore, publicKeys]] of keyFiles(answers).entries()) {
     io.out(`administrator ${index + 1}: write the recovery code on paper, it is shown once\n`);
     const shown = join(answers.directory, publicKeys);
     const options = new Options({ out: join(answers.directory, keystore), public: shown }, io.cwd);
     await createKeys({ options, io }, answers.passphrases[index] ?? assert.fail('no passphrase'));
-    made.push(shown);
+    created.push(shown);
   }
-  return made;
+  return created;
 }
 
 function initArguments(answers: SetupAnswers, plan: Plan, administrator: string[]): OptionValues {

@@ -82,8 +82,8 @@ export async function hardenPassphrase(
     const signature = fromBase64Url(one.signature);
     if (institution === undefined) return [];
     const isSigned = (isReplaced: boolean): boolean => {
-      const said = hardeningKeyStatement(chainId, institution.id, publicKey, { isReplaced });
-      return verifyTagged(backend, DOMAIN.hardeningKey, said, signature, institution.validatorKey);
+      const keyStatement = hardeningKeyStatement(chainId, institution.id, publicKey, { isReplaced });
+      return verifyTagged(backend, DOMAIN.hardeningKey, keyStatement, signature, institution.validatorKey);
     };
     const isCurrent = isSigned(false);
     if (!isCurrent && (isNew || !isSigned(true))) return [];

@@ -141,13 +141,13 @@ export class Recoveries {
     const linked = linkFormerKeys(keys, newestFirst);
     await this.#prove(former, options);
     if (readPerson(get, keys.id)?.role === 'patient')
-      return await this.#sealAnew(former, linked, startAnew, options);
-    await this.#keep(linked, options);
+      return await this.#reseal(former, linked, startAnew, options);
+    await this.#storeFormerRoots(linked, options);
     return NOTHING_RESEALED;
   }
 
   /** Stores the former roots at the node. From then on, any sign-in can finish the procedure. */
-  async #keep(linked: PersonKeys, options: CallOptions): Promise<void> {
+  async #storeFormerRoots(linked: PersonKeys, options: CallOptions): Promise<void> {
     const client = this.#access.clientOf(linked);
     await freeCredentialSlots(client, options);
     await client.account.keepFormerRoots(options);
@@ -201,7 +201,7 @@ export class Recoveries {
    * Seals everything that the former keys open, and a new generation, to the patient's readers. Rejected keys
    * are not stored.
    */
-  async #sealAnew(
+  async #reseal(
     former: PersonKeys,
     linked: PersonKeys,
     startAnew: boolean,
@@ -239,10 +239,10 @@ export class Recoveries {
     const categories = [...new Set(seeds.map(({ category }) => category))];
     if (isRestart && categories.length > 0) {
       const { height } = await this.#keyrings.publish(id, { renewed: true, isRestart }, options);
-      await this.#keep(linked, options);
+      await this.#storeFormerRoots(linked, options);
       return { categories, height };
     }
-    await this.#keep(linked, options);
+    await this.#storeFormerRoots(linked, options);
     if (categories.length === 0) return NOTHING_RESEALED;
     await this.#keyrings.load(id, options);
     return { categories, height: (await this.#keyrings.startGeneration(id, [], options)).height };

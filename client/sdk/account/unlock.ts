@@ -89,8 +89,8 @@ export async function unlockAccount(
     const keys = keysUnderId(derivePersonKeys(node.backend, root), person);
     wipe(root);
     if (isTyped && opened.isFormer) {
-      const kept = { lookup: secrets.lookup, key: Uint8Array.from(secrets.key) };
-      legacyPassphrases.set(keys, { name: unlock.name.trim(), secrets: kept });
+      const copy = { lookup: secrets.lookup, key: Uint8Array.from(secrets.key) };
+      legacyPassphrases.set(keys, { name: unlock.name.trim(), secrets: copy });
     }
     return keys;
   } catch (error) {

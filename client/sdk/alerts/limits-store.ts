@@ -183,12 +183,12 @@ export class LimitsStore {
     const connection = this.#connection;
     const isChild = Date.parse(birthDate) > connection.clock.now() - CHILD_MS;
     const all = Object.entries(limits);
-    const told = {
+    const payload = {
       limits: Object.fromEntries(all.filter(([code]) => FIRST_MEASURES.has(code))),
       more: Object.fromEntries(all.filter(([code]) => !FIRST_MEASURES.has(code))),
       ...(isChild && { birthDate }),
     };
-    const text = utf8(JSON.stringify(told).padEnd(BOX_TEXT_LENGTH));
+    const text = utf8(JSON.stringify(payload).padEnd(BOX_TEXT_LENGTH));
     const boxes: LimitsEntry['boxes'] = [];
     for (const { id, keys } of await this.#activeDevices(patient, options)) {
       const box = sealTo(connection, keys, messageContext(connection, connection.keys.id, id), text);
@@ -212,12 +212,14 @@ export class LimitsStore {
     const from = await findNoteSender(connection, by, { fromHeight: height, toHeight: height }, options);
     const box = await connection.blocks.get(link, options);
     const note = openNote(connection, { from, box }, (plaintext) => {
-      const told = JSON.parse(new TextDecoder().decode(plaintext)) as WriterLimits & { more?: PatientLimits };
+      const payload = JSON.parse(new TextDecoder().decode(plaintext)) as WriterLimits & {
+        more?: PatientLimits;
+      };
       // A later release may know further measures.
-      const valid = Object.entries({ ...told.limits, ...told.more }).filter(([code, range]) =>
+      const valid = Object.entries({ ...payload.limits, ...payload.more }).filter(([code, range]) =>
         areValidLimits({ [code]: range }),
       );
-      return { limits: Object.fromEntries(valid), birthDate: textOf(told.birthDate) };
+      return { limits: Object.fromEntries(valid), birthDate: textOf(payload.birthDate) };
     });
     return note.kind === 'opened' ? note.value : { limits: {} };
   }

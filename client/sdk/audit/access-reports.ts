@@ -153,8 +153,8 @@ export class AccessReports {
     const failures = await this.#sender.commitEach(reports, options);
     const [first] = failures;
     if (first === undefined) return;
-    const lasting = failures.find(({ error }) => !isTransientError(error));
-    if (lasting !== undefined) throw lasting.error;
+    const permanent = failures.find(({ error }) => !isTransientError(error));
+    if (permanent !== undefined) throw permanent.error;
     const unsent = failures.map(({ report }) => report);
     const isQueued = (await this.queue.mayDefer(unsent, options)) && (await this.queue.add(unsent));
     if (!isQueued) throw first.error;

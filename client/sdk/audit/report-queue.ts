@@ -49,9 +49,9 @@ export class ReportQueue {
         // Block time stands still without a quorum, but a cover, a guardianship or a care period still runs out.
         const now = { timeMs: Math.max(clock.now(), timeMs), height };
         const entitled = patients.filter((patient) => {
-          const mine = standing(get, patient, keys.id, now);
+          const ownStanding = standing(get, patient, keys.id, now);
           const isErased = readPerson(get, patient)?.status === 'revoked';
-          return !isErased && mine.isActive && (mine.scope !== null || isInCharge(mine));
+          return !isErased && ownStanding.isActive && (ownStanding.scope !== null || isInCharge(ownStanding));
         });
         return entitled.length === patients.length;
       },

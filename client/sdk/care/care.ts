@@ -265,8 +265,8 @@ export class Care {
     categories?: readonly string[],
     options: CallOptions = {},
   ): Promise<Submitted> {
-    const mine = await this.#keyrings.load(patient, options);
-    if (mine.seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
+    const keyring = await this.#keyrings.load(patient, options);
+    if (keyring.seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
     return await this.#keyrings.startGeneration(patient, categories, options);
   }
 
@@ -342,7 +342,10 @@ export class Care {
     patient: Uint8Array,
     options: CallOptions = {},
   ): Promise<{ categories: string[]; kits: number }> {
-    const mine = await this.#keyrings.load(patient, options);
-    return { categories: [...new Set(mine.seeds.map(({ category }) => category))], kits: mine.kits.length };
+    const keyring = await this.#keyrings.load(patient, options);
+    return {
+      categories: [...new Set(keyring.seeds.map(({ category }) => category))],
+      kits: keyring.kits.length,
+    };
   }
 }

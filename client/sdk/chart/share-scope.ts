@@ -86,17 +86,17 @@ export async function planScope(
   const mayBeInside = entries.some(({ record }) => hasSeveralMonths(record));
   const inside = mayBeInside ? (await source.search({ ...query, months }, options)).hits : [];
   const covered = new Set(inside.map(({ recordId }) => toHex(recordId)));
-  const lacking = new Set<string>();
+  const missing = new Set<string>();
   for (const { hit, record } of entries) {
     if (covered.has(toHex(hit.recordId))) continue;
     if (includeCurrent) added.push(hit);
-    else lacking.add(hit.compartment.category).add(categoryOf(parseRecordResource(record)));
+    else missing.add(hit.compartment.category).add(categoryOf(parseRecordResource(record)));
   }
 
-  const isSure = all.complete && current?.complete !== false && months.includes(monthAt(nowMs));
+  const isCertain = all.complete && current?.complete !== false && months.includes(monthAt(nowMs));
   const { completeLists = [], incompleteLists = [] } = Object.groupBy(
     LIST_CATEGORIES.filter((name) => categories.includes(name)),
-    (name) => (isSure && !lacking.has(name) ? 'completeLists' : 'incompleteLists'),
+    (name) => (isCertain && !missing.has(name) ? 'completeLists' : 'incompleteLists'),
   );
   const further = scopeOf(added.map(({ compartment }) => compartment));
   const reduced = [...new Set(left.map(({ compartment }) => compartment.category))];

@@ -78,8 +78,8 @@ export async function readKeyRecords(
   const { checkpoint, records, state, complete } = reading;
   if (isWhole && complete && state?.checkpoint !== undefined) {
     const { checkCheckpoint } = await import('./long-charts.ts').catch(throwUnreachable);
-    const isFaithful = await checkCheckpoint(chart, reading, state.checkpoint, options);
-    return { ...reading, isCheckpointDue: !isFaithful && state.canWrite };
+    const isAccurate = await checkCheckpoint(chart, reading, state.checkpoint, options);
+    return { ...reading, isCheckpointDue: !isAccurate && state.canWrite };
   }
   if (checkpoint === undefined) return reading;
   const { touchesHistory } = await import('./long-charts.ts').catch(throwUnreachable);

@@ -42,7 +42,7 @@ export async function checkCheckpoint(
   checkpoint: Checkpoint,
   options: CallOptions,
 ): Promise<boolean> {
-  if (checked.get(chart) === checkpoint.height || (await isFaithful(chart, whole, checkpoint, options))) {
+  if (checked.get(chart) === checkpoint.height || (await isAccurate(chart, whole, checkpoint, options))) {
     checked.set(chart, checkpoint.height);
     return true;
   }
@@ -52,7 +52,7 @@ export async function checkCheckpoint(
 }
 
 /** Whether a checkpoint gives its readers what the whole chart gives. */
-async function isFaithful(
+async function isAccurate(
   chart: ChartRecords,
   whole: KeyRecords,
   checkpoint: Checkpoint,
@@ -60,9 +60,12 @@ async function isFaithful(
 ): Promise<boolean> {
   const timeMs = whole.state?.timeMs ?? checkpoint.timeMs;
   const contextOf = (reading: KeyRecords): RecordContext => keyContext(checkpoint.patient, reading, timeMs);
-  const truth = contextOf(whole);
-  if (keyText(contextOf(await readKeyPart(chart, { part: 'key' }, options))) !== keyText(truth)) return false;
-  if (bannerText(contextOf(await readKeyPart(chart, { part: 'banner' }, options))) !== bannerText(truth))
+  const fullContext = contextOf(whole);
+  if (keyText(contextOf(await readKeyPart(chart, { part: 'key' }, options))) !== keyText(fullContext))
+    return false;
+  if (
+    bannerText(contextOf(await readKeyPart(chart, { part: 'banner' }, options))) !== bannerText(fullContext)
+  )
     return false;
   for (const name of LISTED_SEARCHES) {
     const listed = (await hitsToList(chart, { name, timeMs, checkpoint }, options)) ?? [];

@@ -73,12 +73,12 @@ export class Consortium {
     const present = last.fromHeight <= height + 1 ? last : before;
     const ids = present.members.map(({ id }) => id);
     const members = await state.entries(STATE.institution, ids, options);
-    const isComing = last.number > present.number;
+    const isScheduled = last.number > present.number;
     return {
       height,
       members,
       fingerprint: fingerprintOf(present),
-      coming: isComing ? { fromHeight: last.fromHeight, fingerprint: fingerprintOf(last) } : null,
+      coming: isScheduled ? { fromHeight: last.fromHeight, fingerprint: fingerprintOf(last) } : null,
     };
   }
 

@@ -32,13 +32,13 @@ export interface ListedPerson {
  */
 export class Directory {
   readonly #connection: Connection;
-  readonly #ofNode: DirectoryListSource;
-  readonly #ofBlocks: DirectoryListSource;
+  readonly #remoteLists: DirectoryListSource;
+  readonly #localLists: DirectoryListSource;
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#ofNode = new RemoteDirectoryLists(connection);
-    this.#ofBlocks = new LocalDirectoryLists(connection);
+    this.#remoteLists = new RemoteDirectoryLists(connection);
+    this.#localLists = new LocalDirectoryLists(connection);
   }
 
   /**
@@ -95,10 +95,10 @@ export class Directory {
     options: NewestOptions,
   ): Promise<NewestItems<T>> {
     try {
-      return await readNewestEntries(this.#ofNode, lists, decodeLine, options);
+      return await readNewestEntries(this.#remoteLists, lists, decodeLine, options);
     } catch (error) {
       if (!isDirectoryUnavailable(error)) throw error;
-      return await readNewestEntries(this.#ofBlocks, lists, decodeLine, options);
+      return await readNewestEntries(this.#localLists, lists, decodeLine, options);
     }
   }
 }

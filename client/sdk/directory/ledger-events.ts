@@ -41,15 +41,15 @@ export async function summarizeEvents(
   options: CallOptions,
 ): Promise<LedgerEventSummary[]> {
   // Decode one at a time: the decoded records of a thousand transactions take 80 MB.
-  const told = blocks
+  const described = blocks
     .flatMap(({ header, transactions }) => transactions.map((wire) => ({ header, wire })).toReversed())
     .slice(0, count)
     .map(({ header, wire }) => summarizeTransaction(header, wire));
   const { get } = await state.read(
-    told.flatMap(({ ids }) => keysOf(ids)),
+    described.flatMap(({ ids }) => keysOf(ids)),
     options,
   );
-  return told.map(({ line, ids }) => ({ ...line, patient: patientOf(ids, get) }));
+  return described.map(({ line, ids }) => ({ ...line, patient: patientOf(ids, get) }));
 }
 
 /** The ids from which a transaction's patient can be determined. */

@@ -22,7 +22,7 @@ type SignedListHeads = NonNullable<z.infer<typeof directorySchema>['ends']>;
 export class ListHeadVerifier {
   readonly #connection: Connection;
   /** Identifies the block and root that were verified last. */
-  #good: Uint8Array | undefined;
+  #verifiedStatement: Uint8Array | undefined;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -55,16 +55,18 @@ export class ListHeadVerifier {
 
   #checkSigners(header: Header, root: Uint8Array, signatures: SignedListHeads['signatures']): void {
     const { backend, state } = this.#connection;
-    const said = directoryRootBytes(hashHeader(header), root);
-    if (this.#good !== undefined && equalBytes(this.#good, said)) return;
+    const statement = directoryRootBytes(hashHeader(header), root);
+    if (this.#verifiedStatement !== undefined && equalBytes(this.#verifiedStatement, statement)) return;
     const validators = state.validatorsAt(header.height);
     const given = new Map(signatures.map(({ node, signature }) => [node, fromBase64Url(signature)]));
     const signers = validators.filter(({ id, publicKey }) => {
       const signature = given.get(toHex(id));
-      return signature !== undefined && verifyTagged(backend, DOMAIN.listRoot, said, signature, publicKey);
+      return (
+        signature !== undefined && verifyTagged(backend, DOMAIN.listRoot, statement, signature, publicKey)
+      );
     });
     if (signers.length < quorum(validators.length))
       throw new ClientError('proof-invalid', { what: 'directory', height: header.height });
-    this.#good = said;
+    this.#verifiedStatement = statement;
   }
 }

@@ -36,7 +36,7 @@ export class LocalDirectoryLists implements DirectoryListSource {
   }
 
   async read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]> {
-    await this.#queue.run(() => this.#readOn(options));
+    await this.#queue.run(() => this.#readNewBlocks(options));
     return asked.map(({ list, before }) => {
       const known = this.#lists.get(toHex(list)) ?? { lines: [], ends: [EMPTY_LIST_HEAD] };
       const to = before?.count ?? known.lines.length;
@@ -50,7 +50,7 @@ export class LocalDirectoryLists implements DirectoryListSource {
     });
   }
 
-  async #readOn(options: CallOptions): Promise<void> {
+  async #readNewBlocks(options: CallOptions): Promise<void> {
     const range = { from: this.#upTo + 1, ...(this.#parent === undefined ? {} : { parent: this.#parent }) };
     const memory = {
       get: (key: Uint8Array) => this.#remembered.get(toHex(key)),

@@ -65,7 +65,7 @@ export async function emergencyNotices(
         if (reader.role !== 'doctor' || equalBytes(doctor, reader.id)) return true;
         return (
           !options.isOwn &&
-          positionsOf(get, patient, { timeMs, person: reader.id, isWanted: isTold }).length > 0
+          positionsOf(get, patient, { timeMs, person: reader.id, isWanted: shouldNotify }).length > 0
         );
       }),
     { ...options, from: proven },
@@ -82,7 +82,7 @@ export async function emergencyNotices(
   return { entries: notices.toSorted((a, b) => b.emergency.height - a.emergency.height), older };
 }
 
-const isTold = (ground: Ground): boolean => rightOf(ground, 'emergency-reason') !== undefined;
+const shouldNotify = (ground: Ground): boolean => rightOf(ground, 'emergency-reason') !== undefined;
 
 async function listsFor(
   connection: Connection,
@@ -126,8 +126,9 @@ function requiredAction(
   doctor: Person | undefined,
 ): EmergencyNotice['duty'] {
   if (doctor === undefined) return 'know';
-  const isOfOurs = equalBytes(doctor.home, reader.home);
-  if (emergency.phase === 'waiting' && reader.role === 'administrator' && isOfOurs) return 'countersign';
+  const isOwnInstitution = equalBytes(doctor.home, reader.home);
+  if (emergency.phase === 'waiting' && reader.role === 'administrator' && isOwnInstitution)
+    return 'countersign';
   const isReviewed = emergency.reviews.some(({ home }) => home !== null);
   return reader.role !== 'patient' && !isReviewed && mayReview(reader, emergency, doctor) ? 'review' : 'know';
 }

@@ -203,27 +203,27 @@ function formerKeysIfProven(formerKeys: () => Get): Get | undefined {
  */
 function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<Record<string, unknown>>) {
   const asked = verifyInclusionProof(history, parseCommittedTransaction(map['request']));
-  const vouched = verifyInclusionProof(history, parseCommittedTransaction(map['countersignature']));
+  const countersigned = verifyInclusionProof(history, parseCommittedTransaction(map['countersignature']));
   const { transaction: request, hash: id } = asked.decoded;
-  const { transaction: word } = vouched.decoded;
+  const { transaction: approval } = countersigned.decoded;
   assertProof(request.kind === 'emergency.request', 'not a request');
   assertProof(
-    word.kind === 'emergency.countersign' && equalBytes(word.body.emergency, id),
+    approval.kind === 'emergency.countersign' && equalBytes(approval.body.emergency, id),
     'not its countersignature',
   );
   const state = verifyStateEvidence(history, parseStateEvidence(map['state']));
-  assertProof(state.height >= vouched.block.height, 'a state before the countersignature');
+  assertProof(state.height >= countersigned.block.height, 'a state before the countersignature');
   const { patient } = request.body;
   const keys = [
     stateKeys.emergency(id),
     stateKeys.sharing(patient),
     stateKeys.person(request.sender),
-    stateKeys.person(word.sender),
+    stateKeys.person(approval.sender),
   ];
   const entries = (more: readonly Uint8Array[]): Get => state.entries([...keys, ...more]);
   const get = entries([]);
   const [emergency, sharing] = [readEmergency(get, id), readSharing(get, patient)];
-  const [doctor, second] = [readPerson(get, request.sender), readPerson(get, word.sender)];
+  const [doctor, second] = [readPerson(get, request.sender), readPerson(get, approval.sender)];
   assertProof(emergency !== undefined && sharing !== undefined, 'absent from the state');
   assertProof(doctor !== undefined && second !== undefined, 'absent from the state');
   const then = formerKeysIfProven(() => entries([doctor, second].map(({ id }) => stateKeys.keyHistory(id))));
@@ -232,13 +232,13 @@ function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<
       isSignedBy(backend, decoded, key),
     );
   assertProof(isSigned(asked, doctor), 'the doctor’s signature');
-  assertProof(isSigned(vouched, second), 'the countersigner’s signature');
+  assertProof(isSigned(countersigned, second), 'the countersigner’s signature');
   const { countersignedBy, countersignedHeight, height } = emergency;
   assertProof(equalBytes(emergency.doctor, doctor.id) && height === asked.block.height, 'the request');
   assertProof(
     countersignedBy !== null &&
       equalBytes(countersignedBy, second.id) &&
-      countersignedHeight === vouched.block.height &&
+      countersignedHeight === countersigned.block.height &&
       !equalBytes(second.id, doctor.id) &&
       equalBytes(second.home, doctor.home),
     'the countersignature',
@@ -251,7 +251,7 @@ function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<
     entries(joined.map(stateKeys.institution)),
     history.changes,
   );
-  return { emergency, sharing, block: vouched.block, holders };
+  return { emergency, sharing, block: countersigned.block, holders };
 }
 
 function checkAnswers(

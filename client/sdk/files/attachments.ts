@@ -60,13 +60,13 @@ export async function openAttached(
 
 /** Reads the attachment of a DocumentReference from any writer. Missing fields are empty. */
 function attachmentOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' | 'contentType' | 'size'> {
-  let said: { content?: { attachment?: Record<string, unknown> }[] } | null;
+  let parsed: { content?: { attachment?: Record<string, unknown> }[] } | null;
   try {
-    said = JSON.parse(new TextDecoder().decode(resource)) as typeof said;
+    parsed = JSON.parse(new TextDecoder().decode(resource)) as typeof parsed;
   } catch {
-    said = null;
+    parsed = null;
   }
-  const { url, title, size, contentType } = said?.content?.[0]?.attachment ?? {};
+  const { url, title, size, contentType } = parsed?.content?.[0]?.attachment ?? {};
   return {
     url: typeof url === 'string' ? url : '',
     // A terminal could interpret control characters.

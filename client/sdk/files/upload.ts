@@ -130,7 +130,7 @@ export class FileUploadTask {
     this.#client = client;
     this.#init = init;
     const onProgress: CallOptions['onProgress'] = (step) => {
-      this.#tell(step.what === 'waiting' ? 'waiting' : this.#phase);
+      this.#reportProgress(step.what === 'waiting' ? 'waiting' : this.#phase);
     };
     this.#options = { ...options, onProgress };
     this.#institutions = client.connection.genesis.institutions.length;
@@ -145,7 +145,7 @@ export class FileUploadTask {
       (bytes) => this.#sha256(bytes),
       () => {
         throwIfAborted(this.#options);
-        this.#tell();
+        this.#reportProgress();
       },
     );
     const file = fileIdOf(size, FILE_PART_BYTES, digests);
@@ -162,7 +162,7 @@ export class FileUploadTask {
     for (const [number, { recordId, height }] of locations)
       if (number !== REFERENCE_INDEX && height !== undefined) this.#init.onPart?.(recordId);
     this.#phase = 'storing';
-    this.#tell();
+    this.#reportProgress();
     const outcome = { file: toHex(file), recordId: record.recordId, institutions: this.#institutions, known };
     if (record.height !== undefined && manifest.height !== undefined && known === size)
       return { ...outcome, height: record.height, holders: null };
@@ -184,7 +184,7 @@ export class FileUploadTask {
     });
     const last: QueuedRecord[] = [
       {
-        ...this.#beside(shown, FILE_MANIFEST_TYPE, manifestKeyword(file)),
+        ...this.#siblingFields(shown, FILE_MANIFEST_TYPE, manifestKeyword(file)),
         resource: contents,
         nonce: manifest.nonce,
       },
@@ -284,7 +284,7 @@ export class FileUploadTask {
         {
           i,
           record: {
-            ...this.#beside(shown, FILE_PART_TYPE, partKeyword(file)),
+            ...this.#siblingFields(shown, FILE_PART_TYPE, partKeyword(file)),
             nonce: location.nonce,
             resource: { length: this.#lengthOf(i), read: () => this.#readAgain(i, digest) },
             onStored: (bytes) => this.#onStored(i, bytes),
@@ -309,7 +309,7 @@ export class FileUploadTask {
   }
 
   /** The fields of an unlisted record that is filed in the same compartments as the file's listed record. */
-  #beside({ category, month, labels }: UploadRecord, mediaType: string, keyword: string) {
+  #siblingFields({ category, month, labels }: UploadRecord, mediaType: string, keyword: string) {
     const used = labels === undefined ? {} : { labels };
     // The marker must fit into the padding: readers take a record with more tags for a listed one.
     const lanes = 1 + (labels?.length ?? 0);
@@ -329,7 +329,7 @@ export class FileUploadTask {
         onUploaded: (record) => {
           this.#holders = Math.min(this.#holders ?? record.holders, record.holders);
           onUploaded?.(record);
-          this.#tell();
+          this.#reportProgress();
         },
       },
       this.#options,
@@ -350,11 +350,11 @@ export class FileUploadTask {
 
   async #onStored(part: number, bytes: number): Promise<void> {
     this.#stored[part] = Math.min(this.#lengthOf(part), (this.#stored[part] ?? 0) + bytes);
-    this.#tell();
+    this.#reportProgress();
     await this.#init.gate?.();
   }
 
-  #tell(phase = this.#phase): void {
+  #reportProgress(phase = this.#phase): void {
     this.#init.onProgress?.({
       phase,
       file: this.#file,

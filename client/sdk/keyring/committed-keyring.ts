@@ -34,7 +34,7 @@ import type { Submitted } from '../ledger/submission.ts';
 import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { DevicePlan, GenerationSeed } from './contents.ts';
-import { isSoundChain, type HeldGeneration } from './generation-chain.ts';
+import { isValidChain, type HeldGeneration } from './generation-chain.ts';
 import { generationKeys, loadGenerations, type LoadedGenerations } from './generation-loader.ts';
 import {
   UNLOADED,
@@ -83,7 +83,7 @@ export class CommittedKeyring implements KeyStore {
   readonly #context: KeyStoreContext;
   readonly #connection: Connection;
   readonly #boxLoader: SeedListLoader;
-  readonly #mine: VaultKeyring;
+  readonly #keyring: VaultKeyring;
   readonly #unlocker: BoxUnlocker;
   /** State keys (hex) that the last `readTeamAccess` needed. */
   readonly accessHints = new Set<string>();
@@ -106,7 +106,7 @@ export class CommittedKeyring implements KeyStore {
   constructor(context: KeyStoreContext, boxLoader: SeedListLoader, unlocker: BoxUnlocker) {
     this.#context = context;
     this.#connection = context.connection;
-    this.#mine = context.keyring;
+    this.#keyring = context.keyring;
     this.#boxLoader = boxLoader;
     this.#unlocker = unlocker;
     this.#earlier = emptyKeyring(context.keyring.patient);
@@ -118,7 +118,7 @@ export class CommittedKeyring implements KeyStore {
 
   async load(proven: ProvenValues, seal: SealKeyPair, options: CallOptions): Promise<KeyringStatus> {
     const { keys, state } = this.#connection;
-    const { patient } = this.#mine;
+    const { patient } = this.#keyring;
     const { get } = proven;
     const generations = readGenerations(get, patient);
     if (generations === undefined) {
@@ -133,7 +133,7 @@ export class CommittedKeyring implements KeyStore {
     );
     // A receptionist holds keys only while she admits or enrols. Those from an earlier job go now.
     if (access?.isReceptionist && !this.#unlocker.hasCard && !(access.isDesk && this.#started)) {
-      Object.assign(this.#mine, emptyKeyring(patient), { committed: undefined });
+      Object.assign(this.#keyring, emptyKeyring(patient), { committed: undefined });
       [this.#loaded, this.#started, this.#earlier] = [undefined, undefined, emptyKeyring(patient)];
       throw errorFor('receptionist');
     }
@@ -153,7 +153,7 @@ export class CommittedKeyring implements KeyStore {
       last.faults.every(({ code }) => code === 'record-invalid') &&
       seal === keys.seal;
     const loaded = isCurrent ? last : await this.#reload(proven, generations, seal, options);
-    const hasKeys = this.#mine.seeds.length > 0;
+    const hasKeys = this.#keyring.seeds.length > 0;
     const outage = loaded.faults.find(isUnavailable);
     const fault = outage ?? loaded.faults.find((one) => !hasReason(one, 'team-key'));
     if (!hasKeys && fault !== undefined) throw fault;
@@ -167,7 +167,7 @@ export class CommittedKeyring implements KeyStore {
       isSummaryOnly: this.#scope === 'summary',
       cannotRenew: this.#scope === 'summary' || access?.isDesk === true || access?.isReceptionist === true,
       hasGap: hasKeys && loaded.lacking.length > 0,
-      isSound: !hasKeys || isSoundChain(loaded),
+      isSound: !hasKeys || isValidChain(loaded),
       // After a restart, the ledger admits a team only by the card or a referral, which confirms who she is.
       isUnconfirmed: hasKeys && !access?.rights.length && isIdentityUnconfirmed(get, patient, keys.id),
     };
@@ -180,7 +180,7 @@ export class CommittedKeyring implements KeyStore {
     options: CallOptions,
   ): Promise<LoadedGenerations> {
     const { state, keys } = this.#connection;
-    const { patient } = this.#mine;
+    const { patient } = this.#keyring;
     const more = await state.read(generationKeys(proven.get, patient, keys.id), options);
     const get: Get = (key) => (more.values.has(toHex(key)) ? more : proven).get(key);
     const restartHeight = readRestartHeight(get, patient);
@@ -253,7 +253,7 @@ export class CommittedKeyring implements KeyStore {
     for (const [name, plan] of this.#newPlans)
       if (equalBytes(encode(distinctPlans([...supplied, plan])), encode(supplied)))
         this.#newPlans.delete(name);
-    Object.assign(this.#mine, {
+    Object.assign(this.#keyring, {
       seeds: [...given.filter(({ generation }) => generation < firstSerial), ...derived],
       devices: distinctPlans([...supplied, ...this.#newPlans.values()]),
       boxes: [],
@@ -284,7 +284,7 @@ export class CommittedKeyring implements KeyStore {
    * readers cannot loop.
    */
   get hasUnsharedSeeds(): boolean {
-    const isPatient = equalBytes(this.#mine.patient, this.#connection.keys.id);
+    const isPatient = equalBytes(this.#keyring.patient, this.#connection.keys.id);
     const textOf = ({ category, generation, seed }: GenerationSeed): string =>
       `${category}/${generation}/${toHex(seed)}`;
     const supplements = isPatient ? [this.#supplied] : (this.#loaded?.supplements ?? []);
@@ -314,7 +314,7 @@ export class CommittedKeyring implements KeyStore {
   /** Starts the generation `init.kitSerial`. The first one takes over the seeds and plans that the vault holds. */
   async #start(init: SealingInit, categories: readonly string[], options: CallOptions): Promise<Submitted> {
     const { backend, chainId, keys } = this.#connection;
-    const { patient, seeds: present, devices } = this.#mine;
+    const { patient, seeds: present, devices } = this.#keyring;
     // A refused attempt may have left a box for somebody who is no longer a reader, so no secret is tried twice.
     const secret = this.#draft ?? backend.random(32);
     this.#draft = undefined;
@@ -359,8 +359,8 @@ export class CommittedKeyring implements KeyStore {
 
   /** Seals the newest secret that this client has to all readers again, with kits for the devices. */
   async #reseal(init: SealingInit, options: CallOptions): Promise<Submitted> {
-    const { patient, seeds } = this.#mine;
-    const contents = { ...this.#mine };
+    const { patient, seeds } = this.#keyring;
+    const contents = { ...this.#keyring };
     const generation = this.#loaded?.held.at(-1);
     if (seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
     let supplemented: Submitted | undefined;
@@ -406,7 +406,7 @@ export class CommittedKeyring implements KeyStore {
       ...firstSeedsOfLabels(allSeeds),
     ]);
     const after = this.#loaded?.generations.supplementCount ?? 0;
-    const bytes = encryptSupplement(backend, generation, { seeds, devices: this.#mine.devices });
+    const bytes = encryptSupplement(backend, generation, { seeds, devices: this.#keyring.devices });
     return { block: await blocks.putRaw(bytes, options), after };
   }
 }

@@ -43,7 +43,7 @@ interface Subject {
   readonly hasNetworkRestarted: boolean;
 }
 
-interface Scene extends Subject, LockedBoxes {
+interface ExposureContext extends Subject, LockedBoxes {
   readonly get: Get;
   readonly moment: Moment;
   /** Ordinary departures from teams count only then, because each generation costs an extension of every running share. */
@@ -56,7 +56,7 @@ const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
 /** The ids of people, devices, teams and cards, and null for holders whom the ledger cannot name. */
 export function findExposures(get: Get, moment: Moment, subject: Subject): (Uint8Array | null)[] {
   const { patient, newest } = subject;
-  const scene = {
+  const context = {
     ...subject,
     ...(newest ? readLockedBoxes(get, patient, newest.serial) : { boxes: [], requesters: [] }),
     get,
@@ -64,15 +64,15 @@ export function findExposures(get: Get, moment: Moment, subject: Subject): (Uint
     isDayOld: newest !== undefined && newest.timeMs + GENERATION_AGE_MS <= moment.timeMs,
   };
   const named = [
-    ...exposedPeople(scene),
-    ...exposedRequesters(scene),
-    ...exposedLocks(scene),
-    ...exposedDelegates(scene),
+    ...exposedPeople(context),
+    ...exposedRequesters(context),
+    ...exposedLocks(context),
+    ...exposedDelegates(context),
   ];
-  return [...uniqueIds(named), ...(hasUnknownHolders(scene) ? [null] : [])];
+  return [...uniqueIds(named), ...(hasUnknownHolders(context) ? [null] : [])];
 }
 
-function hasUnknownHolders({ get, log, requesters, hasNetworkRestarted }: Scene): boolean {
+function hasUnknownHolders({ get, log, requesters, hasNetworkRestarted }: ExposureContext): boolean {
   // A patient's first generation has no `sinceHeight`, so the first sealing dates it.
   const begun = linesOfKind(log, 'sealing').at(-1)?.height ?? Infinity;
   return (
@@ -85,7 +85,7 @@ function hasUnknownHolders({ get, log, requesters, hasNetworkRestarted }: Scene)
 }
 
 /** Whether the account may be in other hands since the block `sinceHeight`, or is no longer served. */
-function hasFallen({ get, moment }: Scene, id: Uint8Array, sinceHeight: number): boolean {
+function hasLostAccess({ get, moment }: ExposureContext, id: Uint8Array, sinceHeight: number): boolean {
   const keysChanged = readFormerKeys(get, id).at(-1)?.untilHeight ?? -1;
   const person = readPerson(get, id);
   if (person === undefined) return false;
@@ -99,8 +99,8 @@ function hasFallen({ get, moment }: Scene, id: Uint8Array, sinceHeight: number):
 }
 
 /** People and devices with a box of their own, and those who sealed boxes without being listed as requesters. */
-function exposedPeople(scene: Scene): Uint8Array[] {
-  const { get, moment, patient, log, boxes, requesters } = scene;
+function exposedPeople(context: ExposureContext): Uint8Array[] {
+  const { get, moment, patient, log, boxes, requesters } = context;
   const unlockers = requesters.map(({ person }) => person);
   const sealers = linesOfKind(log, 'sealing').flatMap(({ actor }) =>
     includes(unlockers, actor) ? [] : [actor],
@@ -117,16 +117,16 @@ function exposedPeople(scene: Scene): Uint8Array[] {
   return uniqueIds(candidates).filter((id) => {
     // All of it is read before any of it decides, so that one request proves it.
     const hasBox = readKeyringEntries(get, patient, id).some(({ height }) => height >= log.sinceHeight);
-    const isFallen = hasFallen(scene, id, log.sinceHeight);
+    const isAccessLost = hasLostAccess(context, id, log.sinceHeight);
     const isEntitled = standing(get, patient, id, moment).scope === 'full';
     const hasUnlockedOwn = includes(unlockers, id) && boxes.some((box) => isPersonalBox(box, id));
-    return (hasBox || hasUnlockedOwn || includes(sealers, id)) && (isFallen || !isEntitled);
+    return (hasBox || hasUnlockedOwn || includes(sealers, id)) && (isAccessLost || !isEntitled);
   });
 }
 
 /** People who had the nodes unlock a box, or who sealed boxes as members of a team. */
-function exposedRequesters(scene: Scene): Uint8Array[] {
-  const { get, moment, patient, log, requesters, isDayOld } = scene;
+function exposedRequesters(context: ExposureContext): Uint8Array[] {
+  const { get, moment, patient, log, requesters, isDayOld } = context;
   const requests = linesOfKind(log, 'unlocking');
   const exposed = requesters.filter(({ person, height }) => {
     const teams = uniqueIds(
@@ -135,14 +135,18 @@ function exposedRequesters(scene: Scene): Uint8Array[] {
     const isReceptionist = teams.some((team) => findReceptionist(get, team, person) !== undefined);
     const scope = isDayOld || isReceptionist ? standing(get, patient, person, moment).scope : 'full';
     const hasLostRight =
-      scope === null || (scope === 'summary' && (isReceptionist || mayHoldFullScope(scene, person, teams)));
-    return hasFallen(scene, person, height) || hasLostRight;
+      scope === null || (scope === 'summary' && (isReceptionist || mayHoldFullScope(context, person, teams)));
+    return hasLostAccess(context, person, height) || hasLostRight;
   });
   return exposed.map(({ person }) => person);
 }
 
 /** The ledger does not record the scope that a requester got, so any way to the full one counts. */
-function mayHoldFullScope({ get, log, boxes }: Scene, id: Uint8Array, teams: readonly Uint8Array[]): boolean {
+function mayHoldFullScope(
+  { get, log, boxes }: ExposureContext,
+  id: Uint8Array,
+  teams: readonly Uint8Array[],
+): boolean {
   const hasFirstLock = ({ reader, scope, keyNumber }: LockedBox): boolean =>
     scope === 'full' &&
     readTeamKey(get, reader, keyNumber)?.boxes.some(({ person }) => equalBytes(person, id)) === true;
@@ -154,12 +158,12 @@ function mayHoldFullScope({ get, log, boxes }: Scene, id: Uint8Array, teams: rea
 }
 
 /** Teams, cards, the emergency service and suspended readers whose box is for a reader or a key that counts no more. */
-function exposedLocks({ get, moment, patient, boxes, isDayOld }: Scene): Uint8Array[] {
+function exposedLocks({ get, moment, patient, boxes, isDayOld }: ExposureContext): Uint8Array[] {
   if (boxes.length === 0) return [];
   const readers = lockedReaders(get, patient, moment.timeMs);
   const { barred } = readCare(get, patient);
   const inCharge = inChargeOf(get, patient, moment.timeMs);
-  const isShutOut = (box: LockedBox): boolean =>
+  const isLockedOut = (box: LockedBox): boolean =>
     box.keyNumber > 0
       ? barred.some((team) => isSameId(team, box.reader))
       : !readers.some(({ id, scope }) => coversBox({ reader: id, scope }, box));
@@ -169,12 +173,12 @@ function exposedLocks({ get, moment, patient, boxes, isDayOld }: Scene): Uint8Ar
       : undefined;
     return (personal ? [personal] : readers).some((reader) => isBoxFor(reader, box));
   };
-  return boxes.filter((box) => isShutOut(box) || (isDayOld && !isCurrent(box))).map(({ reader }) => reader);
+  return boxes.filter((box) => isLockedOut(box) || (isDayOld && !isCurrent(box))).map(({ reader }) => reader);
 }
 
 /** Delegates keep a share's index keys, and the doctor of an emergency the keys that a deposit gave her. */
-function exposedDelegates(scene: Scene): Uint8Array[] {
-  const { get, moment, log } = scene;
+function exposedDelegates(context: ExposureContext): Uint8Array[] {
+  const { get, moment, log } = context;
   const grants = linesOfKind(log, 'grant').flatMap(({ grant }) => (grant && readGrant(get, grant)) ?? []);
   const emergencies = linesOfKind(log, 'emergency').flatMap(
     ({ request }) => (request && readEmergency(get, request)) ?? [],
@@ -185,7 +189,7 @@ function exposedDelegates(scene: Scene): Uint8Array[] {
         ({ delegate, revokedHeight, expiresAtMs }) =>
           revokedHeight !== null ||
           expiresAtMs <= moment.timeMs ||
-          hasFallen(scene, delegate, log.sinceHeight),
+          hasLostAccess(context, delegate, log.sinceHeight),
       )
       .map(({ delegate }) => delegate),
     ...emergencies.filter((one) => emergencyPhase(one, moment.timeMs) === 'over').map(({ doctor }) => doctor),

@@ -90,7 +90,7 @@ export function compareKeys(get: Get, moment: Moment, inspection: Inspection): C
       found(true, 'exposed', holder),
     ),
     ...found(status.serial < status.ledgerSerial || status.hasGap === true, 'generation-missing', self),
-    ...(status.cannotRenew ? [] : lackingBoxes(get, moment, inspection)).flatMap((id) =>
+    ...(status.cannotRenew ? [] : missingBoxes(get, moment, inspection)).flatMap((id) =>
       found(true, 'box-missing', id),
     ),
     ...found(hasUnsharedSeeds && !status.cannotRenew, 'seeds-unshared'),
@@ -119,7 +119,7 @@ function isUnsound(get: Get, { self, keyring: { patient }, status }: Inspection)
  * The patient if her own copy is behind, devices that a starter omitted because their plan was unavailable, and readers
  * who missed a seed list. A seed list has no commitment, so only the number on a reader's box shows that.
  */
-function lackingBoxes(get: Get, moment: Moment, { self, keyring, status, newest }: Inspection): Uint8Array[] {
+function missingBoxes(get: Get, moment: Moment, { self, keyring, status, newest }: Inspection): Uint8Array[] {
   const { patient, devices, seeds } = keyring;
   // Her own copy cannot be written over by anybody else.
   const isBehind =

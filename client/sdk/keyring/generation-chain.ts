@@ -57,7 +57,7 @@ export async function openGenerationChain(
 }
 
 /** Whether the newest generation that is held gives every scope what this reader has. */
-export function isSoundChain({ unlinked: [newest, ...others] }: GenerationChain): boolean {
+export function isValidChain({ unlinked: [newest, ...others] }: GenerationChain): boolean {
   return (
     newest !== undefined &&
     others.length === 0 &&

@@ -156,8 +156,8 @@ export async function loadGenerations(
     const wasOmitted = isSinceRestart && wasEverReader && links.length === 0;
     if (links.length === 0 && !mayUnlock && !wasOmitted) return undefined;
     const name = `generation/${toHex(generation.commitments[scope])}`;
-    const kept = await cache?.get(name);
-    if (kept !== undefined && fitsCommitment(generation, scope, kept)) return kept;
+    const cached = await cache?.get(name);
+    if (cached !== undefined && fitsCommitment(generation, scope, cached)) return cached;
     const secret =
       (await openOwn(generation, links)) ??
       (mayUnlock ? await openLocked(generation, isCovered) : undefined) ??
@@ -200,13 +200,13 @@ async function loadSupplements(
     generations.supplements.map(async ({ author, serial, block: link }): Promise<AuthoredSupplement[]> => {
       const generation = held.find((one) => one.serial === serial);
       if (generation === undefined) return [];
-      const kept = await cache?.get(link.toString());
-      const block = kept ?? (await fetchIfStored(connection, link, options));
+      const cached = await cache?.get(link.toString());
+      const block = cached ?? (await fetchIfStored(connection, link, options));
       if (block instanceof ClientError) {
         faults.push(block);
         return [];
       }
-      if (kept === undefined) void cache?.keep(link.toString(), block);
+      if (cached === undefined) void cache?.keep(link.toString(), block);
       const supplement = decryptSupplement(generation, block);
       return supplement ? [{ ...supplement, author }] : [];
     }),

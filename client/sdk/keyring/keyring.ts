@@ -159,51 +159,57 @@ export class Keyrings {
     options: CallOptions = {},
     seal: SealKeyPair = this.#connection.keys.seal,
   ): Promise<VaultKeyring> {
-    const mine = this.remembered(patient);
+    const ownKeyring = this.remembered(patient);
     const { state, keys } = this.#connection;
     if (equalBytes(patient, keys.id)) this.#isDevice = false;
     const self = this.#isDevice === undefined ? [stateKeys.person(keys.id)] : [];
     const wanted = [...this.stateKeysOf(patient), ...self];
-    const before = this.#loads.get(mine);
+    const before = this.#loads.get(ownKeyring);
     const read = () => state.read(wanted, options);
     // An earlier load may still get a newer answer than the snapshot, which then closes.
     const loaded = (before && snapshotOf(options)?.isOpen ? before.then(read) : read()).then(
       async (proven) => {
         await before;
         // The values that a caller has cached may be older than those of the last load.
-        if (options.known && proven.height < (this.#loadedHeights.get(mine) ?? 0)) return;
+        if (options.known && proven.height < (this.#loadedHeights.get(ownKeyring) ?? 0)) return;
         const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
         if (role !== undefined) this.#isDevice = role === 'device';
         this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
-        this.#statuses.set(toHex(patient), await this.#chooseStore(mine, proven).load(proven, seal, options));
-        this.#loadedHeights.set(mine, proven.height);
+        this.#statuses.set(
+          toHex(patient),
+          await this.#chooseStore(ownKeyring, proven).load(proven, seal, options),
+        );
+        this.#loadedHeights.set(ownKeyring, proven.height);
       },
     );
     this.#loads.set(
-      mine,
+      ownKeyring,
       Promise.allSettled([before, loaded]).then(() => undefined),
     );
     await loaded;
-    return mine;
+    return ownKeyring;
   }
 
   /** The one place that decides between committed generations and seed lists. */
-  #chooseStore(mine: VaultKeyring, { get }: ProvenValues): KeyStore {
-    const { patient } = mine;
+  #chooseStore(ownKeyring: VaultKeyring, { get }: ProvenValues): KeyStore {
+    const { patient } = ownKeyring;
     const generations = this.#isDevice ? undefined : readGenerations(get, patient);
     // The vault was emptied, or a network restart undid the patient's first generation.
-    if (mine.committed && (mine.seeds.length === 0 || (generations === undefined && mine.isPublished))) {
-      Object.assign(mine, emptyKeyring(patient), { committed: undefined });
-      this.#stores.delete(mine);
+    if (
+      ownKeyring.committed &&
+      (ownKeyring.seeds.length === 0 || (generations === undefined && ownKeyring.isPublished))
+    ) {
+      Object.assign(ownKeyring, emptyKeyring(patient), { committed: undefined });
+      this.#stores.delete(ownKeyring);
     }
     const isNew = equalBytes(patient, this.#connection.keys.id)
       ? this.#canCommit && hasNeverHadKeys(get, patient)
       : !this.#isDevice && readCare(get, patient).enrolment !== null;
     const isCommitted = generations !== undefined || isNew;
-    const present = this.#storeOf(mine);
+    const present = this.#storeOf(ownKeyring);
     if (present instanceof CommittedKeyring === isCommitted) return present;
-    const store = isCommitted ? this.#newCommittedStore(mine) : this.#newSeedListStore(mine);
-    this.#stores.set(mine, store);
+    const store = isCommitted ? this.#newCommittedStore(ownKeyring) : this.#newSeedListStore(ownKeyring);
+    this.#stores.set(ownKeyring, store);
     return store;
   }
 
@@ -211,20 +217,20 @@ export class Keyrings {
     return this.#storeOf(this.remembered(patient));
   }
 
-  #storeOf(mine: VaultKeyring): KeyStore {
-    const store = this.#stores.get(mine) ?? this.#newSeedListStore(mine);
-    this.#stores.set(mine, store);
+  #storeOf(ownKeyring: VaultKeyring): KeyStore {
+    const store = this.#stores.get(ownKeyring) ?? this.#newSeedListStore(ownKeyring);
+    this.#stores.set(ownKeyring, store);
     return store;
   }
 
-  #newCommittedStore(mine: VaultKeyring): KeyStore {
-    return new CommittedKeyring(this.#contextOf(mine), this.#seedListLoader, this.unlocker);
+  #newCommittedStore(ownKeyring: VaultKeyring): KeyStore {
+    return new CommittedKeyring(this.#contextOf(ownKeyring), this.#seedListLoader, this.unlocker);
   }
 
-  #newSeedListStore(mine: VaultKeyring): KeyStore {
+  #newSeedListStore(ownKeyring: VaultKeyring): KeyStore {
     const successor = (): KeyStore | undefined =>
-      this.#canCommit ? this.#newCommittedStore(mine) : undefined;
-    return new SeedListKeyring(this.#contextOf(mine), this.#seedListLoader, successor);
+      this.#canCommit ? this.#newCommittedStore(ownKeyring) : undefined;
+    return new SeedListKeyring(this.#contextOf(ownKeyring), this.#seedListLoader, successor);
   }
 
   #contextOf(keyring: VaultKeyring): KeyStoreContext {
@@ -310,9 +316,9 @@ export class Keyrings {
 
   /** Adds a fresh seed for every category that has none. */
   ensureSeeds(patient: Uint8Array, categories: readonly string[]): void {
-    const mine = this.remembered(patient);
-    const missing = categories.filter((category) => !newestSeed(mine.seeds, category));
-    if (missing.length > 0) this.#storeOf(mine).addCategories(missing);
+    const ownKeyring = this.remembered(patient);
+    const missing = categories.filter((category) => !newestSeed(ownKeyring.seeds, category));
+    if (missing.length > 0) this.#storeOf(ownKeyring).addCategories(missing);
   }
 
   /**
@@ -320,23 +326,23 @@ export class Keyrings {
    * @throws ClientError `no-access` until this person has confirmed a patient who began anew
    */
   async loadToSeal(patient: Uint8Array, options: CallOptions = {}): Promise<VaultKeyring> {
-    const mine = await this.#renewals.run(() => this.#loadAndRepair(patient, options));
-    if (mine.seeds.length > 0 && !this.status(patient).cannotRenew)
-      await this.#reconciler.runSteps(this.#reconciled(mine), options);
-    return mine;
+    const ownKeyring = await this.#renewals.run(() => this.#loadAndRepair(patient, options));
+    if (ownKeyring.seeds.length > 0 && !this.status(patient).cannotRenew)
+      await this.#reconciler.runSteps(this.#reconciled(ownKeyring), options);
+    return ownKeyring;
   }
 
   async #loadAndRepair(patient: Uint8Array, options: CallOptions): Promise<VaultKeyring> {
-    const mine = await this.load(patient, options);
+    const ownKeyring = await this.load(patient, options);
     this.#requireConfirmed(patient);
     if (this.status(patient).needsFirstGeneration) this.ensureSeeds(patient, CATEGORIES);
-    for (let attempt = 1; mine.seeds.length > 0; attempt += 1) {
-      if (await this.#reconciler.repair(this.#reconciled(mine), options)) break;
+    for (let attempt = 1; ownKeyring.seeds.length > 0; attempt += 1) {
+      if (await this.#reconciler.repair(this.#reconciled(ownKeyring), options)) break;
       // Another client won the race. Its generation is just as good, provided that it began late enough.
       if (attempt === SEALING_ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
       await this.load(patient, options);
     }
-    return mine;
+    return ownKeyring;
   }
 
   /** See `Care.keyFindings`. */
@@ -398,11 +404,11 @@ export class Keyrings {
       );
       if (reader === undefined)
         throw new ClientError('not-found', { what: 'key of the team or the network' });
-      const mine = await this.loadToSeal(patient, options);
+      const ownKeyring = await this.loadToSeal(patient, options);
       if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
-      if (mine.seeds.length > 0 && this.#storeOf(mine).held.length === 0)
+      if (ownKeyring.seeds.length > 0 && this.#storeOf(ownKeyring).held.length === 0)
         await this.startGeneration(patient, [], options);
-      const newest = this.#storeOf(mine).held.at(-1);
+      const newest = this.#storeOf(ownKeyring).held.at(-1);
       if (newest === undefined || (newest.scope === 'summary' && scope === 'full'))
         throw new ClientError('no-access', { what: 'no seeds of this patient' });
       try {
@@ -447,11 +453,11 @@ export class Keyrings {
     categories: readonly string[] = [],
     options: CallOptions = {},
   ): Promise<Submitted> {
-    const mine = this.remembered(patient);
+    const ownKeyring = this.remembered(patient);
     for (let attempt = 1; attempt <= SEALING_ATTEMPTS_MAX; attempt += 1) {
-      const submitted = await this.#renew(mine, categories, options);
+      const submitted = await this.#renew(ownKeyring, categories, options);
       if (submitted !== undefined) {
-        await this.#reconciler.runSteps(this.#reconciled(mine), options);
+        await this.#reconciler.runSteps(this.#reconciled(ownKeyring), options);
         return submitted;
       }
       await this.load(patient, options);
@@ -464,13 +470,13 @@ export class Keyrings {
    * that case.
    */
   async #renew(
-    mine: VaultKeyring,
+    ownKeyring: VaultKeyring,
     categories: readonly string[],
     options: CallOptions,
   ): Promise<Submitted | undefined> {
-    this.#requireConfirmed(mine.patient);
+    this.#requireConfirmed(ownKeyring.patient);
     try {
-      return await this.#storeOf(mine).renew(categories, options);
+      return await this.#storeOf(ownKeyring).renew(categories, options);
     } catch (error) {
       if (isLedgerRefusal(error, ...CONFLICT_CODES)) return undefined;
       throw error;
@@ -514,7 +520,7 @@ export class Keyrings {
     newReaders: readonly Uint8Array[],
     options: CallOptions = {},
   ): Promise<Submitted> {
-    const mine = await this.load(patient, options);
+    const ownKeyring = await this.load(patient, options);
     const isConfirming =
       this.status(patient).isUnconfirmed && newReaders.some((id) => equalBytes(id, patient));
     if (!isConfirming) {
@@ -524,7 +530,8 @@ export class Keyrings {
       });
     }
     if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
-    if (mine.seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
+    if (ownKeyring.seeds.length === 0)
+      throw new ClientError('no-access', { what: 'no seeds of this patient' });
     return await this.publish(patient, { renewed: false, newReaders }, options);
   }
 }

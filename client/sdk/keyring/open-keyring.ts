@@ -55,16 +55,16 @@ export async function openKeyring(
   const name = `${entry.box.toString()}/${toHex(entry.by)}/${entry.height}`;
   if (recipient !== connection.keys.seal)
     return await openKeyringBox(connection, name, { entry, recipient, ...sealed }, options);
-  const mine = openings.get(connection) ?? new Map<string, Opening>();
-  openings.set(connection, mine);
-  const known = mine.get(name);
+  const connectionOpenings = openings.get(connection) ?? new Map<string, Opening>();
+  openings.set(connection, connectionOpenings);
+  const known = connectionOpenings.get(name);
   if (known && known.signal === signal) return await known.contents;
   const contents = openKeyringBox(connection, name, { entry, recipient, ...sealed }, options);
-  mine.set(name, { signal, contents });
+  connectionOpenings.set(name, { signal, contents });
   try {
     return await contents;
   } finally {
-    mine.delete(name);
+    connectionOpenings.delete(name);
   }
 }
 
@@ -75,9 +75,9 @@ async function openKeyringBox(
   options: CallOptions,
 ): Promise<KeyringContents> {
   const isOfOthers = recipient === keys.seal && !equalBytes(patient, keys.id);
-  const keeper = isOfOthers ? await keptKeyrings?.() : undefined;
-  const kept = await keeper?.get(name);
-  if (kept !== undefined) return decodeKeyringContents(kept);
+  const cache = isOfOthers ? await keptKeyrings?.() : undefined;
+  const cached = await cache?.get(name);
+  if (cached !== undefined) return decodeKeyringContents(cached);
   const box = await blocks.get(entry.box, options);
   const context = keyringEntryContext(chainId, patient, keys.id);
   try {
@@ -91,7 +91,7 @@ async function openKeyringBox(
       'signature',
     );
     const contents = decodeKeyringContents(plaintext);
-    void keeper?.keep(name, plaintext);
+    void cache?.keep(name, plaintext);
     return contents;
   } catch (cause) {
     throw errorFor('keyring-shut', {}, { cause });

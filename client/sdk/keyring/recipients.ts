@@ -60,13 +60,13 @@ export function namedRecipients(
   const hasGifts = rulesAt(get, now.height + 1) >= RULES.readers;
   return uniqueIds(inChargeOf(get, patient, soon.timeMs)).flatMap((id) => {
     const person = readPerson(get, id);
-    const theirs = standing(get, patient, id, soon);
-    const isDoubted = equalBytes(id, patient) && isIdentityUnconfirmed(get, patient, sender);
+    const readerStanding = standing(get, patient, id, soon);
+    const isUnconfirmed = equalBytes(id, patient) && isIdentityUnconfirmed(get, patient, sender);
     const recipient = {
-      hasKeys: theirs.hasKeys && !isDoubted,
+      hasKeys: readerStanding.hasKeys && !isUnconfirmed,
       needsGift: hasGifts && needsGift(get, patient, id, now.timeMs),
     };
-    return person && theirs.isActive && isInCharge(theirs) ? { ...recipient, person } : [];
+    return person && readerStanding.isActive && isInCharge(readerStanding) ? { ...recipient, person } : [];
   });
 }
 

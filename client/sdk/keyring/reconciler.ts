@@ -90,8 +90,8 @@ export class Reconciler {
       if (isLedgerRefusal(error, ...CONFLICT_CODES)) return false;
       throw error;
     }
-    const lacking = findings.filter(({ kind }) => kind === 'box-missing');
-    if (lacking.length > lockedReaders.length || has('seeds-unshared')) await subject.reseal(options);
+    const missingBoxes = findings.filter(({ kind }) => kind === 'box-missing');
+    if (missingBoxes.length > lockedReaders.length || has('seeds-unshared')) await subject.reseal(options);
     return true;
   }
 

@@ -83,14 +83,14 @@ export function mergeSupplements(
   earlierPlans: DevicePlan[],
 ): Supplement {
   const isHers = ({ author }: AuthoredSupplement): boolean => equalBytes(author, patient);
-  const herSeeds = supplements
+  const patientSeeds = supplements
     .filter(isHers)
     .toReversed()
     .flatMap(({ seeds }) => seeds);
   let merged: Supplement = { seeds: [], devices: earlierPlans };
   for (const supplement of supplements) {
     const next = {
-      seeds: distinctSeeds([...herSeeds, ...supplement.seeds, ...merged.seeds]),
+      seeds: distinctSeeds([...patientSeeds, ...supplement.seeds, ...merged.seeds]),
       devices: distinctPlans([...(isHers(supplement) ? [] : merged.devices), ...supplement.devices]),
     };
     const hasRoom =

@@ -22,16 +22,16 @@ type EventDetails = Pick<ReplayedEvent, 'subject' | 'grant' | 'emergency' | 'rec
 
 /** Extracts the ids, codes and counts that an audit shows from a transaction of any kind. */
 export function eventDetails({ kind, body }: Transaction | UnknownTransaction['transaction']): EventDetails {
-  const said = body as Partial<Bodies[TransactionKind]> & Readonly<Record<string, unknown>>;
+  const fields = body as Partial<Bodies[TransactionKind]> & Readonly<Record<string, unknown>>;
   const idOf = (...names: string[]): Uint8Array | null => {
-    const found = names.map((name) => said[name]).find((value) => value instanceof Uint8Array);
+    const found = names.map((name) => fields[name]).find((value) => value instanceof Uint8Array);
     return found instanceof Uint8Array && found.length === 32 ? found : null;
   };
   const codeOf = (...names: string[]): string | null => {
-    const found = names.map((name) => said[name]).find((value) => typeof value === 'string');
+    const found = names.map((name) => fields[name]).find((value) => typeof value === 'string');
     return typeof found === 'string' ? found : null;
   };
-  const records = said['records'] ?? (kind === 'access.request' ? said['items'] : undefined);
+  const records = fields['records'] ?? (kind === 'access.request' ? fields['items'] : undefined);
   return {
     subject: idOf('person', 'doctor', 'delegate', 'device', 'guardian', 'to'),
     grant: idOf('grant'),

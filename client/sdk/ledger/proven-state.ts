@@ -422,13 +422,13 @@ export class ProvenState {
       for (const name of missing) known.set(name, { value: values.get(name), head });
     };
     const unknown = (): string[] => names.filter((name) => !known.has(name));
-    const underWay = new Set(unknown().flatMap((name) => asked.get(name) ?? []));
+    const inFlight = new Set(unknown().flatMap((name) => asked.get(name) ?? []));
     const fresh = unknown().filter((name) => !asked.has(name));
     const proving = prove(fresh).finally(() => {
       for (const name of fresh) asked.delete(name);
     });
     for (const name of fresh) asked.set(name, proving);
-    await Promise.all([proving, Promise.allSettled(underWay)]);
+    await Promise.all([proving, Promise.allSettled(inFlight)]);
     // The call that was proving the other keys may have aborted.
     await prove(unknown());
     const found = names.flatMap((name) => known.get(name) ?? []);

@@ -15,7 +15,7 @@ export class SignaturePreverifier {
   /** False for a backend whose own verification is fast. */
   readonly isEnabled: boolean;
   /** Cache keys of valid signatures, the newest last. */
-  readonly #good = new BoundedSet<string>(REMEMBERED_MAX);
+  readonly #valid = new BoundedSet<string>(REMEMBERED_MAX);
 
   constructor(backend: Backend) {
     const { signatures } = backend;
@@ -25,7 +25,7 @@ export class SignaturePreverifier {
       signatures: {
         ...signatures,
         verify: (signature, message, publicKey) =>
-          (this.isEnabled && this.#good.has(cacheKey({ signature, message, publicKey }))) ||
+          (this.isEnabled && this.#valid.has(cacheKey({ signature, message, publicKey }))) ||
           signatures.verify(signature, message, publicKey),
       },
     };
@@ -34,8 +34,8 @@ export class SignaturePreverifier {
   async expect(checks: readonly SignatureCheck[]): Promise<void> {
     if (!this.isEnabled) return;
     const open = new Map(checks.map((check) => [cacheKey(check), check]));
-    for (const name of open.keys()) if (this.#good.has(name)) open.delete(name);
-    for (const one of await goodSignatures([...open.values()])) this.#good.add(cacheKey(one));
+    for (const name of open.keys()) if (this.#valid.has(name)) open.delete(name);
+    for (const one of await goodSignatures([...open.values()])) this.#valid.add(cacheKey(one));
   }
 }
 

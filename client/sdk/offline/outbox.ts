@@ -49,7 +49,7 @@ const ID_LENGTH = 32;
 /** Refusals that only mean that the ledger changed during an attempt. */
 const RACE =
   /^(?:nonce-|kit-|receipt|record-exists|sequence-wrong|tag-taken|recipient-not-allowed|readers-changed|expired)/;
-const LASTING_CODES: ReadonlySet<string> = new Set([
+const PERMANENT_ERROR_CODES: ReadonlySet<string> = new Set([
   'no-access',
   'input-invalid',
   'record-invalid',
@@ -267,7 +267,7 @@ function refusalOf(error: unknown): string | undefined {
   const refusal = ledgerRefusalOf(error);
   if (refusal !== undefined) return RACE.test(refusal) ? undefined : refusal;
   const code = error.api?.code ?? error.code;
-  return LASTING_CODES.has(code) ? code : undefined;
+  return PERMANENT_ERROR_CODES.has(code) ? code : undefined;
 }
 
 function checkId(id: string): string {

@@ -75,8 +75,8 @@ export class Identities {
   /** Publishes the node's identity key on the ledger, as one of its administrators. */
   async publishKey(options: CallOptions = {}): Promise<Submitted> {
     const { api, submission } = this.#connection;
-    const said = await api.get('/identity/key', identityKeySchema, options);
-    const body = { publicKey: fromHex(said.publicKey), signature: fromBase64Url(said.signature) };
+    const response = await api.get('/identity/key', identityKeySchema, options);
+    const body = { publicKey: fromHex(response.publicKey), signature: fromBase64Url(response.signature) };
     return await submission.submit('identity.publish', body, options);
   }
 

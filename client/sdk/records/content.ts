@@ -44,19 +44,19 @@ const BYTE_STRING = 2;
  */
 export function encodeContentPieces({ mediaType, resource, keywords, origin }: RecordContent): Uint8Array[] {
   const entries = origin === undefined ? keywords : appendOrigin(keywords, origin, KEYWORDS_MAX);
-  const hollow = encode({
+  const skeleton = encode({
     version: 1,
     mediaType,
     resource: new Uint8Array(0),
     keywords: entries.map(({ keyword, n }) => [keyword, n]),
   });
   // Keys are sorted by length and then by bytes, so only the media type follows the resource.
-  const behind = hollow.length - encode('mediaType').length - encode(mediaType).length;
+  const behind = skeleton.length - encode('mediaType').length - encode(mediaType).length;
   const pieces = [
-    hollow.subarray(0, behind - 1),
+    skeleton.subarray(0, behind - 1),
     encodeCborHead(BYTE_STRING, resource.length),
     resource,
-    hollow.subarray(behind),
+    skeleton.subarray(behind),
   ];
   if (pieces.reduce((sum, { length }) => sum + length, 0) > CONTENT_BYTES_MAX)
     throw new ClientError('input-invalid', { what: 'resource too large' });
@@ -69,9 +69,9 @@ export function decodeContent(bytes: Uint8Array): RecordContent {
     if (bytes.length > CONTENT_BYTES_MAX) throw new CryptoError('encoding', 'content');
     const { head, start, end } = locateResource(bytes);
     // Decode the framing strictly, and skip the resource, which may have many megabytes.
-    const hollow = concatBytes(bytes.subarray(0, head), Uint8Array.of(EMPTY_BYTES), bytes.subarray(end));
+    const skeleton = concatBytes(bytes.subarray(0, head), Uint8Array.of(EMPTY_BYTES), bytes.subarray(end));
     const map = expectMap(
-      decode(hollow, FRAME_BYTES_MAX),
+      decode(skeleton, FRAME_BYTES_MAX),
       ['version', 'mediaType', 'resource', 'keywords'],
       'content',
     );

@@ -118,9 +118,11 @@ export class Filing {
     records: readonly QueuedRecord[],
     options: CallOptions,
   ): Promise<Map<string, Version>> {
-    const heirs = records.filter((one) => one.amends && (isFiledByRule(one) || one.labels === undefined));
+    const inheriting = records.filter(
+      (one) => one.amends && (isFiledByRule(one) || one.labels === undefined),
+    );
     let listing: Promise<readonly Hit[]> | undefined;
-    const hits = await mapConcurrently(heirs, async (record): Promise<readonly Hit[]> => {
+    const hits = await mapConcurrently(inheriting, async (record): Promise<readonly Hit[]> => {
       const { amends } = record;
       if (amends === undefined) return [];
       if (isHit(amends) && equalBytes(amends.patient, patient)) return [amends];

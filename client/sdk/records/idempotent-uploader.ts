@@ -32,16 +32,16 @@ export class IdempotentUploader {
   /** See `Uploader.upload`. */
   async upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
     const all = this.#addressed(init);
-    const there = await this.#anchored(all, options);
-    const left = all.filter((one) => !there.has(one)).map(({ record }) => record);
-    for (const [{ record }, one] of there) {
+    const alreadyAnchored = await this.#anchored(all, options);
+    const left = all.filter((one) => !alreadyAnchored.has(one)).map(({ record }) => record);
+    for (const [{ record }, one] of alreadyAnchored) {
       await this.#connection.submission.acknowledgeFound(init.patient, one.recordId, record);
       init.onUploaded?.(one);
     }
     const fresh = left.length === 0 ? [] : await this.#uploader.upload({ ...init, records: left }, options);
     for (const { key } of all) if (key !== undefined) this.#nonces.delete(key);
     const next = fresh.values();
-    return all.flatMap((one) => there.get(one) ?? next.next().value ?? []);
+    return all.flatMap((one) => alreadyAnchored.get(one) ?? next.next().value ?? []);
   }
 
   #addressed({ patient, records }: UploadInit): FingerprintedRecord[] {

@@ -108,8 +108,8 @@ export class LaneCounters {
     if (mayRepeat || this.#next.size > COUNTERS_MAX) this.forget();
     const unknown = wanted.used.filter(({ name }) => !this.#next.has(name));
     if (unknown.length === 0) return;
-    const kept = this.#logs.get(toHex(patient));
-    let lane = kept?.length === length ? kept.log.deref() : undefined;
+    const cached = this.#logs.get(toHex(patient));
+    let lane = cached?.length === length ? cached.log.deref() : undefined;
     if (lane === undefined) {
       lane = await this.#lane(patient, { wanted, isIndexed }, options);
       if (lane?.length === length && lane.known === length && end === undefined)
@@ -167,8 +167,8 @@ export class LaneCounters {
   /** Notes a committed record, and the position `n` that it took for each keyword. */
   take(patient: Uint8Array, sequence: number, places: readonly { name: string; n: number }[]): void {
     for (const { name, n } of places) this.#next.set(name, n + 1);
-    const kept = this.#logs.get(toHex(patient));
-    if (kept?.length === sequence) kept.length += 1;
+    const cached = this.#logs.get(toHex(patient));
+    if (cached?.length === sequence) cached.length += 1;
   }
 
   /** Clears all counters, for example because another process of the same writer has extended the lanes. */
@@ -177,18 +177,18 @@ export class LaneCounters {
     this.#logs.clear();
   }
 
-  async #round(patient: Uint8Array, hunts: readonly CounterProbe[], options: CallOptions): Promise<void> {
+  async #round(patient: Uint8Array, searches: readonly CounterProbe[], options: CallOptions): Promise<void> {
     const { keys, state } = this.#connection;
-    const probesMax = Math.max(1, Math.min(PROBES_MAX, Math.floor(STATE_KEYS_MAX / hunts.length)));
-    const probes = hunts.flatMap((hunt) =>
-      nextProbePositions(hunt, probesMax).map((n) => ({ hunt, n, tag: searchTag(hunt.key, n) })),
+    const probesMax = Math.max(1, Math.min(PROBES_MAX, Math.floor(STATE_KEYS_MAX / searches.length)));
+    const probes = searches.flatMap((search) =>
+      nextProbePositions(search, probesMax).map((n) => ({ hunt: search, n, tag: searchTag(search.key, n) })),
     );
     const proven = await state.read(
       probes.map(({ tag }) => stateKeys.index(patient, keys.id, tag)),
       options,
     );
-    for (const { hunt, n, tag } of probes)
-      recordProbeResults(hunt, n, readIndex(proven.get, patient, keys.id, tag) !== undefined);
+    for (const { hunt: search, n, tag } of probes)
+      recordProbeResults(search, n, readIndex(proven.get, patient, keys.id, tag) !== undefined);
   }
 }
 

@@ -96,12 +96,12 @@ export class Records {
    */
   async upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
     const records = await this.#filing.place(init, options);
-    return await this.#prefetcher.run(init.patient, options, async (mine, prefetched) => {
+    return await this.#prefetcher.run(init.patient, options, async (ownKeyring, prefetched) => {
       if (equalBytes(init.patient, this.#connection.keys.id)) {
         const names = records.flatMap(({ category, labels = [] }) => [category, ...labels]);
         this.#keyrings.ensureSeeds(init.patient, [...new Set(names)]);
       }
-      if (!mine.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, prefetched);
+      if (!ownKeyring.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, prefetched);
       return await this.#uploader.upload({ ...init, records }, prefetched);
     });
   }
@@ -368,15 +368,15 @@ export class Records {
     read: (records: readonly OpenedRecord[]) => Promise<Uint8Array>,
     { slot, ...options }: CallOptions & { readonly slot?: string } = {},
   ): Promise<Uint8Array> {
-    const keeper = hits.length === 0 && !slot ? undefined : await this.#connection.keptKeyrings?.();
+    const cache = hits.length === 0 && !slot ? undefined : await this.#connection.keptKeyrings?.();
     const sources = hits.map(({ header }) => header.toString()).join('/');
     const name = `digest/${slot ?? sources}`;
     const mark = slot ? sha256(utf8(sources)) : new Uint8Array();
-    const kept = await keeper?.get(name);
-    if (kept && equalBytes(kept.subarray(0, mark.length), mark)) return kept.slice(mark.length);
-    const made = await read(hits.length === 0 ? [] : await this.openAll(hits, options));
-    if (hits.length > 0 || kept) void keeper?.keep(name, concatBytes(mark, made));
-    return made;
+    const cached = await cache?.get(name);
+    if (cached && equalBytes(cached.subarray(0, mark.length), mark)) return cached.slice(mark.length);
+    const computed = await read(hits.length === 0 ? [] : await this.openAll(hits, options));
+    if (hits.length > 0 || cached) void cache?.keep(name, concatBytes(mark, computed));
+    return computed;
   }
 
   /**

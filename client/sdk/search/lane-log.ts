@@ -67,7 +67,7 @@ export class LaneLog {
   /** The ranges that have not been fetched yet. Each is filled from its end. */
   #missing: SequenceRange[] = [];
   /** The ranges of replaced records. They are empty, as the anchor after each proves. */
-  readonly #passedOver: SequenceRange[] = [];
+  readonly #skipped: SequenceRange[] = [];
   #length = 0;
   #provisional = NOTHING_PROVISIONAL;
 
@@ -82,7 +82,7 @@ export class LaneLog {
     // The copy is aligned, which the decoder's view may not be.
     lane.#tags = TagTable.from(new Int32Array(Uint8Array.from(saved.tags).buffer));
     lane.#missing = saved.missing;
-    lane.#passedOver.push(...saved.passedOver);
+    lane.#skipped.push(...saved.passedOver);
     lane.#length = saved.length;
     lane.#provisional = saved.provisional;
     return lane;
@@ -95,7 +95,7 @@ export class LaneLog {
       records: Object.values(this.records),
       tags: new Uint8Array(this.#tags.entries().buffer),
       missing: this.#missing,
-      passedOver: this.#passedOver,
+      passedOver: this.#skipped,
       length: this.#length,
       provisional: this.#provisional,
     };
@@ -141,7 +141,7 @@ export class LaneLog {
 
   /** The number of fetched records. */
   get size(): number {
-    return this.#passedOver.reduce((left, one) => left - lengthOf(one), this.known);
+    return this.#skipped.reduce((left, one) => left - lengthOf(one), this.known);
   }
 
   /** The next range to request: the newest missing one. Empty once the whole window has been fetched. */
@@ -150,8 +150,8 @@ export class LaneLog {
     const sinceMs = isWhole ? 0 : window.sinceMs;
     const newest = this.#missing.toSorted((a, b) => b.to - a.to)[0];
     if (newest === undefined || newest.to <= first) return [];
-    const behind = this.#passedOver.find(({ from }) => from === newest.to)?.to ?? newest.to;
-    const here = this.#passedOver.reduce(
+    const behind = this.#skipped.find(({ from }) => from === newest.to)?.to ?? newest.to;
+    const here = this.#skipped.reduce(
       (left, one) => (one.from >= newest.to ? left - lengthOf(one) : left),
       this.#length - newest.to,
     );
@@ -170,7 +170,7 @@ export class LaneLog {
   since(sinceMs: number): number {
     let first = this.#length;
     for (;;) {
-      const before = this.#passedOver.find(({ to }) => to === first)?.from ?? first;
+      const before = this.#skipped.find(({ to }) => to === first)?.from ?? first;
       if (before === 0 || this.#timeAt(before - 1, 0) < sinceMs) return first;
       first = before - 1;
     }
@@ -203,7 +203,7 @@ export class LaneLog {
     const first = start - replaced;
     const range = this.#missing.find(({ from, to }) => to === last + 1 && from <= first);
     assertProof(range !== undefined && last - start === records.length - 1, 'lane not whole');
-    if (replaced > 0) this.#passedOver.push({ from: first, to: start });
+    if (replaced > 0) this.#skipped.push({ from: first, to: start });
     for (const [i, record] of records.entries()) {
       this.records[record.sequence] = record;
       for (const tag of tags[i] ?? []) this.tags.add(wordsOf(tag), 0, record.sequence);

@@ -27,11 +27,11 @@ const RECENT_PROBES_MAX = 512;
 
 /** Caches the index keys of seeds and periods, which are the same for all writers. */
 class PeriodKeys {
-  readonly #made = new Map<string, SearchLanes>();
+  readonly #derived = new Map<string, SearchLanes>();
 
   of(seeds: readonly SearchSeed[], periods: readonly string[]): SearchLanes {
     const name = [...seeds.map(generationText), ...periods].join();
-    const known = this.#made.get(name);
+    const known = this.#derived.get(name);
     if (known) return known;
     const keys = new Int32Array(seeds.length * periods.length * LANE_KEY_WORDS);
     for (const [i, seed] of seeds.entries())
@@ -39,9 +39,9 @@ class PeriodKeys {
     const names = seeds.flatMap(({ category, generation }) =>
       periods.map((period) => ({ category, generation, period })),
     );
-    const made = { names, keys };
-    this.#made.set(name, made);
-    return made;
+    const derived = { names, keys };
+    this.#derived.set(name, derived);
+    return derived;
   }
 }
 
@@ -97,7 +97,7 @@ interface RecentCompartments extends SearchLanes, RecentWindow {
  */
 export class WrittenCompartments {
   readonly #seeds: readonly SearchSeed[];
-  readonly #hasLabelsAlone: boolean;
+  readonly #hasOnlyLabels: boolean;
   readonly #isPartial: boolean;
   readonly #periods = new PeriodKeys();
   readonly #written = new WeakMap<TagTable, LaneCompartments>();
@@ -114,7 +114,7 @@ export class WrittenCompartments {
   constructor(seeds: readonly SearchSeed[], isPartial = false) {
     this.#isPartial = isPartial;
     this.#seeds = seeds;
-    this.#hasLabelsAlone = !seeds.some(({ category }) => RECORD_CATEGORIES.has(category));
+    this.#hasOnlyLabels = !seeds.some(({ category }) => RECORD_CATEGORIES.has(category));
   }
 
   /** Names do not identify seeds: a search of an empty record uses a draft, and the first generation may be another. */
@@ -139,7 +139,7 @@ export class WrittenCompartments {
       const untried = seeds.filter((seed) => !before.has(seed));
       if (untried.length === 0) return;
       tried.set(year, new Set([...before, ...untried]));
-      this.#look(lane, written, untried, periodsOf(year), open);
+      this.#matchLane(lane, written, untried, periodsOf(year), open);
     };
     for (const [serial, sequences] of Map.groupBy([...open], serialOf)) {
       const seeds = this.#seedsOf(new Set([serial]));
@@ -148,7 +148,7 @@ export class WrittenCompartments {
       // A record may also carry a label that has no known lane yet. That lane has the same month, so always
       // search that month.
       const months = [...monthsAround(group), ...found.map(({ compartment }) => compartment.period)];
-      this.#look(lane, written, seeds, [...new Set(months)], open);
+      this.#matchLane(lane, written, seeds, [...new Set(months)], open);
       for (const { sequence } of found) open.delete(sequence);
       // Devices of releases up to 0.3.0 can seal under an older generation than their anchors name.
       const older = lane.isDevice ? this.#seeds.filter((seed) => (seed.serial ?? serial) < serial) : [];
@@ -159,7 +159,7 @@ export class WrittenCompartments {
         if (isAnyOpen()) lookInYear(older, year);
       }
     }
-    this.#lookElsewhere(lane, open, lookInYear);
+    this.#matchOtherGenerations(lane, open, lookInYear);
     written.through = records.length;
     return written;
   }
@@ -245,7 +245,7 @@ export class WrittenCompartments {
   }
 
   /** Tries other generations for the rest: records from a renewal that left out some categories, and unmarked parts of files. */
-  #lookElsewhere(
+  #matchOtherGenerations(
     lane: LaneHistory,
     open: ReadonlySet<number>,
     lookInYear: (seeds: readonly SearchSeed[], year: number) => void,
@@ -271,7 +271,7 @@ export class WrittenCompartments {
     }
   }
 
-  #look(
+  #matchLane(
     { writer, tags, records }: LaneHistory,
     written: LaneCompartments,
     seeds: readonly SearchSeed[],
@@ -292,7 +292,7 @@ export class WrittenCompartments {
       const seed = seeds[Math.floor(lane / periods.length)];
       for (const sequence of rows.get(lane) ?? []) {
         // A record that is found under a label is also in a category, and its hit should name that category.
-        if (seed && (RECORD_CATEGORIES.has(seed.category) || this.#hasLabelsAlone)) open.delete(sequence);
+        if (seed && (RECORD_CATEGORIES.has(seed.category) || this.#hasOnlyLabels)) open.delete(sequence);
         if (seed && seed.serial === records[sequence]?.kitSerial) this.#noteSteady(seed);
       }
       const name = names[lane];

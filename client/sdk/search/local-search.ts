@@ -52,9 +52,9 @@ export async function searchLocally(
     streams.length === 0 || task.isByPeople === true
       ? undefined
       : await searchRemotely(connection, task, options, streams);
-  const isMeant = ({ timeMs }: Hit): boolean => timeMs >= (task.sinceMs ?? 0);
+  const isInRange = ({ timeMs }: Hit): boolean => timeMs >= (task.sinceMs ?? 0);
   const unique = distinct(inOrderOf(task.seeds, hits));
-  const all = sortHits([...unique, ...(streamed?.hits ?? [])].filter(isMeant), task.compartments);
+  const all = sortHits([...unique, ...(streamed?.hits ?? [])].filter(isInRange), task.compartments);
   return {
     hits: all.slice(0, task.limit),
     height: Math.min(height, streamed?.height ?? height),

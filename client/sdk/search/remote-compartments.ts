@@ -80,13 +80,13 @@ export async function queryWrittenLanes(
   );
   const lengths = writers.map((writer) => readNextSequence(get, patient, writer));
   const standing = writers.map((writer) => readStanding(get, patient, writer));
-  const mine = laneCaches.get(connection) ?? (new Map() as CachedLanes);
-  laneCaches.set(connection, mine);
+  const laneCache = laneCaches.get(connection) ?? (new Map() as CachedLanes);
+  laneCaches.set(connection, laneCache);
   const name = [toHex(patient), ...seeds.map(generationText)].join();
-  const before = mine.get(name);
+  const before = laneCache.get(name);
   if (before?.lengths === lengths.join()) return before.result;
   const result = await discoverLanes(connection, wanted, standing, options);
-  mine.set(name, { lengths: lengths.join(), result });
+  laneCache.set(name, { lengths: lengths.join(), result });
   return result;
 }
 
@@ -141,14 +141,14 @@ async function nonEmptyLanes(
       return { compartment, writer, tag: bytesOfWords(tag).subarray(0, SEARCH_TAG_BYTES) };
     });
   });
-  const isThere = await queryTagPresence(
+  const isPresent = await queryTagPresence(
     connection,
     patient,
     lanes.map(({ tag }) => tag),
     options,
   );
   return lanes
-    .filter((_, i) => isThere[i])
+    .filter((_, i) => isPresent[i])
     .map(({ compartment, writer }) => {
       const key = keywordKey(laneIndexKey(compartment.ix, writer), LISTING_KEYWORD);
       return { compartment, writer, key, ...newLengthProbe(), low: 1 };
@@ -167,9 +167,9 @@ async function count(
       nextProbePositions(lane, PROBES).map((position) => ({ lane, position })),
     );
     const tags = probes.map(({ lane, position }) => searchTag(lane.key, position));
-    const isThere = await queryTagPresence(connection, patient, tags, options);
+    const isPresent = await queryTagPresence(connection, patient, tags, options);
     for (const [i, { lane, position }] of probes.entries())
-      recordProbeResults(lane, position, isThere[i] === true);
+      recordProbeResults(lane, position, isPresent[i] === true);
   }
 }
 
@@ -199,7 +199,7 @@ async function queryTagPresence(
   tags: readonly Uint8Array[],
   options: CallOptions,
 ): Promise<boolean[]> {
-  const isThere: boolean[] = [];
+  const isPresent: boolean[] = [];
   const most = TAG_QUERY_SIZES[3];
   for (let from = 0; from < tags.length; from += most) {
     const part = tags.slice(from, from + most);
@@ -218,7 +218,7 @@ async function queryTagPresence(
     const bits = fromBase64Url(answer.found);
     if (bits.length !== length / 8) throw new ClientError('proof-invalid', { what: 'length of an answer' });
     for (const [bit, { at }] of sorted.entries())
-      if (at < part.length) isThere[from + at] = (((bits[bit >> 3] ?? 0) >> (bit & 7)) & 1) === 1;
+      if (at < part.length) isPresent[from + at] = (((bits[bit >> 3] ?? 0) >> (bit & 7)) & 1) === 1;
   }
-  return isThere;
+  return isPresent;
 }

@@ -234,10 +234,10 @@ export class GrantIssuer {
   async #plan(init: GrantInit, options: CallOptions): Promise<Plan> {
     const { genesis, keys, state } = this.#connection;
     const { patient, categories, includeNew, further = [] } = init;
-    const mine = await this.#keyrings.loadToSeal(patient, options);
+    const ownKeyring = await this.#keyrings.loadToSeal(patient, options);
     // A category that gets its first record later needs its seed now.
     if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
-    if (!mine.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
+    if (!ownKeyring.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
     if (!(includeNew ?? init.purpose === TREATMENT))
       return { condition: [init, ...further], isRunning: false };
     const { get, header, height } = await state.read(
@@ -372,7 +372,7 @@ export class GrantIssuer {
     const members = await new Consortium(this.#connection).members(options);
     const nodes = members.map(({ id, index, sealKey }) => ({ id, index, seal: sealKey }));
     const threshold = draft.threshold(grantThresholdLeast(genesis, members.length), members.length);
-    const made = createGrant(backend, {
+    const created = createGrant(backend, {
       ...rest,
       issuer: keys,
       patient,
@@ -381,16 +381,16 @@ export class GrantIssuer {
       threshold,
       nodes,
     });
-    const boxes = [...made.nodeShares.map(({ box }) => box), made.terms];
+    const boxes = [...created.nodeShares.map(({ box }) => box), created.terms];
     const links = await blocks.put(
       boxes.map((bytes) => ({ codec: 'raw', bytes })),
       options,
     );
-    const shares = made.nodeShares.flatMap(({ node }, i) => (links[i] ? { node, box: links[i] } : []));
+    const shares = created.nodeShares.flatMap(({ node }, i) => (links[i] ? { node, box: links[i] } : []));
     const terms = links.at(-1);
     if (!terms) throw new ClientError('answer-malformed', { what: 'store' });
-    const rekeys = made.rekeys.map(({ X, commitments }) => ({ X, commitments: [...commitments] }));
-    const { nonce, termsCommitment } = made;
+    const rekeys = created.rekeys.map(({ X, commitments }) => ({ X, commitments: [...commitments] }));
+    const { nonce, termsCommitment } = created;
     return { patient, delegate: delegate.id, nonce, threshold, rekeys, shares, terms, termsCommitment };
   }
 }

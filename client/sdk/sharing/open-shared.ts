@@ -192,11 +192,11 @@ async function convertItems(
   connection: Connection,
   wanted: readonly ConversionItem[],
   body: AccessRequestBody,
-  made: Submitted | undefined,
+  committedRequest: Submitted | undefined,
   options: CallOptions,
 ): Promise<ConversionResult> {
   for (let tries = 1; ; tries += 1) {
-    const known = tries === 1 ? made : undefined;
+    const known = tries === 1 ? committedRequest : undefined;
     const access = known ?? (await connection.submission.submit('access.request', body, options));
     const grant = await readCurrentGrant(connection, body.grant, options);
     const isLast = tries >= ACCESSES_MAX;
@@ -251,13 +251,13 @@ async function convertOnce(
     collectProxyAnswers(connection, asked, options),
   ]);
   if (sharesHeight > access.height) return undefined;
-  const { honest, lies, refusals } = gathered;
-  const liars = lies.map(({ node, lie: item, bytes }) => {
+  const { honest, lies: falseAnswers, refusals } = gathered;
+  const liars = falseAnswers.map(({ node, lie: item, bytes }) => {
     const evidence = encodeFalseConversion(backend, genesis, proof, bytes);
     connection.evidence.keep(evidence);
     return { node, access: access.hash, item, evidence };
   });
-  await reportFalseConversions(connection, lies, options);
+  await reportFalseConversions(connection, falseAnswers, options);
   assertThresholdMet(grant, gathered);
   const answers = honest.map(({ bytes }) => bytes);
   const receipt = encodeAccessReceipt(backend, genesis, proof, { access: asked, answers });
@@ -270,10 +270,10 @@ async function convertOnce(
  */
 async function reportFalseConversions(
   { evidence, submission }: Connection,
-  lies: ProxyAnswers['lies'],
+  falseAnswers: ProxyAnswers['lies'],
   options: CallOptions,
 ): Promise<void> {
-  for (const { node, payload, signature, lie } of lies) {
+  for (const { node, payload, signature, lie } of falseAnswers) {
     if (!evidence.isNew(node)) continue;
     try {
       await submission.submit('evidence.proxy', { payload, signature, item: lie }, options);

@@ -195,7 +195,7 @@ async function openGrantTerms(
   } catch (cause) {
     throw new ClientError('record-invalid', { what: 'terms' }, { cause });
   }
-  const isSound =
+  const isValid =
     equalBytes(terms.commitment, grant.termsCommitment) &&
     terms.expiresAtMs === grant.expiresAtMs &&
     terms.compartments.every(({ rekey: rekeyIndex, compartment: { A } }) => {
@@ -205,6 +205,6 @@ async function openGrantTerms(
         checkRekey(backend, { delegate: keys, grantId: grant.id, rekeyIndex, rekey, A })
       );
     });
-  if (!isSound) throw new ClientError('record-invalid', { what: 'terms' });
+  if (!isValid) throw new ClientError('record-invalid', { what: 'terms' });
   return terms;
 }

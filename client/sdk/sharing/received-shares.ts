@@ -37,8 +37,8 @@ export async function receivedShare(
   const all = await client.sharing.received(options);
   const head = all.find(({ id }) => equalBytes(id, grant));
   if (head === undefined) throw new ClientError('not-found', { what: 'grant' });
-  const alike = all.filter((one) => mayBeOneShare(one, head));
-  const shares = await together(client, alike, options);
+  const candidates = all.filter((one) => mayBeOneShare(one, head));
+  const shares = await together(client, candidates, options);
   const share = shares.find((one) => one.grant === head) ?? (await together(client, [head], options))[0];
   if (share === undefined) throw new ClientError('not-found', { what: 'grant' });
   return share;

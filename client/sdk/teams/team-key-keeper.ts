@@ -72,7 +72,7 @@ export class TeamKeyKeeper {
   async change(team: Uint8Array, change: TeamChange, options: CallOptions): Promise<boolean> {
     return await retryOnRefusal(['readers-changed', 'team-key-outdated'], ATTEMPTS_MAX, async () => {
       const before = await this.#roster(team, change.added, options);
-      const isChanged = await this.#giveKey(before, change, options);
+      const isChanged = await this.#distributeKey(before, change, options);
       await this.#linkEarlierKeys(isChanged ? await this.#roster(team, [], options) : before, options);
       await this.jobs.giveRosterKeys(team, options);
       return isChanged;
@@ -100,12 +100,12 @@ export class TeamKeyKeeper {
     const given = active.filter(({ hasBox }) => hasBox).map(({ id }) => id);
     const isDue = roster.needsNewKey || given.length < active.length || roster.lacksRosterKey;
     // The caller's box may be false, or sealed to keys that she no longer has.
-    const isShutOut = isDue && isFinal && !opened.has(roster.team.keyNumber);
+    const isLockedOut = isDue && isFinal && !opened.has(roster.team.keyNumber);
     const linked = keysReached(chain, (key) => key === chain[0]);
     const earlier = uniqueIds(chain.flatMap(({ number, holders }) => (linked.has(number) ? [] : holders)));
     return {
       isDue,
-      holders: given.filter((id) => !(isShutOut && equalBytes(id, self))),
+      holders: given.filter((id) => !(isLockedOut && equalBytes(id, self))),
       ...(earlier.length > 0 && { earlierKeyHolders: earlier }),
     };
   }
@@ -219,7 +219,7 @@ export class TeamKeyKeeper {
   }
 
   /** A lead adds people and renews the key. Any other member only passes it on to members who lack it. */
-  async #giveKey(roster: Roster, change: TeamChange, options: CallOptions): Promise<boolean> {
+  async #distributeKey(roster: Roster, change: TeamChange, options: CallOptions): Promise<boolean> {
     const { backend, blocks, keys, submission } = this.#connection;
     const { team, members, people, needsNewKey, hasRepairs } = roster;
     const { added, isLead, isReset = false } = change;

@@ -84,7 +84,7 @@ export class TeamKeys {
       const opened = await this.#open(team, later, failures, options);
       return isOpen(opened) ? await step(opened) : opened;
     };
-    const ways = [
+    const sources = [
       ...entry.boxes
         .filter(({ person }) => equalBytes(person, keys.id))
         .toReversed()
@@ -98,8 +98,8 @@ export class TeamKeys {
       ),
     ];
     let outage: ClientError | undefined;
-    for (const way of ways) {
-      const secret = await way();
+    for (const source of sources) {
+      const secret = await source();
       if (isOpen(secret)) {
         const opened = { secret, keys: deriveTeamKeys(key, secret), backLink: entry.backLink };
         this.#opened.set(name, opened);

@@ -110,11 +110,13 @@ async function unlockWith(
   ]);
   assertThresholdMet(sharing, unchecked);
   const secrets = request.items.map((_, item) => openItem(unchecked.honest, item));
-  const lies = secrets.includes(undefined) ? unchecked.honest.filter((answer) => !isProven(answer)) : [];
-  if (lies.length === 0) return secrets;
+  const falseAnswers = secrets.includes(undefined)
+    ? unchecked.honest.filter((answer) => !isProven(answer))
+    : [];
+  if (falseAnswers.length === 0) return secrets;
 
   const proven = await collectAnswers(connection, unlocking, isProven, options);
-  await reportLies(connection, request, [...lies, ...proven.lies], options);
+  await reportFalseAnswers(connection, request, [...falseAnswers, ...proven.lies], options);
   assertThresholdMet(sharing, proven);
   return secrets.map((secret, item) => secret ?? openItem(proven.honest, item));
 }
@@ -157,13 +159,13 @@ function collectAnswers(
 /**
  * Reports a node's first false answer on the ledger. A failed report must not keep a carer from the record.
  */
-async function reportLies(
+async function reportFalseAnswers(
   { evidence, submission }: Connection,
   { id: request }: KeyRequest,
-  lies: readonly Answer[],
+  falseAnswers: readonly Answer[],
   options: CallOptions,
 ): Promise<void> {
-  for (const { node, answer, signature } of lies) {
+  for (const { node, answer, signature } of falseAnswers) {
     if (!evidence.isNew(node)) continue;
     try {
       await submission.submit('evidence.unlock', { request, node, answer, signature }, options);

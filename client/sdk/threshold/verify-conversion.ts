@@ -90,8 +90,9 @@ export function authenticateHolderAnswer<
   try {
     const answer = read();
     const holder = holders.find(({ id }) => equalBytes(id, answer.node));
-    const isSound = holder?.index === answer.index && isFor(answer) && isSigned(answer, holder.validatorKey);
-    return isSound ? answer : undefined;
+    const isAuthentic =
+      holder?.index === answer.index && isFor(answer) && isSigned(answer, holder.validatorKey);
+    return isAuthentic ? answer : undefined;
   } catch (error) {
     // A malformed answer counts as no answer.
     if (error instanceof CryptoError) return undefined;

@@ -13,10 +13,10 @@ export function changedPage({ page, from, to }: Ends, { key, value }: Change): P
   const apart = page.difference(page.beside(key, from, to, KEY_BITS).from, key);
   // A new key goes directly before or after the subtree whose keys share more bits with each other than with it.
   const beside = page.beside(key, from, to, apart);
-  const isThere = apart === KEY_BITS;
-  if (isThere && page.value(beside.from) === value) return undefined;
-  const at = isThere || bitOf(key, apart) === 0 ? beside.from : beside.to;
-  const after = isThere ? at + 1 : at;
+  const isPresent = apart === KEY_BITS;
+  if (isPresent && page.value(beside.from) === value) return undefined;
+  const at = isPresent || bitOf(key, apart) === 0 ? beside.from : beside.to;
+  const after = isPresent ? at + 1 : at;
   const size = to - from + 1 - (after - at);
   const payload = page.payloadAt(to) - page.payloadAt(after) + page.payloadAt(at) - page.payloadAt(from);
   if (END_BYTES * size + payload + value.length > PAGE_WEIGHT_MAX) return undefined;

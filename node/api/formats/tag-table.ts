@@ -67,8 +67,8 @@ export class TagTable {
   }
 
   #isAt(slot: number, tags: Int32Array, at: number): boolean {
-    const mine = slot * TAG_WORDS;
-    for (let i = 0; i < TAG_WORDS; i++) if (this.#tags[mine + i] !== tags[at + i]) return false;
+    const slotOffset = slot * TAG_WORDS;
+    for (let i = 0; i < TAG_WORDS; i++) if (this.#tags[slotOffset + i] !== tags[at + i]) return false;
     return true;
   }
 

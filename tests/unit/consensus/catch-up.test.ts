@@ -1,4 +1,4 @@
-import { CatchUp, SYNC_PATIENCE_MS, SYNC_REQUEST_TIMEOUT_MS, SYNC_SHUN_MS } from '#consensus/pbft';
+import { CatchUp, SYNC_RETRY_MS, SYNC_REQUEST_TIMEOUT_MS, SYNC_BAN_MS } from '#consensus/pbft';
 import { expect, test } from 'vitest';
 
 const FOUR = [0, 1, 2, 3];
@@ -61,12 +61,12 @@ test('a peer that failed is skipped for a while, unless nobody else is ahead', (
   catchUp.claim(3, 0);
   expect(catchUp.next(10)?.validator).toBe(1);
   for (const peer of [2, 3]) catchUp.claim(peer, 1_000);
-  catchUp.reached(5, SYNC_SHUN_MS);
-  expect(catchUp.next(SYNC_SHUN_MS)?.validator).toBe(2);
-  catchUp.reached(6, SYNC_SHUN_MS + 1);
-  expect(catchUp.next(SYNC_SHUN_MS + 1)?.validator).toBe(3);
-  catchUp.reached(7, SYNC_SHUN_MS + 2);
-  expect(catchUp.next(SYNC_SHUN_MS + 2)?.validator).toBe(1);
+  catchUp.reached(5, SYNC_BAN_MS);
+  expect(catchUp.next(SYNC_BAN_MS)?.validator).toBe(2);
+  catchUp.reached(6, SYNC_BAN_MS + 1);
+  expect(catchUp.next(SYNC_BAN_MS + 1)?.validator).toBe(3);
+  catchUp.reached(7, SYNC_BAN_MS + 2);
+  expect(catchUp.next(SYNC_BAN_MS + 2)?.validator).toBe(1);
 });
 
 test('a clock that was set back does not keep it waiting for a peer that is gone', () => {
@@ -84,7 +84,7 @@ test('a node that is one block behind waits briefly before it asks', () => {
   catchUp.reached(7, 100);
   catchUp.claim(1, 8);
   expect(catchUp.next(101)).toBeUndefined();
-  expect(catchUp.next(100 + SYNC_PATIENCE_MS)).toEqual({ validator: 1, from: 8 });
+  expect(catchUp.next(100 + SYNC_RETRY_MS)).toEqual({ validator: 1, from: 8 });
 });
 
 test('peers that are not current voters cannot make a node abstain, but can be asked for blocks', () => {

@@ -43,13 +43,13 @@ export async function openDeposit(
   keywords: string | readonly string[],
   options: CallOptions,
 ): Promise<EmergencyOpening> {
-  const scene: EmergencyContext = {
+  const emergencyContext: EmergencyContext = {
     emergency,
     ground: await loadReleaseBasis(connection, emergency, options),
   };
   // The status is read before the search, which then finds at least what was confirmed.
   const [index, summary] = await Promise.all([
-    release(connection, scene, [], options),
+    release(connection, emergencyContext, [], options),
     readSummaryStatus(connection, emergency.patient, options).catch((error: unknown) => {
       if (!(error instanceof ClientError)) throw error;
       return 'unknown' as const;
@@ -69,20 +69,20 @@ export async function openDeposit(
   const batches: OpenedBatch[] = [{ ...index, records: [] }];
   for (let i = 0; i < hits.length; i += ACCESS_ITEMS_MAX) {
     const batch = hits.slice(i, i + ACCESS_ITEMS_MAX);
-    batches.push(await openBatch(connection, scene, { compartment, hits: batch }, options));
+    batches.push(await openBatch(connection, emergencyContext, { compartment, hits: batch }, options));
     options.onProgress?.({
       what: 'opened',
       done: Math.min(i + batch.length, hits.length),
       total: hits.length,
     });
   }
-  const lies = batches.flatMap(({ releases }) => releases.lies);
+  const falseAnswers = batches.flatMap(({ releases }) => releases.lies);
   return {
     records: batches.flatMap(({ records }) => records),
     complete: summary === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
     summary,
     receipts: batches.map(({ receipt }) => receipt),
-    liars: uniqueBy(lies, ({ node }) => toHex(node)),
+    liars: uniqueBy(falseAnswers, ({ node }) => toHex(node)),
     refusals: batches.at(-1)?.releases.refusals ?? [],
   };
 }
@@ -120,7 +120,7 @@ interface ReleaseBasis {
 
 async function openBatch(
   connection: Connection,
-  scene: EmergencyContext,
+  emergencyContext: EmergencyContext,
   { compartment, hits }: { readonly compartment: DelegateCompartment; readonly hits: readonly Hit[] },
   options: CallOptions,
 ): Promise<OpenedBatch> {
@@ -130,7 +130,7 @@ async function openBatch(
   const wanted = anchored.map(({ header }) => ({ header, slot: slotFor(header, compartment) }));
   if (wanted.some(({ slot }) => slot < 0))
     throw new ClientError('no-access', { what: 'the record has no slot of this compartment' });
-  const { releases, receipt } = await release(connection, scene, wanted, options);
+  const { releases, receipt } = await release(connection, emergencyContext, wanted, options);
   const parts = releases.honest.map(releaseOf);
   const { elements } = combineReleases(backend, parts, compartment.name);
   const records = await mapConcurrently(anchored, async (one, i) => {
@@ -153,14 +153,14 @@ interface ReleaseSlot {
  */
 async function release(
   connection: Connection,
-  scene: EmergencyContext,
+  emergencyContext: EmergencyContext,
   wanted: readonly ReleaseSlot[],
   options: CallOptions,
 ): Promise<{ releases: CollectedReleases; receipt: Uint8Array }> {
-  const { emergency } = scene;
+  const { emergency } = emergencyContext;
   return await askCurrentHolders(
-    scene.ground,
-    async () => (scene.ground = await loadReleaseBasis(connection, emergency, options)),
+    emergencyContext.ground,
+    async () => (emergencyContext.ground = await loadReleaseBasis(connection, emergency, options)),
     async (ground) => await releaseOnce(connection, { emergency, ground }, wanted, options),
   );
 }

@@ -15,7 +15,7 @@ import {
 
 const ATTEMPTS_MAX = 6;
 
-interface MadeDeposit {
+interface CreatedDeposit {
   readonly moved: number;
   readonly deposit: Submitted;
 }
@@ -25,7 +25,7 @@ export async function optIn(
   updater: EmergencySummaryUpdater,
   init: EmergencyDepositInit,
   options: CallOptions,
-): Promise<MadeDeposit> {
+): Promise<CreatedDeposit> {
   return await updater.withoutRenewals(init.patient, () => makeDeposit(updater, init, options));
 }
 
@@ -34,7 +34,7 @@ export async function depositNewGeneration(
   updater: EmergencySummaryUpdater,
   init: EmergencyDepositInit,
   options: CallOptions,
-): Promise<MadeDeposit> {
+): Promise<CreatedDeposit> {
   const { connection, keyrings } = updater.parts;
   const { patient } = init;
   const startGeneration = async (): Promise<Submitted> => {
@@ -45,10 +45,10 @@ export async function depositNewGeneration(
   if ((await connection.state.entry(STATE.care, patient, options))?.emergency)
     return { moved: 0, deposit: await startGeneration() };
   const before = await connection.state.entry(STATE.sharing, patient, options);
-  const kept = before && { threshold: await currentDepositThreshold(connection, before, options) };
+  const existing = before && { threshold: await currentDepositThreshold(connection, before, options) };
   return await updater.withoutRenewals(patient, async () => {
     await startGeneration();
-    return await makeDeposit(updater, { ...kept, ...init }, options);
+    return await makeDeposit(updater, { ...existing, ...init }, options);
   });
 }
 
@@ -56,17 +56,17 @@ async function makeDeposit(
   updater: EmergencySummaryUpdater,
   init: EmergencyDepositInit,
   options: CallOptions,
-): Promise<MadeDeposit> {
+): Promise<CreatedDeposit> {
   const { parts } = updater;
   const { connection, keyrings } = parts;
   const { patient } = init;
   let moved = 0;
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
-    const mine = await keyrings.loadToSeal(patient, options);
-    if (mine.seeds.length === 0 && !equalBytes(patient, connection.keys.id))
+    const keyring = await keyrings.loadToSeal(patient, options);
+    if (keyring.seeds.length === 0 && !equalBytes(patient, connection.keys.id))
       throw new ClientError('no-access', { what: 'no seeds of this patient' });
     keyrings.ensureSeeds(patient, [EMERGENCY_COMPARTMENT.category]);
-    if (!mine.isPublished) await keyrings.publish(patient, { renewed: false }, options);
+    if (!keyring.isPublished) await keyrings.publish(patient, { renewed: false }, options);
     const serial = keyrings.kitSerial(patient);
     moved += await updater.inTurn(patient, () => moveToNewestGeneration(parts, patient, options));
     const body = await createEmergencyDeposit(parts, init, options);

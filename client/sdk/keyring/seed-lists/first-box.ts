@@ -30,6 +30,6 @@ export async function findFirstKeyringBox(
   const { transaction } = await fetchInclusionProof(connection, height, began, options);
   const { sender: by, kind, body } = decodeTransaction(transaction).transaction;
   const entries = kind === 'keyring.update' ? body.entries : [];
-  const mine = entries.find(({ recipient }) => equalBytes(recipient, keys.id));
-  return mine && { box: mine.box, by, kitSerial, height };
+  const ownEntry = entries.find(({ recipient }) => equalBytes(recipient, keys.id));
+  return ownEntry && { box: ownEntry.box, by, kitSerial, height };
 }

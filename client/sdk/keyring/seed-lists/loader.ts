@@ -59,46 +59,46 @@ export class SeedListLoader {
   }
 
   /**
-   * Merges the boxes of the present state into `mine`. A box of another custodian that is unusable is left aside as long as
+   * Merges the boxes of the present state into `keyring`. A box of another custodian that is unusable is left aside as long as
    * another place has one that opens.
    * @throws ClientError `record-invalid` when nothing opens
    */
   async load(
-    mine: VaultKeyring,
+    keyring: VaultKeyring,
     proven: ProvenValues,
     seal: SealKeyPair,
     options: CallOptions,
   ): Promise<KeyringStatus> {
     const entriesIn = (place: KeyringPlace): (KeyringEntry | undefined)[] => [
-      readKeyring(proven.get, mine.patient, this.#connection.keys.id, place),
+      readKeyring(proven.get, keyring.patient, this.#connection.keys.id, place),
     ];
-    return await this.#load(mine, { ...proven, entriesIn }, seal, options);
+    return await this.#load(keyring, { ...proven, entriesIn }, seal, options);
   }
 
   /** As `load`, for the boxes from before the first committed generation. Returns their newest serial. */
   async loadEarlier(
-    mine: VaultKeyring,
+    keyring: VaultKeyring,
     proven: ProvenValues,
     seal: SealKeyPair,
     options: CallOptions,
   ): Promise<number> {
-    const firstSerial = readGenerations(proven.get, mine.patient)?.firstSerial ?? 0;
+    const firstSerial = readGenerations(proven.get, keyring.patient)?.firstSerial ?? 0;
     const entriesIn = (place: KeyringPlace): (KeyringEntry | undefined)[] =>
       [STATE.earlierKeyring, STATE.keyring]
-        .map(({ read }) => read(proven.get, mine.patient, this.#connection.keys.id, place))
+        .map(({ read }) => read(proven.get, keyring.patient, this.#connection.keys.id, place))
         .filter((entry) => (entry?.kitSerial ?? 0) < firstSerial);
-    return (await this.#load(mine, { ...proven, entriesIn }, seal, options)).serial;
+    return (await this.#load(keyring, { ...proven, entriesIn }, seal, options)).serial;
   }
 
   async #load(
-    mine: VaultKeyring,
+    keyring: VaultKeyring,
     { entriesIn, ...proven }: BoxSource,
     seal: SealKeyPair,
     options: CallOptions,
   ): Promise<KeyringStatus> {
     const { keys, state } = this.#connection;
     const { get } = proven;
-    const { patient } = mine;
+    const { patient } = keyring;
     const isPatient = equalBytes(patient, keys.id);
     const inCharge = await followState(state, (more, { timeMs }) => inChargeOf(more, patient, timeMs), {
       ...options,
@@ -112,10 +112,11 @@ export class SeedListLoader {
     const through = (readGenerations(get, patient)?.firstSerial ?? ledgerSerial + 1) - 1;
     const isKnown = (entry: KeyringEntry): boolean =>
       seal === keys.seal &&
-      mine.boxes.includes(linkOf(entry)) &&
-      (mine.seeds.length > 0 || this.#kits.has(linkOf(entry)));
+      keyring.boxes.includes(linkOf(entry)) &&
+      (keyring.seeds.length > 0 || this.#kits.has(linkOf(entry)));
     // Keys from before a restart have the same names as the new ones.
-    if (restartHeight > 0 && boxes.length > 0 && !boxes.some(({ entry }) => isKnown(entry))) mine.seeds = [];
+    if (restartHeight > 0 && boxes.length > 0 && !boxes.some(({ entry }) => isKnown(entry)))
+      keyring.seeds = [];
 
     const accepted: AcceptedBox[] = [];
     let fault: ClientError | undefined;
@@ -126,44 +127,45 @@ export class SeedListLoader {
       }
       if (place === 'custodian' && (isPatient || !isByInCharge(entry))) {
         const serials = { after: serialOf(accepted), through, fromHeight: restartHeight };
-        accepted.push(...(await this.#takeFirstBoxes(mine, entry, { ...serials, seal }, options)));
+        accepted.push(...(await this.#takeFirstBoxes(keyring, entry, { ...serials, seal }, options)));
       }
-      const taken = await this.take(mine, entry, seal, options);
+      const taken = await this.take(keyring, entry, seal, options);
       if (!(taken instanceof ClientError)) accepted.push(taken);
       else if (taken.reason !== 'keyring-shut' && place !== 'custodian') throw taken;
       else fault ??= taken;
     }
-    if (accepted.length === 0 && fault !== undefined && mine.seeds.length === 0) throw fault;
+    if (accepted.length === 0 && fault !== undefined && keyring.seeds.length === 0) throw fault;
 
     const newestFirst = accepted.toSorted((a, b) => b.entry.height - a.entry.height);
     const [newest] = newestFirst;
-    const isSound = newest === undefined || (isByInCharge(newest.entry) && this.#hasAllNewest(mine, newest));
+    const isTrusted =
+      newest === undefined || (isByInCharge(newest.entry) && this.#hasAllNewest(keyring, newest));
     const isInState = ({ entry }: AcceptedBox): boolean => boxes.some((box) => box.entry === entry);
     // An unsound box is not remembered, so that it is judged again until a newer generation is there.
-    mine.boxes = accepted
-      .filter((one) => isInState(one) && (isSound || one !== newest || one.opened === undefined))
+    keyring.boxes = accepted
+      .filter((one) => isInState(one) && (isTrusted || one !== newest || one.opened === undefined))
       .map(({ entry }) => linkOf(entry));
     const serial = serialOf(accepted);
     // Anchors name this serial, and people who have left hold the older keys, so a device never goes back to those.
     const current = newestFirst.filter(({ entry }) => (entry.kitSerial ?? 0) === serial);
     // Kits from somebody in charge come last and so win, because a departing doctor may have planted false ones.
     const sources = [current[0], current.find(({ entry }) => isByInCharge(entry))];
-    mine.kits = uniqueBy(
+    keyring.kits = uniqueBy(
       sources.flatMap((box) => (box && this.#kits.get(linkOf(box.entry))) ?? []),
       ({ name }) => `${name.category}/${name.period}`,
     );
     return {
       serial,
       ledgerSerial,
-      isSound,
-      isUnconfirmed: mine.seeds.length > 0 && isIdentityUnconfirmed(get, patient, keys.id),
+      isSound: isTrusted,
+      isUnconfirmed: keyring.seeds.length > 0 && isIdentityUnconfirmed(get, patient, keys.id),
     };
   }
 
   /** Whether the box has the newest seed of every category. One that it lacks was planted on this client alone. */
-  #hasAllNewest(mine: VaultKeyring, { opened }: AcceptedBox): boolean {
+  #hasAllNewest(keyring: VaultKeyring, { opened }: AcceptedBox): boolean {
     if (opened === undefined) return true;
-    const given = mine.seeds.filter((seed) => seed.generation > 0 || !this.drawn.has(seed));
+    const given = keyring.seeds.filter((seed) => seed.generation > 0 || !this.drawn.has(seed));
     return opened.isSenderActive && hasNewestSeeds(opened.seeds, given);
   }
 
@@ -172,7 +174,7 @@ export class SeedListLoader {
    * what was there, so nobody can take back keys that were once given.
    */
   async #takeFirstBoxes(
-    mine: VaultKeyring,
+    keyring: VaultKeyring,
     present: KeyringEntry,
     range: { after: number; through: number; fromHeight: number; seal: SealKeyPair },
     options: CallOptions,
@@ -180,24 +182,24 @@ export class SeedListLoader {
     const accepted: AcceptedBox[] = [];
     const last = Math.min(range.through, range.after + FOREIGN_GENERATIONS_MAX);
     for (let serial = range.after + 1; serial <= last; serial += 1) {
-      const first = await findFirstKeyringBox(this.#connection, mine.patient, serial, options);
+      const first = await findFirstKeyringBox(this.#connection, keyring.patient, serial, options);
       if (first === undefined || first.height < range.fromHeight || linkOf(first) === linkOf(present))
         continue;
-      const taken = await this.take(mine, first, range.seal, options);
+      const taken = await this.take(keyring, first, range.seal, options);
       if (!(taken instanceof ClientError)) accepted.push(taken);
     }
     return accepted;
   }
 
-  /** Opens a box and merges it into `mine`. Returns what is wrong with it instead, and then nothing was merged. */
+  /** Opens a box and merges it into `keyring`. Returns what is wrong with it instead, and then nothing was merged. */
   async take(
-    mine: VaultKeyring,
+    keyring: VaultKeyring,
     entry: KeyringEntry,
     seal: SealKeyPair,
     options: CallOptions,
   ): Promise<AcceptedBox | ClientError> {
     const { state, keys } = this.#connection;
-    const { patient } = mine;
+    const { patient } = keyring;
     // The sender's keys may have changed since, so use those that were valid in the entry's block.
     const sender = await state.read(
       [stateKeys.person(entry.by), stateKeys.keyHistory(entry.by), stateKeys.kits(patient)],
@@ -208,10 +210,10 @@ export class SeedListLoader {
       const contents = await openKeyring(this.#connection, entry, seal, { patient, signKeys }, options);
       if (!equalBytes(contents.patient, patient))
         throw new ClientError('record-invalid', { what: 'keyring' });
-      const next = mergeSeeds(mine, contents);
+      const next = mergeSeeds(keyring, contents);
       if (![keys.id, patient].some((id) => equalBytes(entry.by, id)))
         assertSeedCapacity(next, contents.seeds, entry.kitSerial ?? readKitSerial(sender.get, patient));
-      Object.assign(mine, next);
+      Object.assign(keyring, next);
       this.#kits.set(
         linkOf(entry),
         contents.kits.filter(({ writer }) => equalBytes(writer, keys.id)),

@@ -30,11 +30,11 @@ export function assertSeedCapacity(
  * Adds what is new. A seed that is known is never replaced, and a second one under its name does not spoil the rest of the box:
  * otherwise one doctor who gave two people different seeds would cut them off from each other for good.
  */
-export function mergeSeeds(mine: VaultKeyring, contents: KeyringContents): VaultKeyring {
-  const seeds = [...mine.seeds, ...contents.seeds.filter((seed) => !findSeed(mine.seeds, seed))];
-  const devices = [...mine.devices, ...contents.devices];
+export function mergeSeeds(own: VaultKeyring, contents: KeyringContents): VaultKeyring {
+  const seeds = [...own.seeds, ...contents.seeds.filter((seed) => !findSeed(own.seeds, seed))];
+  const devices = [...own.devices, ...contents.devices];
   return {
-    ...mine,
+    ...own,
     seeds,
     devices: [...new Map(devices.map((plan) => [toHex(plan.device), plan])).values()],
   };

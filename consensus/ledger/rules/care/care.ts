@@ -200,9 +200,9 @@ function wakeTeam(run: Run, transaction: TransactionOf<'care.extend'>): Outcome 
   const { periods, card } = readCare(state.get, patient);
   require(card === null, 'wrong-status', { status: 'card-active' });
   if (!isApproved(run, transaction, true)) return { patient, audit: null };
-  const woken = enrolmentPeriod(run, team, context.timeMs + CARE_LIFETIME_MS_MAX);
+  const reactivated = enrolmentPeriod(run, team, context.timeMs + CARE_LIFETIME_MS_MAX);
   updateCare(run, patient, {
-    periods: [...periods.filter((one) => !equalBytes(one.team, team)), woken],
+    periods: [...periods.filter((one) => !equalBytes(one.team, team)), reactivated],
     needsOutsideApproval: true,
   });
   return { ...outcome(run, transaction.body), act: 'care.wake' };

@@ -47,8 +47,8 @@ const createCover: Rule<'cover.create'> = (run, { body }) => {
   requireNewCare(run, patient);
   require(allDistinct(doctors), 'duplicate', { field: 'doctors' });
   const latest = context.timeMs + COVER_LIFETIME_MS_MAX;
-  const isSound = untilMs > context.timeMs && untilMs <= latest;
-  require(isSound, 'expiry-wrong', { after: context.timeMs, latest });
+  const isValidEnd = untilMs > context.timeMs && untilMs <= latest;
+  require(isValidEnd, 'expiry-wrong', { after: context.timeMs, latest });
   for (const doctor of doctors) {
     requireDoctor(run, doctor);
     require(!equalBytes(doctor, sender.id), 'own-case');

@@ -65,8 +65,8 @@ const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
   requireGuardian(run, body);
   requireNewCare(run, body.patient);
   const latest = context.timeMs + GUARDIANSHIP_LIFETIME_MS_MAX;
-  const isSound = body.untilMs > context.timeMs && body.untilMs <= latest;
-  require(isSound, 'expiry-wrong', { after: context.timeMs, latest });
+  const isValidEnd = body.untilMs > context.timeMs && body.untilMs <= latest;
+  require(isValidEnd, 'expiry-wrong', { after: context.timeMs, latest });
   const all = readGuardianships(state.get, body.patient);
   const known = all.find(({ guardian }) => equalBytes(guardian, body.guardian));
   const isRunning = known !== undefined && known.status !== 'ended' && context.timeMs < known.untilMs;
@@ -195,9 +195,9 @@ const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
 function mayObject(run: Run, patient: Uint8Array, { status, agreedBy }: GuardianshipAt): boolean {
   const { sender } = run;
   if (status !== 'active') return may(run, patient, 'object');
-  const isHerChoice = agreedBy !== null && equalBytes(agreedBy, patient);
-  if (!equalBytes(sender.id, patient)) return !isHerChoice && may(run, patient, 'vouch');
-  return agreedBy === null || (isHerChoice && sender.status === 'active');
+  const isPatientsChoice = agreedBy !== null && equalBytes(agreedBy, patient);
+  if (!equalBytes(sender.id, patient)) return !isPatientsChoice && may(run, patient, 'vouch');
+  return agreedBy === null || (isPatientsChoice && sender.status === 'active');
 }
 
 /** A patient of the sender's own institution, active or not: a suspended ward can lose a guardian too. */

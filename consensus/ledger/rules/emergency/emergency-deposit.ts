@@ -64,8 +64,12 @@ const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
 function requireRenewal(run: Run, { patient, threshold, renewsFor }: EmergencyShareBody): Emergency[] {
   const { state, context } = run;
   const sharing = sharingOf(run, patient);
-  const kept = reshareThreshold(context.genesis, sharing, epochAt(state.get, context.height).members.length);
-  require(threshold === kept, 'threshold-wrong', { least: kept, most: kept });
+  const newThreshold = reshareThreshold(
+    context.genesis,
+    sharing,
+    epochAt(state.get, context.height).members.length,
+  );
+  require(threshold === newThreshold, 'threshold-wrong', { least: newThreshold, most: newThreshold });
   const current = readKitSerial(state.get, patient);
   if (renewsFor !== undefined)
     require(renewsFor === current, 'kit-serial-wrong', { current, given: renewsFor });
@@ -138,11 +142,11 @@ export function noteRunning(run: Run, emergency: Emergency): void {
   const others = runningUnder(run, patient, emergency.sharing).filter(
     ({ id }) => !equalBytes(id, emergency.id),
   );
-  const kept = [emergency, ...others]
+  const newThreshold = [emergency, ...others]
     .toSorted((a, b) => (b.expiresAtMs ?? 0) - (a.expiresAtMs ?? 0))
     .slice(0, RUNNING_EMERGENCIES_MAX);
   STATE.runningEmergencies.write(state, patient, {
-    ids: kept.map(({ id }) => id),
+    ids: newThreshold.map(({ id }) => id),
     firstRequestMs: readRunningEmergencies(state.get, patient)?.firstRequestMs ?? emergency.timeMs,
   });
 }

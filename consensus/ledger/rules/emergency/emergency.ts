@@ -57,9 +57,9 @@ const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
   append(state, 'emergencies-of', body.patient, id);
   noteRunning(run, emergencyOf(run, id));
   append(state, 'emergencies-at', sender.home, id);
-  const isAbroad =
+  const isOtherInstitution =
     !equalBytes(patient.home, sender.home) && isMemberAt(state.get, context.height, patient.home);
-  append(state, 'emergencies-about', isAbroad ? patient.home : CONSORTIUM, id);
+  append(state, 'emergencies-about', isOtherInstitution ? patient.home : CONSORTIUM, id);
   return outcome(run, body.patient, sender.id, id);
 };
 

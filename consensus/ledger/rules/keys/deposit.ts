@@ -29,11 +29,11 @@ export function makeDeposit(run: Run, kind: DepositKind, body: EmergencyShareBod
   const most = members.length;
   const least = Math.max(DEPOSIT_THRESHOLD_LEAST, grantThresholdLeast(genesis, most));
   require(threshold >= least && threshold <= most, 'threshold-wrong', { least, most });
-  const isSound =
+  const isValid =
     commitments.length === SCALARS[kind] &&
     commitments.every((list) => list.length === threshold) &&
     commitments.flat().every((point) => backend.group.isElement(point));
-  require(isSound, 'commitments-wrong', { threshold });
+  require(isValid, 'commitments-wrong', { threshold });
   require(hasShareForEach(members, body.shares), 'shares-wrong', { institutions: most });
   const id = sharingIdOf(sender.id, body.patient, body.nonce);
   // If two deposits had the same id, a share of one could be passed off as a share of the other.

@@ -117,8 +117,8 @@ function restart(run: Run, { patient, entries }: KeyringBody): void {
     !inChargeOf(state.get, patient, context.timeMs).some(
       (id) => isInOffice(run, id) && standingOf(run, patient, id).scope === 'full',
     );
-  const isToHerself = entries.some(({ recipient }) => equalBytes(recipient, patient));
-  require(equalBytes(sender.id, patient) && isAlone && isToHerself, 'not-a-reader');
+  const isToPatient = entries.some(({ recipient }) => equalBytes(recipient, patient));
+  require(equalBytes(sender.id, patient) && isAlone && isToPatient, 'not-a-reader');
   STATE.keyringRestart.write(state, patient, { height: context.height });
   endAllCare(run, patient);
 }

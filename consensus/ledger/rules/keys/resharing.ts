@@ -49,7 +49,7 @@ const dealShares: Rule<'reshare.deal'> = (run, { body }) => {
   if (institution === undefined || !isHolder) refuse('not-a-holder', { node: toHex(sender.id) });
   const { members } = epoch;
   require(hasShareForEach(members, body.boxes), 'shares-wrong', { institutions: members.length });
-  const known = underWay(run, held, epoch);
+  const known = resharingInProgress(run, held, epoch);
   const already = known.deals.some((deal) => equalBytes(dealOf(run, deal).node, sender.id));
   require(!already, 'already-decided-by-sender');
   const { threshold } = known;
@@ -89,11 +89,11 @@ const confirmDeals: Rule<'reshare.confirm'> = (run, { body }) => {
   require(!isRepeated || isWindowOver(state.get, body.deals, context.timeMs), 'already-decided-by-sender');
   const others = known.confirmations.filter(({ node }) => !equalBytes(node, sender.id));
   const deals = body.deals.map((id) => id);
-  const said: Resharing = { ...known, confirmations: [...others, { node: sender.id, deals }] };
+  const updated: Resharing = { ...known, confirmations: [...others, { node: sender.id, deals }] };
   const members = epoch.members.length;
   const { timeMs } = context;
-  if (isSettled(state.get, said, deals, { members, timeMs })) settle(run, held, epoch, said, deals);
-  else putResharing(run, said);
+  if (isSettled(state.get, updated, deals, { members, timeMs })) settle(run, held, epoch, updated, deals);
+  else putResharing(run, updated);
   return OUTCOME;
 };
 
@@ -130,7 +130,7 @@ function due(
 }
 
 /** Returns the pending re-sharing for this epoch, or starts a new one. Deals for an earlier epoch are discarded. */
-function underWay(run: Run, held: Held, epoch: Epoch): Resharing {
+function resharingInProgress(run: Run, held: Held, epoch: Epoch): Resharing {
   const known = readResharing(run.state.get, held.id);
   if (known !== undefined && known.epoch === epoch.number) return known;
   for (const id of known?.deals ?? []) trim(run, id);
@@ -138,9 +138,9 @@ function underWay(run: Run, held: Held, epoch: Epoch): Resharing {
   return { owner: held.id, epoch: epoch.number, threshold, deals: [], confirmations: [] };
 }
 
-function settle(run: Run, held: Held, epoch: Epoch, said: Resharing, chosen: readonly Uint8Array[]): void {
+function settle(run: Run, held: Held, epoch: Epoch, updated: Resharing, chosen: readonly Uint8Array[]): void {
   const { backend, state, context } = run;
-  const { threshold } = said;
+  const { threshold } = updated;
   const deals = chosen.map((id) => dealOf(run, id));
   const subs = deals.map(({ index, commitments }) => ({ from: index, commitments }));
   const joined = joinCommitments(backend, subs);
@@ -163,7 +163,7 @@ function settle(run: Run, held: Held, epoch: Epoch, said: Resharing, chosen: rea
     putDeposit(run, depositKind(run, held), { ...held, ...changed, commitments: joined });
   }
   state.remove(STATE.resharing.key(held.id));
-  for (const id of said.deals) trim(run, id, chosen);
+  for (const id of updated.deals) trim(run, id, chosen);
 }
 
 /** Shrinks a finished deal. Its entry stays, so that nodes know which boxes to delete. */

@@ -29,7 +29,7 @@ export function isOver(ballot: Ballot | MemberUpdate | undefined, timeMs: number
 }
 
 /** Returns the ballot's votes with the sender's added. @throws Refused `proposal-over` | `already-decided-by-sender` */
-export function voicesWith({ sender, context }: Run, ballot: Ballot | MemberUpdate): Voice[] {
+export function votesWith({ sender, context }: Run, ballot: Ballot | MemberUpdate): Voice[] {
   const isOpen = ballot.status === 'open' && context.timeMs < ballot.openUntilMs;
   require(isOpen, 'proposal-over', { status: ballot.status });
   const already = ballot.voices.some(({ administrator }) => equalBytes(administrator, sender.id));

@@ -29,9 +29,9 @@ export function putEpoch(state: Overlay, epoch: Epoch, before: Epoch): void {
 export function requireMoved({ state, rules }: Run, { number, members }: Epoch): void {
   if (rules < RULES.sharesMoveFirst || number === 0) return;
   const nodes = readReshared(state.get, number);
-  const said = members.filter(({ id }) => includesId(nodes, id)).length;
+  const confirmedCount = members.filter(({ id }) => includesId(nodes, id)).length;
   const needed = quorum(members.length);
-  require(said >= needed, 'shares-waiting', { said, needed });
+  require(confirmedCount >= needed, 'shares-waiting', { said: confirmedCount, needed });
 }
 
 /** A replaced key cannot be used again, and no two institutions share a validator key or a peer id. */

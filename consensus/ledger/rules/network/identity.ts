@@ -18,11 +18,11 @@ const publishIdentityKey: Rule<'identity.publish'> = ({ backend, state, sender, 
   const { publicKey, signature } = body;
   require(readIdentityKey(state.get, sender.home) === undefined, 'identity-key-exists');
   const validatorKey = readInstitution(state.get, sender.home)?.validatorKey;
-  const said = identityKeyBytes(context.chainId, sender.home, publicKey);
+  const statement = identityKeyBytes(context.chainId, sender.home, publicKey);
   const isOwn =
     validatorKey !== undefined &&
     backend.group.isElement(publicKey) &&
-    verifyTagged(backend, DOMAIN.identityKey, said, signature, validatorKey);
+    verifyTagged(backend, DOMAIN.identityKey, statement, signature, validatorKey);
   require(isOwn, 'identity-key-invalid');
   const entry = { publicKey, height: context.height };
   STATE.identityKey.write(state, sender.home, entry);

@@ -27,7 +27,7 @@ import {
   type Person,
 } from '../../schema/index.ts';
 import { tallyOf } from '../../tally.ts';
-import { isOver, voicesWith } from './ballot.ts';
+import { isOver, votesWith } from './ballot.ts';
 import { putEpoch, requireMoved, requireUnusedNodeKey } from './epoch.ts';
 import { requireKeyHolders } from '../keys/network-key.ts';
 import { decide, firstAdministrator } from '../people/person.ts';
@@ -62,7 +62,7 @@ const proposeUpdate: Rule<'membership.update'> = (run, { body }) => {
 
 /** A vote decides nothing yet: the votes are counted when somebody finishes the update. */
 export function voteOnUpdate(run: Run, update: MemberUpdate): Outcome {
-  const voices = voicesWith(run, update);
+  const voices = votesWith(run, update);
   const own = voices.filter(({ institution }) => equalBytes(institution, run.sender.home));
   // An institution can create any number of administrators, and must not be able to overfill the entry.
   require(own.length <= ADMINISTRATORS_MAX, 'already-decided-by-sender');

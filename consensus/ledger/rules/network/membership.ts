@@ -20,7 +20,7 @@ import {
   type Proposal,
 } from '../../schema/index.ts';
 import type { Given } from '../../shape.ts';
-import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
+import { isAgreed, isOver, openBallot, votesWith } from './ballot.ts';
 import { putEpoch, requireMoved, requireUnusedNodeKey } from './epoch.ts';
 import { voteOnUpdate } from './member-update.ts';
 import { requireKeyHolders } from '../keys/network-key.ts';
@@ -68,7 +68,7 @@ const voteOnProposal: Rule<'membership.vote'> = (run, { body }) => {
   if (update !== undefined) return voteOnUpdate(run, update);
   const proposal = readProposal(state.get, body.proposal);
   if (proposal === undefined) refuse('proposal-unknown', { proposal: toHex(body.proposal) });
-  const voted: Proposal = { ...proposal, voices: voicesWith(run, proposal) };
+  const voted: Proposal = { ...proposal, voices: votesWith(run, proposal) };
   if (isAgreed(run, voted.voices)) decide(run, voted);
   else putProposal(state, voted);
   return OUTCOME;

@@ -7,7 +7,7 @@ import {
   STATE,
   type RulesProposal,
 } from '../../schema/index.ts';
-import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
+import { isAgreed, isOver, openBallot, votesWith } from './ballot.ts';
 import { append, require, type Outcome, type Rule, type Run } from '../rule.ts';
 
 /** A change of rules concerns no patient and leaves no audit line. */
@@ -34,7 +34,7 @@ const proposeRules: Rule<'rules.propose'> = (run, { body }) => {
 export function voteOnRules(run: Run, proposal: RulesProposal): Outcome {
   const { state, context } = run;
   const { height } = context;
-  const voted = { ...proposal, voices: voicesWith(run, proposal) };
+  const voted = { ...proposal, voices: votesWith(run, proposal) };
   if (!isAgreed(run, voted.voices)) {
     putProposal(run, voted);
     return OUTCOME;

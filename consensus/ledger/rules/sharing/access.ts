@@ -33,7 +33,7 @@ import {
  */
 const requestAccess: Rule<'access.request'> = (run, { body }) => {
   const { state, sender, context, hash } = run;
-  const grant = livingGrantOf(run, body.grant);
+  const grant = activeGrantOf(run, body.grant);
   require(new Set(body.items.map(itemText)).size === body.items.length, 'duplicate', { field: 'items' });
   for (const item of body.items) {
     requireNotErased(recordOf(run, grant.patient, item.record));
@@ -59,7 +59,7 @@ const requestAccess: Rule<'access.request'> = (run, { body }) => {
  * reveals neither the keywords nor the number or exact times of the searches.
  */
 const announceSearch: Rule<'access.search'> = (run, { body }) => {
-  return outcome(run, livingGrantOf(run, body.grant), []);
+  return outcome(run, activeGrantOf(run, body.grant), []);
 };
 
 /** An access under an extension is listed under its running grant, and that grant's issuer is told. */
@@ -71,7 +71,7 @@ function outcome({ state }: Run, grant: Grant, records: Uint8Array[]): Outcome {
 /**
  * Returns the grant if the sender is its delegate, it is neither revoked nor expired, and its patient is not erased.
  */
-function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
+function activeGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
   const grant = readGrant(state.get, id);
   if (grant === undefined) refuse('grant-unknown', { grant: toHex(id) });
   require(equalBytes(grant.delegate, sender.id), 'not-permitted');

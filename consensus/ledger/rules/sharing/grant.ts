@@ -248,7 +248,7 @@ const otherRunningGrants = (
 
 /** Validates a new grant and returns its id. @throws Refused */
 function newGrantId(run: Run, body: GrantCreateBody): Uint8Array {
-  requireSoundGrant(run, body);
+  requireValidGrant(run, body);
   const id = grantIdOf(run.sender.id, body.patient, body.nonce);
   require(readGrant(run.state.get, id) === undefined, 'grant-exists', { grant: toHex(id) });
   return id;
@@ -283,7 +283,7 @@ function requireDelegate({ state, sender }: Run, body: GrantCreateBody): void {
 }
 
 /** Checks a grant's threshold, shape and expiry. Each node checks its own share against the commitments. */
-function requireSoundGrant({ state, context }: Run, body: GrantCreateBody): void {
+function requireValidGrant({ state, context }: Run, body: GrantCreateBody): void {
   const { genesis, timeMs, height } = context;
   const { members } = epochAt(state.get, height);
   const most = members.length;
