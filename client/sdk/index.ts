@@ -83,13 +83,8 @@ export type { ChartExport } from './chart/export/chart-export.ts';
 export { MemorySpool, type ExportSpool } from './chart/export/spool.ts';
 export type { ChartGap } from './chart/gaps.ts';
 export { checkpointKeys, isCheckpointBehind } from './checkpoint/thresholds.ts';
-export {
-  findKeyRecords,
-  openKeyRecords,
-  readKeyRecords,
-  type KeyRecords,
-  type KeySearch,
-} from './checkpoint/key-records.ts';
+export { readKeyRecords } from './checkpoint/checked-reading.ts';
+export { findKeyRecords, openKeyRecords, type KeyRecords, type KeySearch } from './checkpoint/key-records.ts';
 export {
   findListed,
   findRecentMeasurements,

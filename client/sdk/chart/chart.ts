@@ -94,9 +94,7 @@ export class Chart {
    * @returns whether it wrote one
    */
   async updateCheckpoint(options: CallOptions & { readonly isForced?: boolean } = {}): Promise<boolean> {
-    const { updateCheckpointAndSummary } = await import('../checkpoint/long-charts.ts').catch(
-      throwUnreachable,
-    );
+    const { updateCheckpointAndSummary } = await import('../checkpoint/upkeep.ts').catch(throwUnreachable);
     return await updateCheckpointAndSummary(this.#context, options);
   }
 

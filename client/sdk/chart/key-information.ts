@@ -7,7 +7,8 @@ import {
   sectionLines,
   type KeyInformationSectionId,
 } from '#client/clinical';
-import { KEY_INFORMATION_QUERY, readKeyRecords, type KeyRecords } from '../checkpoint/key-records.ts';
+import { readKeyRecords } from '../checkpoint/checked-reading.ts';
+import { KEY_INFORMATION_QUERY, type KeyRecords } from '../checkpoint/key-records.ts';
 import { withStateCache } from '../checkpoint/lists.ts';
 import { isOwner } from '../people/owner-resource.ts';
 import type { CallOptions } from '../transport/call-options.ts';

@@ -3,12 +3,10 @@
  * or else all of them. Whenever the short way could give another answer than the whole chart, the whole chart is read.
  * The code that only charts with a checkpoint need is loaded on demand.
  */
-import { scopeOfCategory, toHex } from '#crypto';
+import { scopeOfCategory } from '#crypto';
 import {
-  ALLERGY_KEYWORDS,
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
-  LIST_CATEGORIES,
   type HistoryCount,
   type Resource,
 } from '#client/clinical';
@@ -17,27 +15,20 @@ import { readQuotesOutsideScope } from '../chart/emergency-reading.ts';
 import { completenessOf, recordGaps, searchGaps } from '../chart/gaps.ts';
 import type { Reading } from '../chart/read-current.ts';
 import type { FoundRecords, RecordQuery } from '../chart/source.ts';
-import { isReplaced, parseRecordResource } from '../chart/versions.ts';
+import { isReplaced } from '../chart/versions.ts';
 import { uniqueBy } from '../collections.ts';
 import { findDocumentOriginals } from '../records/document-originals.ts';
-import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import type { Checkpoint, CheckpointState } from './checkpoints.ts';
-import { withStateCache } from './lists.ts';
+import { findSources, idOf, type KeyPart } from './key-sources.ts';
 
 export const KEY_INFORMATION_QUERY = {
   categories: KEY_INFORMATION_CATEGORIES,
   anyOf: KEY_INFORMATION_KEYWORDS,
   isByPeople: true,
 } as const satisfies RecordQuery;
-
-/** A hospital stay leaves thousands of these, and the key information shows none. */
-const SINGLE_DOSES = ['type:medicationadministration'];
-
-/** `key`: all of the key information. `banner`: only the patient's identity and allergies. */
-export type KeyPart = 'key' | 'banner';
 
 /** The records to open for the key information. */
 export interface KeySearch extends FoundRecords {
@@ -61,33 +52,6 @@ export interface KeyRecords extends Reading {
   readonly state: CheckpointState | undefined;
   /** Whether this reader could write a checkpoint, and later readers would benefit from it. */
   readonly isCheckpointDue: boolean;
-}
-
-const idOf = ({ recordId }: Hit): string => toHex(recordId);
-
-/** @param init.shown records that will be displayed beside the key information, and may need its history as context */
-export async function readKeyRecords(
-  chart: ChartRecords,
-  { isWhole = false, shown = [] }: { readonly isWhole?: boolean; readonly shown?: readonly OpenedRecord[] },
-  given: CallOptions,
-): Promise<KeyRecords> {
-  // A share's conversions read the state anew when its holders change.
-  const options = chart.share ? given : withStateCache(given);
-  await chart.lend(options);
-  const reading = await readKeyPart(chart, { part: 'key', isWhole }, options);
-  const { checkpoint, records, state, complete } = reading;
-  if (isWhole && complete && state?.checkpoint !== undefined) {
-    const { checkCheckpoint } = await import('./long-charts.ts').catch(throwUnreachable);
-    const isAccurate = await checkCheckpoint(chart, reading, state.checkpoint, options);
-    return { ...reading, isCheckpointDue: !isAccurate && state.canWrite };
-  }
-  if (checkpoint === undefined) return reading;
-  const { touchesHistory } = await import('./long-charts.ts').catch(throwUnreachable);
-  const opened = new Set(records.map(({ hit }) => idOf(hit)));
-  const others = resourcesOf(shown.filter(({ hit }) => !opened.has(idOf(hit))));
-  return touchesHistory(checkpoint, others)
-    ? await readKeyRecords(chart, { isWhole: true }, options)
-    : reading;
 }
 
 export const readKeyPart = async (
@@ -123,34 +87,6 @@ export async function findKeyRecords(
     if (found !== undefined) return { ...found, part, state };
   }
   return { ...(await findSources(chart, part, {}, options)).found, part, state };
-}
-
-/**
- * Searches by the keywords of the key information. A key holder also takes every record in the categories of its lists,
- * whichever keywords the writer gave it. A delegate does not, because each record costs her an access.
- */
-export async function findSources(
-  chart: ChartRecords,
-  part: KeyPart,
-  scope: Pick<RecordQuery, 'sinceMs' | 'isByPeople' | 'completeFromHeight'>,
-  options: CallOptions,
-): Promise<{ found: FoundRecords; written: readonly Hit[] }> {
-  const find = (query: RecordQuery): Promise<FoundRecords> =>
-    chart.find({ isByPeople: true, ...query, ...scope }, options);
-  const anyOf = part === 'banner' ? ALLERGY_KEYWORDS : KEY_INFORMATION_KEYWORDS;
-  const byKeyword = await find({ categories: KEY_INFORMATION_CATEGORIES, anyOf });
-  if (chart.share) return { found: byKeyword, written: [] };
-  const categories = part === 'banner' ? ['allergy'] : LIST_CATEGORIES;
-  // Streaming devices are asked category by category.
-  const all = await find(scope.isByPeople === false ? { categories } : {});
-  const matched = new Set(byKeyword.hits.map(idOf));
-  const others = all.hits.filter(
-    (hit) => categories.includes(hit.compartment.category) && !matched.has(idOf(hit)),
-  );
-  const hasDoses = others.some(({ compartment }) => compartment.category === 'medication');
-  const doses = new Set(hasDoses ? (await find({ categories, anyOf: SINGLE_DOSES })).hits.map(idOf) : []);
-  const hits = [...byKeyword.hits, ...others.filter((hit) => !doses.has(idOf(hit)))];
-  return { found: { ...(byKeyword.complete ? all : byKeyword), hits }, written: all.hits };
 }
 
 /** Opens what `findKeyRecords` found, and turns to the whole chart if the checkpoint proves not to be enough. */
@@ -205,6 +141,3 @@ async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOp
     ...completeness,
   };
 }
-
-export const resourcesOf = (records: readonly OpenedRecord[]): Resource[] =>
-  records.flatMap((record) => parseRecordResource(record) ?? []);

@@ -1,4 +1,3 @@
-/** What only long charts need. It is loaded on demand, as one script. */
+/** What only readers of long charts need. It is loaded on demand, as one script. */
 export { decryptCheckpoint, encryptCheckpoint } from './format.ts';
 export { findSince, openSince, touchesHistory } from './short-reading.ts';
-export { checkCheckpoint, updateCheckpoint, updateCheckpointAndSummary } from './upkeep.ts';

@@ -21,7 +21,8 @@ import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Checkpoint } from './checkpoints.ts';
 import { fingerprintOf } from './format.ts';
-import { findSources, resourcesOf, type KeyPart, type KeyRecords, type KeySearch } from './key-records.ts';
+import type { KeyRecords, KeySearch } from './key-records.ts';
+import { findSources, resourcesOf, type KeyPart } from './key-sources.ts';
 import { NEW_RECORDS_MAX } from './thresholds.ts';
 
 export async function findSince(

@@ -26,7 +26,8 @@ import {
   NO_HISTORY,
   type CheckpointContents,
 } from './format.ts';
-import { readKeyPart, resourcesOf, type KeyPart, type KeyRecords } from './key-records.ts';
+import { readKeyPart, type KeyRecords } from './key-records.ts';
+import { resourcesOf, type KeyPart } from './key-sources.ts';
 import { findListed, hitsToList, LISTED_SEARCHES, withStateCache } from './lists.ts';
 import { keyContext } from './short-reading.ts';
 

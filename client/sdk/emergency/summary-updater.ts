@@ -174,7 +174,7 @@ export class EmergencySummaryUpdater {
   }
 
   async #updateCheckpoint(patient: Uint8Array, options: CallOptions): Promise<void> {
-    const { updateCheckpoint } = await import('../checkpoint/long-charts.ts').catch(throwUnreachable);
+    const { updateCheckpoint } = await import('../checkpoint/upkeep.ts').catch(throwUnreachable);
     await bestEffort(updateCheckpoint(this.#writer.chartOf(patient), options));
   }
 

@@ -1,0 +1,54 @@
+/** Searches for the records from which a chart's key information is built. */
+import { toHex } from '#crypto';
+import {
+  ALLERGY_KEYWORDS,
+  KEY_INFORMATION_CATEGORIES,
+  KEY_INFORMATION_KEYWORDS,
+  LIST_CATEGORIES,
+  type Resource,
+} from '#client/clinical';
+import type { ChartRecords } from '../chart/chart-records.ts';
+import type { FoundRecords, RecordQuery } from '../chart/source.ts';
+import { parseRecordResource } from '../chart/versions.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { Hit } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** A hospital stay leaves thousands of these, and the key information shows none. */
+const SINGLE_DOSES = ['type:medicationadministration'];
+
+/** `key`: all of the key information. `banner`: only the patient's identity and allergies. */
+export type KeyPart = 'key' | 'banner';
+
+export const idOf = ({ recordId }: Hit): string => toHex(recordId);
+
+/**
+ * Searches by the keywords of the key information. A key holder also takes every record in the categories of its lists,
+ * whichever keywords the writer gave it. A delegate does not, because each record costs her an access.
+ */
+export async function findSources(
+  chart: ChartRecords,
+  part: KeyPart,
+  scope: Pick<RecordQuery, 'sinceMs' | 'isByPeople' | 'completeFromHeight'>,
+  options: CallOptions,
+): Promise<{ found: FoundRecords; written: readonly Hit[] }> {
+  const find = (query: RecordQuery): Promise<FoundRecords> =>
+    chart.find({ isByPeople: true, ...query, ...scope }, options);
+  const anyOf = part === 'banner' ? ALLERGY_KEYWORDS : KEY_INFORMATION_KEYWORDS;
+  const byKeyword = await find({ categories: KEY_INFORMATION_CATEGORIES, anyOf });
+  if (chart.share) return { found: byKeyword, written: [] };
+  const categories = part === 'banner' ? ['allergy'] : LIST_CATEGORIES;
+  // Streaming devices are asked category by category.
+  const all = await find(scope.isByPeople === false ? { categories } : {});
+  const matched = new Set(byKeyword.hits.map(idOf));
+  const others = all.hits.filter(
+    (hit) => categories.includes(hit.compartment.category) && !matched.has(idOf(hit)),
+  );
+  const hasDoses = others.some(({ compartment }) => compartment.category === 'medication');
+  const doses = new Set(hasDoses ? (await find({ categories, anyOf: SINGLE_DOSES })).hits.map(idOf) : []);
+  const hits = [...byKeyword.hits, ...others.filter((hit) => !doses.has(idOf(hit)))];
+  return { found: { ...(byKeyword.complete ? all : byKeyword), hits }, written: all.hits };
+}
+
+export const resourcesOf = (records: readonly OpenedRecord[]): Resource[] =>
+  records.flatMap((record) => parseRecordResource(record) ?? []);
