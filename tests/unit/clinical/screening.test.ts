@@ -208,7 +208,7 @@ describe('a value that cannot be checked', () => {
     expect(outcome(result(`Potassium (${label})`, [value, 'mmol/L']))).toBe(expected),
   );
 
-  it('says so in the list and in its trend, unlike one that is fine', () => {
+  it('is marked as unchecked in the list and in its trend, unlike a normal one', () => {
     const context = contextOf([
       result('Ammonia', [30, 'umol/L']),
       result('2093-3', [250, 'mg/dL']),

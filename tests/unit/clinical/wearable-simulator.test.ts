@@ -29,12 +29,12 @@ describe('simulateWearable', () => {
     expect(new Set(readings.map(({ id }) => id)).size).toBe(1440);
   });
 
-  it('says the same for the same seed and something else for another', () => {
+  it('is deterministic for a seed, and differs between seeds', () => {
     expect([...simulateWearable(init)]).toEqual([...simulateWearable(init)]);
     expect([...simulateWearable({ ...init, seed: 8 })]).not.toEqual([...simulateWearable(init)]);
   });
 
-  it('measures all four signs, within bounds and not always the same', () => {
+  it('measures all four vital signs, with varying values within bounds', () => {
     const codes = new Map<string, Set<number>>();
     for (const reading of simulateWearable(init)) {
       const parts = 'component' in reading ? reading.component : [reading];
@@ -47,7 +47,7 @@ describe('simulateWearable', () => {
     for (const values of codes.values()) expect(values.size).toBeGreaterThan(3);
   });
 
-  it('refuses a backward time and an interval that never ends', () => {
+  it('refuses an end before the start, and an interval that would never finish', () => {
     expect(() => [...simulateWearable({ ...init, intervalMs: 0 })]).toThrow(RangeError);
     expect(() => [...simulateWearable({ ...init, endMs: init.startMs - 120_000 })]).toThrow(RangeError);
     expect(() => [...simulateWearable({ ...init, intervalMs: 1 })]).toThrow(RangeError);

@@ -18,7 +18,7 @@ interface Bundler {
   }>;
 }
 
-/** The bundler that the test runner brings along: vitest stands on vite, vite on rolldown. */
+/** The bundler that comes with the test runner: vitest depends on vite, and vite on rolldown. */
 async function bundler(): Promise<Bundler> {
   const runner = createRequire(import.meta.resolve('vitest'));
   const vite = createRequire(runner.resolve('vite'));
@@ -34,7 +34,7 @@ async function build(): Promise<readonly Chunk[]> {
   return output;
 }
 
-/** The entry and all that it imports without being asked. */
+/** The entry and its static imports. */
 function loadedAtOnce(chunks: readonly Chunk[]): readonly Chunk[] {
   const loaded = new Set(chunks.filter(({ isEntry }) => isEntry === true));
   for (const { imports } of loaded) {
@@ -53,12 +53,12 @@ describe('crypto/ as a browser loads it', async () => {
   const chunks = await build();
   const atOnce = loadedAtOnce(chunks);
 
-  it('asks for nothing of Node', () => {
+  it('imports nothing from Node', () => {
     const code = chunks.map((chunk) => chunk.code ?? '').join('');
     expect(code).not.toMatch(/from\s*["'](?:node:|sodium|libsodium)/);
   });
 
-  it('carries no checker of shapes, no libsodium, and Argon2id and scrypt only on demand', () => {
+  it('includes no schema validator and no libsodium, and loads Argon2id and scrypt only on demand', () => {
     expect(packagesOf(chunks)).not.toMatch(/^(?:zod|libsodium|sodium)/m);
     expect(packagesOf(chunks)).toMatch(/@noble\/hashes\/argon2[^]*@noble\/hashes\/scrypt|scrypt[^]*argon2/);
     expect(packagesOf(atOnce)).not.toMatch(/argon2|scrypt/);

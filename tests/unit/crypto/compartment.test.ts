@@ -3,7 +3,7 @@ import { deriveCompartment, toHex, writerKit } from '#crypto';
 import { alice, bob, bytesOf, compartmentOf, nativeBackend } from './fixtures.ts';
 
 describe('compartments', () => {
-  it('gives every category, generation, period and seed keys of its own', () => {
+  it('gives every category, generation, period and seed its own keys', () => {
     const all = [
       compartmentOf(),
       compartmentOf({ category: 'imaging' }),

@@ -48,7 +48,7 @@ const encoding = expect.objectContaining({ code: 'encoding' });
 describe('an X-Wing public key', () => {
   const { seal } = alice.publicKeys;
 
-  it('has 768 coefficients below 3329, and not one above at any place', () => {
+  it('has 768 coefficients below 3329, and is refused if any one is larger', () => {
     const withCoefficient = (at: number, value: number) => {
       const key = Uint8Array.from(seal);
       const byte = 3 * (at >> 1);
@@ -67,7 +67,7 @@ describe('an X-Wing public key', () => {
     }
   });
 
-  it('ends in a point of X25519 that is not of low order (oracle: an exchange that fails)', () => {
+  it('ends in an X25519 point that is not of low order (oracle: a failing exchange)', () => {
     const zero = new Uint8Array(32);
     const p = zero.map((_, i) => (i === 0 ? 0xed : i === 31 ? 0x7f : 0xff));
     const order8 = [
@@ -97,7 +97,7 @@ describe('an X-Wing public key', () => {
 });
 
 describe('a compartment', () => {
-  it('has a name of exactly the forms of the scheme', () => {
+  it('accepts exactly the name forms of the scheme', () => {
     for (const good of [
       { category: 'x'.repeat(64) },
       { category: '-a-9' },
@@ -192,7 +192,7 @@ describe('links', () => {
       expect(() => parseLink(other.toString())).toThrow(encoding);
     }
     expect(parseLink(raw.toString()).equals(raw)).toBe(true);
-    // Another base is another text for the same link: only one is taken.
+    // The same link in another base is a different text, and only one form is accepted.
     expect(() => parseLink(`F${Buffer.from(raw.bytes).toString('hex').toUpperCase()}`)).toThrow(encoding);
   });
 });
@@ -214,7 +214,7 @@ describe('a record', () => {
     15 * 65_536 - 1,
     15 * 65_536,
   ];
-  it.each(lengths)('of %i bytes comes back, whatever its last bytes look like', async (length) => {
+  it.each(lengths)('of %i bytes round-trips, whatever its last bytes are', async (length) => {
     const key = { kind: 'owner', compartment: compartmentOf() } as const;
     for (const last of [0, 0x80, 1]) {
       const plaintext = new Uint8Array(length).fill(last, -2);
@@ -246,7 +246,7 @@ describe('a recovery code', () => {
     }
   });
 
-  it('may be surrounded by 224 letters of space and hyphen in all, and no more', () => {
+  it('may be padded with up to 224 spaces and hyphens in total', () => {
     expect(rootFromRecoveryCode(code.padEnd(224, ' '))).toEqual(root);
     expect(() => rootFromRecoveryCode(code.padEnd(225, ' '))).toThrow(refused);
     expect(rootFromRecoveryCode(code.replaceAll('-', ' -\t'))).toEqual(root);
@@ -298,7 +298,7 @@ describe('emergency access', () => {
     return () => combineReleases(nativeBackend, releases, compartmentOf().name);
   }
 
-  it('comes out of a sharing of a scalar and 64 bytes, and out of no other', () => {
+  it('comes only from a sharing of a scalar and 64 bytes', () => {
     const { a, A } = compartmentOf();
     const both = combinedOver({ scalar: a, bytes: new Uint8Array(64).map((_, i) => i) })();
     expect(both.compartment).toMatchObject({ A, kappa: Uint8Array.from({ length: 32 }, (_, i) => i) });
@@ -326,7 +326,7 @@ describe('bytes', () => {
     expect(compareBytes(bytes(), bytes())).toBe(0);
   });
 
-  it('reach Web Crypto from memory that is shared, as a copy, and from any other as they are', async () => {
+  it('are copied for Web Crypto if their memory is shared, and otherwise passed as they are', async () => {
     const own = bytesOf('own');
     expect(plainBuffer(own)).toBe(own);
     const shared = new Uint8Array(new SharedArrayBuffer(32));
@@ -336,7 +336,7 @@ describe('bytes', () => {
     expect(await webBodies.sha256(shared)).toEqual(sha256(own));
   });
 
-  it('come from two backends that say which they are', () => {
+  it('come from two backends that identify themselves', () => {
     expect(backends.map(({ name }) => name)).toEqual(['noble', 'native']);
   });
 });

@@ -45,19 +45,19 @@ describe('canonical encoding', () => {
       expect(() => decode(fromHex(hex), 1_000_000), what).toThrow(encoding);
     }
   });
-  it('takes a key __proto__ for a key like any other', () => {
+  it('treats __proto__ as an ordinary key', () => {
     const value = decode(fromHex('a1695f5f70726f746f5f5fa0'), 100);
     expect(Object.getPrototypeOf(value)).toBe(Object.prototype);
     expect(() => expectMap(value, [], 'map')).toThrow(encoding);
   });
-  it('refuses more bytes than allowed and values without a form', () => {
+  it('refuses oversized input and values that have no encoding', () => {
     const bytes = encode({ a: new Uint8Array(100) });
     expect(decode(bytes, bytes.length)).toEqual({ a: new Uint8Array(100) });
     expect(() => decode(bytes, bytes.length - 1)).toThrow(encoding);
     for (const value of [undefined, Number.NaN, { a: undefined }])
       expect(() => encode(value)).toThrow(encoding);
   });
-  it('asks for exactly the fields of a map', () => {
+  it('requires exactly the fields of a map', () => {
     expect(expectMap({ a: 1, b: 2 }, ['b', 'a'], 'map')).toEqual({ a: 1, b: 2 });
     for (const wrong of [
       null,
@@ -95,7 +95,7 @@ describe('links', () => {
 });
 
 describe('bytes as text', () => {
-  it('is strict both ways', () => {
+  it('is strict in both directions', () => {
     for (const length of [0, 1, 2, 3, 4, 31, 255]) {
       const bytes = Uint8Array.from({ length }, (_, i) => (i * 37) & 255);
       expect(toBase64Url(bytes)).toBe(Buffer.from(bytes).toString('base64url'));

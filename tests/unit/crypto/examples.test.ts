@@ -5,11 +5,11 @@ import { expect, it } from 'vitest';
 
 const path = fileURLToPath(new URL('../../../examples/collusion.ts', import.meta.url));
 
-it('the collusion drill to watch holds: the granted compartment falls to t proxies, and nothing else does', async () => {
+it('the collusion example shows that t proxies recover the granted compartment and nothing else', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--no-warnings', path]);
   expect(stdout).toContain('The drill holds.');
   expect(stdout).not.toContain('UNTRUE');
-  // Both outcomes occur, so that neither a drill that recovers nothing nor one that opens all can pass.
+  // Both outcomes occur, so neither an example that recovers nothing nor one that opens everything can pass.
   expect(stdout).toMatch(/3 proxies and Bob pool[^\n]*\n[^\n]*: recovered/);
   expect(stdout).toMatch(/2 proxies and Bob pool[^\n]*\n[^\n]*: not recovered/);
   expect(stdout).toMatch(/granted\): opens/);

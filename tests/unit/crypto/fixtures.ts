@@ -28,12 +28,12 @@ import { createNativeBackend } from '#crypto/native';
 export const nativeBackend = await createNativeBackend();
 export const backends: readonly Backend[] = [nobleBackend, nativeBackend];
 
-/** 32 bytes that depend on the label only. */
+/** 32 bytes that depend only on the label. */
 export function bytesOf(label: string): Uint8Array {
   return hash(DOMAIN.message, utf8(label));
 }
 
-/** A backend whose randomness is a counter stream under a label: the same label, the same bytes. */
+/** A backend whose randomness is a counter stream, so the same label gives the same bytes. */
 export function deterministic(backend: Backend, label: string): Backend {
   let counter = 0;
   return {

@@ -25,7 +25,7 @@ function tagsOf(keys: IdentityKeys, ...inputs: Uint8Array[]): string[] {
 }
 
 describe('the oblivious PRF', () => {
-  it('is that of RFC 9497, A.1.2: key, blinded element, evaluation and output', () => {
+  it('matches RFC 9497, A.1.2: key, blinded element, evaluation and output', () => {
     const { voprf } = ristretto255_oprf;
     const keys = voprf.deriveKeyPair(new Uint8Array(32).fill(0xa3), utf8('test key'));
     expect(toHex(keys.secretKey)).toBe('e6f73f344b79b379f1a0dd37e07ff62e38d9f71345ce62ae3a9bc60b04ccd909');
@@ -45,7 +45,7 @@ describe('the oblivious PRF', () => {
     ]);
   });
 
-  it('gives one tag for one input whoever asks, and another for each institution', () => {
+  it('gives the same tag for an input whoever asks, and a different one at each institution', () => {
     const [first] = tagsOf(north, PIA);
     expect(tagsOf(north, PIA)).toEqual([first]);
     expect(tagsOf(east, PIA)).not.toEqual([first]);
@@ -55,18 +55,18 @@ describe('the oblivious PRF', () => {
     expect(tagsOf(north, PIA, identityInput('number', 'CH', '756'))[0]).toBe(first);
   });
 
-  it('gives one witnessed tag for two tags, in their order', () => {
+  it('derives one witnessed tag from two tags, depending on their order', () => {
     const [home, witness] = [bytesOf('home'), bytesOf('witness')];
     expect(witnessedTag(home, witness)).toEqual(hash(DOMAIN.identityWitnessed, home, witness));
     expect(witnessedTag(witness, home)).not.toEqual(witnessedTag(home, witness));
   });
 
-  it('queries for one person have nothing in common that the institution sees', () => {
+  it('makes queries for one person unlinkable for the institution', () => {
     const seen = Array.from({ length: 64 }, () => blindIdentity(backend, PIA));
     const answers = seen.map(({ blinded }) => evaluateIdentities(backend, north, [blinded]));
     const points = [...seen.map(({ blinded }) => blinded), ...answers.flatMap(({ evaluated }) => evaluated)];
     expect(new Set(points.map(toHex)).size).toBe(128);
-    // The control: with a generator that repeats itself the same person would be recognised.
+    // Control: with a repeating random generator, the same person would be recognised.
     const stuck: Backend = { ...backend, random: (length) => new Uint8Array(length).fill(7) };
     const [one, two] = [blindIdentity(stuck, PIA), blindIdentity(stuck, PIA)];
     expect(toHex(one.blinded)).toBe(toHex(two.blinded));
@@ -95,7 +95,7 @@ describe('the oblivious PRF', () => {
     }
   });
 
-  it('evaluates no identity element, no bytes that are no element, none and not too many', () => {
+  it('refuses to evaluate the identity, invalid bytes, an empty list or too many elements', () => {
     const point = blindIdentity(nobleBackend, PIA).blinded;
     const bad = [[], [new Uint8Array(32)], [new Uint8Array(32).fill(255)], [point, point, point]];
     for (const blinded of bad)
@@ -103,7 +103,7 @@ describe('the oblivious PRF', () => {
     expect(evaluateIdentities(nobleBackend, north, [point, point]).evaluated).toHaveLength(2);
   });
 
-  it('a dictionary and one’s own key test nothing against another institution’s tags', () => {
+  it("lets nobody test a dictionary against another institution's tags with their own key", () => {
     const dictionary = Array.from({ length: 40 }, (_, i) =>
       identityInput('names', 'muller', 'pia', `1961-03-${String(i + 1).padStart(2, '0')}`),
     );
@@ -111,7 +111,7 @@ describe('the oblivious PRF', () => {
     const hits = (keys: IdentityKeys): number =>
       dictionary.filter((guess) => published.has(tagsOf(keys, guess)[0] ?? '')).length;
     expect(hits(east)).toBe(0);
-    // The control: the person is in the dictionary, and who has the key finds her.
+    // Control: the person is in the dictionary, and the key's holder finds her.
     expect(hits(north)).toBe(1);
   });
 });

@@ -45,7 +45,7 @@ describe("another writer's lane", () => {
   const mine = laneIndexKey(laboratory.ix, eve.id);
   const hers = laneIndexKey(laboratory.ix, watch.id);
 
-  it('cannot be squatted: its next tags are not to be had from a kit of the same compartment', () => {
+  it('cannot be squatted, since its next tags cannot be derived from another kit for the same compartment', () => {
     const next = new Set(
       WORDS.flatMap((word) =>
         lane(
@@ -55,7 +55,7 @@ describe("another writer's lane", () => {
       ),
     );
     const kit = writerKit(nativeBackend, laboratory, eve.id, 0);
-    // All that Eve can derive from her kit and from what is public, tried as the key of the other lane.
+    // Try everything that Eve can derive from her kit and public data as the key of the other lane.
     const open = [CHAIN, maria.id, watch.id, eve.id, kit.A, kit.ixLane, kit.kappaLane];
     const keys = [
       ...open,
@@ -70,12 +70,12 @@ describe("another writer's lane", () => {
         ),
       );
     for (const key of keys) expect(guessed(key).filter((tag) => next.has(tag))).toEqual([]);
-    // Positive control: with the key of the lane, every one of them is foreseen.
+    // Positive control: with the lane's key, every tag is predicted.
     expect(guessed(hers).filter((tag) => next.has(tag))).toHaveLength(next.size);
     expect(equalBytes(kit.ixLane, mine)).toBe(true);
   });
 
-  it('cannot be written into: no kit, no signature and no name of the other writer fits', async () => {
+  it("cannot be written to with another writer's kit, signature or name", async () => {
     const record = {
       chainId: CHAIN,
       recordId: bytesOf('squat'),
@@ -89,7 +89,7 @@ describe("another writer's lane", () => {
     await expect(
       sealRecord(nativeBackend, { ...record, writer: asWatch, slots: [kit] }),
     ).rejects.toMatchObject({ code: 'input-invalid' });
-    // She renames her kit: the record opens to nobody and verifies for nobody.
+    // If she relabels her kit, the record neither opens nor verifies.
     const forged = await sealRecord(nativeBackend, {
       ...record,
       writer: asWatch,
@@ -106,7 +106,7 @@ describe("another writer's lane", () => {
     expect(slotFor(honest, laboratory)).toBe(0);
   });
 
-  it('cannot be gapped: the tags of a lane are those of its own counter, whatever others anchor', () => {
+  it('cannot be given gaps, since its tags follow its own counter whatever others anchor', () => {
     const words = Array.from({ length: 40 }, (_, i) => WORDS[(i * i) % 5]!);
     const alone = lane(hers, words);
     const others = [mine, laneIndexKey(laboratory.ix, alice.id)].flatMap((key) => lane(key, words));
@@ -121,7 +121,7 @@ describe("another writer's lane", () => {
     expect(ledger.size).toBe(alone.length + others.length);
   });
 
-  it('shows a kit of any writer only for an id of 32 bytes, a whole serial and an element', () => {
+  it('accepts a writer kit only with a 32-byte id, an integer serial and a valid element', () => {
     const delegated = delegateCompartment(laboratory);
     expect(writerKit(nobleBackend, delegated, watch.id, 0)).toEqual(
       writerKit(nativeBackend, laboratory, watch.id, 0),
@@ -139,8 +139,9 @@ describe("another writer's lane", () => {
 });
 
 /**
- * The hidden-keyword game: the adversary names two word sequences of one length, sees the tags of one of them, drawn by
- * a coin, and says which. Its strategy is the best without a key: equal words give equal tags, if tags repeat.
+ * The hidden-keyword game: the adversary chooses two word sequences of equal length, sees the tags of a
+ * random one, and guesses which it was. Its strategy is the best without a key: if tags repeat, equal words
+ * give equal tags.
  */
 describe('the hidden-keyword game', () => {
   const ROUNDS = 400;
@@ -165,7 +166,7 @@ describe('the hidden-keyword game', () => {
   const counterless = (key: Uint8Array, words: readonly string[]) =>
     words.map((word) => toHex(searchTag(keywordKey(key, word), 0)));
 
-  it('is won by chance only from tags, always from tags without counters, and always with the lane key', () => {
+  it('is won only by chance from tags, but always without counters or with the lane key', () => {
     // Four standard deviations; the rounds are fixed, so the verdict never changes by chance.
     expect(Math.abs(wins(lane, false) - ROUNDS / 2)).toBeLessThan(4 * Math.sqrt(ROUNDS / 4));
     expect(wins(counterless, false)).toBeGreaterThan(0.7 * ROUNDS);

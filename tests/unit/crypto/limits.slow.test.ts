@@ -56,7 +56,7 @@ async function* once(bytes: Uint8Array) {
 }
 
 describe('numbers as bytes', () => {
-  it('hold exactly their range', () => {
+  it('accept exactly their range', () => {
     expect(uint32(0)).toEqual(new Uint8Array(4));
     expect(uint32(0x01020304)).toEqual(Uint8Array.of(1, 2, 3, 4));
     expect(uint32(0xffff_ffff)).toEqual(new Uint8Array(4).fill(255));
@@ -67,7 +67,7 @@ describe('numbers as bytes', () => {
     for (const wrong of [-1, 2 ** 53, 0.5]) expect(() => uint64(wrong)).toThrow(refusal('input-invalid'));
   });
 
-  it('reduce to scalars only from the lengths and values that have one', () => {
+  it('reduce to scalars only for valid lengths and values', () => {
     expect(reduceWide(new Uint8Array(64))).toBe(0n);
     for (const length of [0, 32, 63, 65]) {
       expect(() => reduceWide(new Uint8Array(length))).toThrow(refusal('scalar-invalid'));
@@ -82,7 +82,7 @@ describe('numbers as bytes', () => {
 });
 
 describe.each(backends)('sums on $name', (backend) => {
-  it('take coefficients mod the order: a multiple of it adds nothing', () => {
+  it('reduce coefficients modulo the group order, so a multiple of it adds nothing', () => {
     const { group } = backend;
     const point = group.multiplyBase(laboratory.a);
     const term = { coefficient: 5n, point };
@@ -95,7 +95,7 @@ describe.each(backends)('sums on $name', (backend) => {
     expect(group.sum([{ coefficient: 5n + GROUP_ORDER, point }])).toEqual(five);
   });
 
-  it('agree with repeated addition around every power of two, where the way of computing changes', () => {
+  it('agree with repeated addition around every power of two, where the algorithm changes', () => {
     const { group } = backend;
     const point = group.multiplyBase(laboratory.a);
     for (let bit = 0n; bit < 9n; bit++) {
@@ -111,7 +111,7 @@ describe.each(backends)('sums on $name', (backend) => {
     }
   });
 
-  it('have a signing key of a seed of 32 bytes only', () => {
+  it('derive a signing key only from a 32-byte seed', () => {
     for (const length of [0, 31, 33, 64]) {
       expect(() => backend.signatures.keyPair(new Uint8Array(length))).toThrow(refusal('key-invalid'));
       expect(() => backend.signatures.sign(utf8('m'), new Uint8Array(length))).toThrow(
@@ -132,7 +132,7 @@ describe.each(backends)('sums on $name', (backend) => {
 });
 
 describe('shapes', () => {
-  it('end exactly where they say', () => {
+  it('enforce exactly their stated limits', () => {
     const two = new Uint8Array(2);
     expect(expectBytes(two, 2, 'f')).toBe(two);
     expect(expectBytesUpTo(two, 2, 'f')).toBe(two);
@@ -192,7 +192,7 @@ describe('a box', () => {
     expect(openBox(nativeBackend, { ...opening, box })).toHaveLength(most.length);
   });
 
-  it('is sealed to a key that can be used only', () => {
+  it('can be sealed only to a usable key', () => {
     for (const recipientSeal of [
       new Uint8Array(0),
       bob.seal.publicKey.subarray(1),
@@ -206,7 +206,7 @@ describe('a box', () => {
 });
 
 describe('the image of a share', () => {
-  it('is refused when the share is zero or the index is none', () => {
+  it('is refused if the share is zero or the index is invalid', () => {
     // f(x) = 2 - x is zero at 2.
     const commitments = commit(nativeBackend, [2n, GROUP_ORDER - 1n]);
     expect(sharePublic(nativeBackend, commitments, 1)).toEqual(nativeBackend.group.generator);
@@ -216,7 +216,7 @@ describe('the image of a share', () => {
     expect(sharePublic(nativeBackend, commitments, 255)).toHaveLength(32);
   });
 
-  it('has factors for different indices in 1 to 255 only', () => {
+  it('has factors only for distinct indices from 1 to 255', () => {
     expect(lagrangeAtZero([1, 2, 3])).toEqual({ numerators: [3n, -3n, 1n], denominator: 1n });
     expect(lagrangeAtZero([2, 4, 255]).numerators).toHaveLength(3);
     for (const wrong of [
@@ -244,7 +244,7 @@ describe('records', () => {
     writerKit(nativeBackend, compartmentOf({ generation: i }), watch.id, 0),
   );
 
-  it('have 1 to 8 slots of different compartments, ids of 32 bytes and a place from 0', async () => {
+  it('have 1 to 8 slots for different compartments, 32-byte ids and a position from 0', async () => {
     const full = await sealRecord(nativeBackend, { ...init, slots: kits.slice(0, 8), sequence: 2 ** 53 - 1 });
     expect(headerOf(full).slots).toHaveLength(8);
     expect(headerOf(full).sequence).toBe(2 ** 53 - 1);
@@ -273,7 +273,7 @@ describe('records', () => {
       for (let left = length; left > 0; left -= zeros.length)
         yield zeros.subarray(0, Math.min(left, zeros.length));
     }
-    // Ciphers that do nothing: lengths alone are asked about.
+    // No-op ciphers, since only lengths are tested.
     const nothing = { seal: (_chunk: Uint8Array) => zeros, open: (sealed: Uint8Array) => sealed };
     const bodies = { chunkCipher: () => nothing, sha256: () => bytesOf('any') };
     let blocks = 0;
@@ -290,7 +290,8 @@ describe('records', () => {
   });
 
   it('end where the plaintext ends, also when whole chunks of the body are padding', async () => {
-    // 4 MiB and one byte are padded by 128 KiB but one byte: a chunk and more of zeros behind the mark.
+    // 4 MiB plus one byte is padded by 128 KiB less one byte, so more than a chunk of zeros follows the
+    // marker.
     const long = Uint8Array.from({ length: 4 * 2 ** 20 + 1 }, (_, i) => (i * 7) & 255);
     const sealed = await sealFor([laboratory], long);
     const key = { kind: 'owner', compartment: laboratory } as const;
@@ -300,7 +301,7 @@ describe('records', () => {
     }
   });
 
-  it('pass on what a broken machine throws when asked whether they open', async () => {
+  it('propagate unexpected errors when checked for whether they open', async () => {
     const header = headerOf(await sealFor([laboratory], utf8('a record')));
     const key = { kind: 'owner', compartment: laboratory } as const;
     const broken = {
@@ -318,7 +319,7 @@ describe('records', () => {
     expect(canOpen(nobleBackend, header, { kind: 'owner', compartment: zero })).toBe(false);
   });
 
-  it('have a body that is its own only leaf, or the list of as many as its length says', async () => {
+  it('have a body that is either a single leaf or a list with as many leaves as its length requires', async () => {
     const one = headerOf(await sealFor([laboratory], utf8('a record')));
     const root = utf8('not the body');
     expect(() => bodyLeaves(one.bodyCid, root, one.bodyLength)).toThrow(refusal('encoding'));
@@ -329,7 +330,7 @@ describe('records', () => {
     expect(() => bodyLeaves(header.bodyCid, body, header.bodyLength + 1)).toThrow(refusal('encoding'));
     const asList = linkOf('dag-cbor', body);
     expect(() => bodyLeaves(asList, body, header.bodyLength)).toThrow(refusal('encoding'));
-    // Two blocks: the list must be of two raw links, and a dag-cbor block itself.
+    // With two blocks, the list must hold two raw links and itself be a dag-cbor block.
     const length = padmeLength(15 * 65_536 + 1) + 16 * 16;
     const leaves = [linkOf('raw', utf8('first')), linkOf('raw', utf8('second'))];
     const list = encode(leaves);
@@ -342,7 +343,7 @@ describe('records', () => {
   });
 });
 
-describe('what people type', () => {
+describe('typed input', () => {
   it('is a keyword of 1 to 256 bytes', () => {
     expect(normaliseKeyword('é'.repeat(128))).toHaveLength(128);
     for (const wrong of ['', ' \u200b ', 'é'.repeat(129), 'x'.repeat(257), ' '.repeat(5000)]) {

@@ -10,7 +10,7 @@ const TIMEOUT_MS = 1_800_000;
 function coverage(...args: string[]): { readonly code: number | null; readonly output: string } {
   const flags = ['--no-warnings', '--no-lazy', '--no-flush-bytecode'];
   const command = [...flags, 'scripts/mutation/line-coverage.ts', ...args];
-  // Code out of the cache has no counters.
+  // Code from the compile cache has no counters.
   const env = { ...process.env, NODE_DISABLE_COMPILE_CACHE: '1' };
   const done = spawnSync(process.execPath, command, {
     cwd: root,
@@ -23,7 +23,7 @@ function coverage(...args: string[]): { readonly code: number | null; readonly o
 
 describe('the lines of crypto/', () => {
   it(
-    'all run in its own tests, those for drafts and the dealing of shares included',
+    'are all run by its own tests, including those for drafts and dealing shares',
     { timeout: TIMEOUT_MS },
     () => {
       const { code, output } = coverage('--lines');
@@ -32,17 +32,21 @@ describe('the lines of crypto/', () => {
     },
   );
 
-  it('are named where no test runs them, and that fails', { timeout: TIMEOUT_MS }, () => {
+  it('are reported as a failure if no test runs them', { timeout: TIMEOUT_MS }, () => {
     const { code, output } = coverage('--lines', '--tests', 'unit/crypto/keystore/draft');
     expect(output).toMatch(/^crypto\/sharing\/sub-dealing\.ts: not run \d/m);
     expect(output).not.toMatch(/^crypto\/keystore\/draft\.ts: not run/m);
     expect(code).toBe(1);
   });
 
-  it('do not count as run because tests call other functions of their file', { timeout: TIMEOUT_MS }, () => {
-    const { output } = coverage('--lines', '--tests', 'unit/crypto/box');
-    expect(output).toMatch(/^crypto\/bytes\.ts: not run \d/m);
-  });
+  it(
+    'do not count as run just because tests call other functions in their file',
+    { timeout: TIMEOUT_MS },
+    () => {
+      const { output } = coverage('--lines', '--tests', 'unit/crypto/box');
+      expect(output).toMatch(/^crypto\/bytes\.ts: not run \d/m);
+    },
+  );
 });
 
 it('every mutant listed as equivalent still exists in crypto/', { timeout: TIMEOUT_MS }, () => {

@@ -31,7 +31,8 @@ describe('search tags', () => {
     const published = [0, 1].map((n) => toHex(searchTag(keywordKey(lane, 'hiv'), n)));
     const guesses = (laneKey: Uint8Array) =>
       dictionary.filter((word) => published.includes(toHex(searchTag(keywordKey(laneKey, word), 0))));
-    // What others hold: the writer's public id, another lane's key, another period's index key, the compartment's A.
+    // What others hold: the writer's public id, another lane's key, another period's index key, and the
+    // compartment's A.
     const outside = [
       watch.id,
       compartment.A,
@@ -47,7 +48,7 @@ describe('search tags', () => {
 });
 
 describe('keyword normalisation', () => {
-  it('gives both sides one form', () => {
+  it('gives writer and searcher the same form', () => {
     const pairs: [string, string][] = [
       ['  Hemoglobin\tA1c ', 'hemoglobin a1c'],
       ['LOINC:4548-4', 'loinc:4548-4'],
@@ -64,7 +65,7 @@ describe('keyword normalisation', () => {
     ];
     for (const [text, keyword] of pairs) expect(normaliseKeyword(text)).toBe(keyword);
   });
-  it('refuses what is empty or too long', () => {
+  it('refuses empty and overlong keywords', () => {
     for (const wrong of ['', ' \n', '\u200b', 'x'.repeat(257), 'é'.repeat(129), 'x'.repeat(1e6)]) {
       expect(() => normaliseKeyword(wrong)).toThrow(expect.objectContaining({ code: 'input-invalid' }));
     }

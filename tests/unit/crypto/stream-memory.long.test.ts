@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 
 const SCRIPT = fileURLToPath(new URL('../../bench/crypto/stream-memory.ts', import.meta.url));
 const MEGABYTES = 128;
-/** What the engine's young generation and the file system's buffers take, however long the stream is. */
+/** Allows for the engine's young generation and file buffers, regardless of the stream's length. */
 const GROWTH_MB_MAX = 45;
 
-/** Streams a body in a process of its own, without any option for its memory; the growth is in megabytes. */
+/** Streams a body in a separate process with default memory settings. The growth is in megabytes. */
 async function stream(...args: string[]): Promise<{ code: number; growth: number; said: string }> {
   const environment = { ...process.env, NODE_OPTIONS: '' };
   return new Promise((resolve) => {

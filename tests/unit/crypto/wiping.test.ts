@@ -16,7 +16,7 @@ import {
 
 const laboratory = compartmentOf();
 
-/** Keeps hold of every secret that the backend is handed, and of the randomness it gives. */
+/** A backend that retains every secret passed to it, and all the randomness that it returns. */
 function watching() {
   const seen = { scalars: [] as Uint8Array[], keys: [] as Uint8Array[], random: [] as Uint8Array[] };
   const { group } = nativeBackend;
@@ -49,7 +49,7 @@ function watching() {
 
 const isZero = (bytes: Uint8Array) => bytes.every((byte) => byte === 0);
 
-describe('secrets of one use', () => {
+describe('single-use secrets', () => {
   it('are overwritten once a record is sealed: body key, capsule scalars, proof nonces, randomness of sigma', async () => {
     const { backend, seen } = watching();
     const slots = [laboratory, compartmentOf({ category: 'imaging' })];
@@ -70,7 +70,7 @@ describe('secrets of one use', () => {
     expect(isZero(watch.sign.secretKey)).toBe(false);
   });
 
-  it('are overwritten once a proxy answered, but its share is not', () => {
+  it('are overwritten once a proxy has answered, but its share is not', () => {
     const { backend, seen } = watching();
     const grant = grantTo([laboratory]);
     const share = Uint8Array.from(grant.shares[0]![0]!);
@@ -82,7 +82,7 @@ describe('secrets of one use', () => {
     expect(share).toEqual(grant.shares[0]![0]);
   });
 
-  it('are not those of the caller: a shared secret is left as it was', () => {
+  it("do not include the caller's: a shared secret is left unchanged", () => {
     const bytes = bytesOf('root');
     const holders = nodes.map(({ id, seal }, i) => ({ id, index: i + 1, seal: seal.publicKey }));
     createSharing(nativeBackend, {

@@ -31,7 +31,7 @@ describe('the assets', () => {
     return pathToFileURL(`${directory}/`);
   };
 
-  it('are named by their content, and hold no other way to run a text', () => {
+  it('have content hashes in their names, and contain no way to evaluate text as code', () => {
     const { files } = loadAssets();
     const scripts = [...files].filter(([path]) => path.endsWith('.js'));
     expect(scripts.length).toBeGreaterThanOrEqual(5);
@@ -44,7 +44,7 @@ describe('the assets', () => {
       // The HL7 parser's library has FHIRPath classes with a method called `eval`.
       const code = Buffer.from(bytes).toString();
       const methods = /(?<!globalThis|window|self)\.eval\(|\beval\([\w,]*\)\{/g;
-      // Preact knows how to set markup, and is never asked to.
+      // Preact can set raw markup, but our code never uses that.
       expect(/fhirpath/i.test(code) ? code.replaceAll(methods, '') : code).not.toMatch(
         /insertAdjacentHTML|document\.write|\beval\(/,
       );
@@ -62,13 +62,13 @@ describe('the assets', () => {
     expect(() => loadAssets(distWith(files))).toThrow(expect.objectContaining({ code: 'assets-invalid' }));
   });
 
-  it('say plainly that they were never built', () => {
+  it('report clearly if they were never built', () => {
     expect(() => loadAssets(pathToFileURL(join(tmpdir(), 'phr-nothing-here/')))).toThrow(
       expect.objectContaining({ code: 'assets-missing', message: expect.stringContaining('npm run build') }),
     );
   });
 
-  it('may be missing: the node says so, answers 503 with a word for the operator, and serves its API', async () => {
+  it('may be missing, in which case the node logs it, answers 503 with advice, and still serves its API', async () => {
     const served = await startTestDashboard({
       options: { assets: pathToFileURL(join(tmpdir(), 'phr-nothing-here/')) },
     });
@@ -92,7 +92,7 @@ describe('the assets', () => {
     expect(paths.filter(isPage)).toEqual(['/', '/patient/records/b1']);
   });
 
-  it('are all that the page asks for, with nothing inline', async () => {
+  it('are all that the page requests, with nothing inline', async () => {
     const served = await startTestDashboard();
     try {
       const page = await served.ask({ path: '/' });

@@ -5,7 +5,7 @@ import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, utf8 } fro
 import type { Clock, Logger } from '#node/services';
 import { backend, FakeServices, type Person } from './fake-services.ts';
 
-/** Waits for a claim to come true; on a busy machine that may take its time. */
+/** Polls until an assertion holds, which may take a while on a busy machine. */
 export function eventually<T>(read: () => T) {
   return expect.poll(read, { interval: 2 });
 }
@@ -25,7 +25,7 @@ export class ManualClock implements Clock {
     return () => this.#timers.delete(timer);
   }
 
-  /** Moves on, and runs what falls due in the order of its time. */
+  /** Advances the clock, and runs the timers that fall due in order. */
   advance(ms: number): void {
     const endMs = this.#nowMs + ms;
     for (;;) {
@@ -88,7 +88,7 @@ export interface TestDashboard {
   signIn: (person: Person) => Promise<string>;
 }
 
-/** A dashboard on a free loopback port, with a clock and a node of the test. */
+/** A dashboard on a free loopback port, with a manual clock and a fake node. */
 export async function startTestDashboard(
   init: {
     limits?: Partial<DashboardLimits>;
@@ -120,7 +120,7 @@ export async function startTestDashboard(
   return { services, clock, logger, dashboard, port, host, origin: `http://${host}`, ask, signIn };
 }
 
-/** Challenge and answer; returns the reply of POST /session. */
+/** Gets and signs a challenge, and returns the response of POST /session. */
 export async function trySignIn(
   ask: TestDashboard['ask'],
   services: FakeServices,

@@ -38,7 +38,7 @@ const linesAt = async (path: string): Promise<string[]> =>
   (await (await fetch(`${base}${path}`)).text()).split('\n');
 
 describe('health', () => {
-  it('is alive while it answers, and ready while the network decides', async () => {
+  it('is alive while it responds, and ready while the network commits blocks', async () => {
     expect((await fetch(`${base}/healthz`)).status).toBe(200);
     expect((await fetch(`${base}/readyz`)).status).toBe(200);
     services.current = services.statusWith(2);
@@ -76,22 +76,22 @@ describe('health', () => {
     ['another route keeps failing', { failingRoutes: ['POST /mail'] }, 200, 'requests'],
     ['its clock has jumped', { clockJump: { byMs: 60_000, nowMs: 0 } }, 503, 'clock'],
     ['urgent mail is undelivered', { urgentMail: { undelivered: 1, bounced: 0 } }, 200, 'mail'],
-  ])('answers by the evidence when %s', async (_, fields, code, part) => {
+  ])('reports according to the evidence when %s', async (_, fields, code, part) => {
     services.current = services.statusWith(4, fields);
     const ready = await fetch(`${base}/readyz`);
     expect([ready.status, await ready.json()]).toMatchObject([code, { problems: [{ part }] }]);
     expect(await linesAt('/metrics')).toContain(`phr_ready ${code === 200 ? 1 : 0}`);
   });
 
-  it('says what is here to whoever asks for something else', async () => {
+  it('lists its endpoints in response to any other path', async () => {
     const other = await fetch(`${base}/api/v1/status`);
     expect([other.status, await other.text()]).toEqual([404, expect.stringContaining('/metrics')]);
     expect((await fetch(`${base}/metrics`, { method: 'POST' })).status).toBe(405);
   });
 });
 
-describe('figures', () => {
-  it('are those of the status, as it is when they are asked for', async () => {
+describe('metrics', () => {
+  it('reflect the status at the time of the request', async () => {
     expect(await linesAt('/metrics')).toEqual(
       expect.arrayContaining([
         'phr_working 1',
@@ -107,11 +107,11 @@ describe('figures', () => {
     services.current = uncounted;
     const lines = await linesAt('/metrics');
     expect(lines).toEqual(expect.arrayContaining(['phr_working 0', 'phr_members_in_reach 2']));
-    // Nobody has counted yet: that is not "none".
+    // Not counted yet is different from zero.
     expect(lines.filter((line) => line.startsWith('phr_records'))).toEqual([]);
   });
 
-  it('count answers by route and refusals by code', async () => {
+  it('count responses by route and refusals by code', async () => {
     monitor.answered({ route: 'GET /head', durationMs: 7 });
     monitor.answered({ route: '', code: 'not-found', durationMs: 1 });
     monitor.answered({ route: 'POST /store', code: 'internal', isFailure: true, durationMs: 1 });
@@ -126,7 +126,7 @@ describe('figures', () => {
     );
   });
 
-  it('that alarms and charts ask for are there', async () => {
+  it('include all that the alerts and charts use', async () => {
     monitor.answered({ route: 'GET /head', code: 'no-quorum', durationMs: 7 });
     const told = new Set((await linesAt('/metrics')).map((line) => /^\w+/.exec(line)?.[0]));
     for (const file of ['alerts.yml', 'grafana.json']) {

@@ -8,7 +8,7 @@ const read = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8')
 const text = read('docs/OPERATING.md');
 
 describe('docs/OPERATING.md', () => {
-  it('shows a configuration that a node takes', () => {
+  it('shows a configuration that a node accepts', () => {
     const install = read('docs/INSTALL.md');
     const [, json = ''] = /```json\n([\s\S]*?)```/.exec(install) ?? [];
     const shown = JSON.parse(json) as { api: object };
@@ -16,7 +16,7 @@ describe('docs/OPERATING.md', () => {
     expect(config.api).toMatchObject(shown.api);
   });
 
-  it('names every event that a node writes above debugging, and none that there is not', () => {
+  it('lists exactly the events that a node logs above the debug level', () => {
     const written = new Set<string>();
     for (const room of ['node', 'dashboard', 'storage']) {
       const folder = fileURLToPath(new URL(room, ROOT));

@@ -135,8 +135,8 @@ it('gives a trusted address higher rates than another', async () => {
   expect(statuses).toEqual([200, 200, 200, 429]);
 });
 
-describe('a live view', () => {
-  it('gets status and recent blocks at once, then what happens', async () => {
+describe('an event stream', () => {
+  it('gets the status and recent blocks at once, and then new events', async () => {
     const served = await serve();
     for (let height = 1; height <= RECENT_BLOCKS_MAX + 5; height++) {
       served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
@@ -157,7 +157,7 @@ describe('a live view', () => {
     viewer.leave();
   });
 
-  it('hears of a note under a share only where its reader is signed in', async () => {
+  it('is told of a note under a share only if its reader is signed in', async () => {
     const served = await serve();
     const [alice, bob] = [personOf('alice'), personOf('bob')];
     const viewers = [await view(served)];
@@ -172,7 +172,7 @@ describe('a live view', () => {
     expect(told).toEqual([false, true, false]);
   });
 
-  it('that comes back gets the blocks that it missed', async () => {
+  it('gets the blocks that it missed when it reconnects', async () => {
     const served = await serve();
     for (let height = 1; height <= 5; height++) {
       served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
@@ -182,7 +182,7 @@ describe('a live view', () => {
     viewer.leave();
   });
 
-  it('hears a heartbeat, and a change that no event announced', async () => {
+  it('gets a heartbeat, and status changes that no event announced', async () => {
     const served = await serve();
     const viewer = await view(served);
     await eventually(() => viewer.events.length).toBe(1);
@@ -196,7 +196,7 @@ describe('a live view', () => {
     viewer.leave();
   });
 
-  it('costs nothing when nobody looks', async () => {
+  it('costs nothing without viewers', async () => {
     const served = await serve();
     const idle = served.clock.timers;
     const viewer = await view(served);
@@ -218,7 +218,7 @@ describe('a live view', () => {
     await eventually(async () => (await view(served, bob)).status).toBe(200);
   });
 
-  it('has a pool of its own without an approved account, with a share for each untrusted address', async () => {
+  it('uses a separate pool without an approved account, with a quota for each untrusted address', async () => {
     const options = { behindProxy: true, trustedNetworks: ['198.51.100.7'] };
     const served = await serve({ limits: { streamsMax: 8 }, options });
     const applicant = await signedIn(served, 'pia', 'pending');
@@ -263,13 +263,13 @@ describe('a live view', () => {
     await eventually(() => views.map(heightsOf)).toEqual(views.map(() => [1, 2, 3]));
   });
 
-  it('is cut off when it does not read', async () => {
+  it('is disconnected if it does not read', async () => {
     const served = await serve();
     const viewer = await view(served);
     const reader = await view(served);
     viewer.response.pause();
     const long = served.services.statusWith(4, { phase: 'x'.repeat(64 * 1024) });
-    // More than the buffers of the system and ours together.
+    // More than the system's buffers and ours combined.
     for (let i = 0; i < 1000 && !viewer.hasEnded(); i++) {
       served.services.emit({ kind: 'status', status: { ...long, round: i } });
       await eventually(() => reader.events.length).toBeGreaterThan(i);

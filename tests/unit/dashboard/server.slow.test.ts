@@ -25,7 +25,7 @@ afterEach(async () => {
   for (const served of running.splice(0)) await served.dashboard.stop();
 });
 
-/** Everything that a server answers to these bytes until it closes the connection. */
+/** Everything that the server sends in response to these bytes, until it closes the connection. */
 function raw(port: number, text: string, init: { isOpenEnded?: boolean } = {}): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();
   const socket = connect(port, '127.0.0.1', () => {
@@ -34,13 +34,13 @@ function raw(port: number, text: string, init: { isOpenEnded?: boolean } = {}): 
   });
   let answer = '';
   socket.on('data', (chunk: Buffer) => (answer += chunk.toString()));
-  // A server may reset a connection whose bytes it does not want to read.
+  // The server may reset a connection instead of reading its remaining bytes.
   socket.on('error', () => undefined);
   socket.on('close', () => resolve(answer));
   return promise;
 }
 
-/** What a server has answered when all of this was sent, or why it could not be. */
+/** The server's response once everything has been sent, or the error that prevented sending. */
 function firstOf(port: number, text: string): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();
   const socket = connect(port, '127.0.0.1').pause();
@@ -53,7 +53,7 @@ function firstOf(port: number, text: string): Promise<string> {
   return promise;
 }
 
-/** What no handler answers is as harmless in a browser as everything else. */
+/** Responses that no handler produces must have the same security headers as all others. */
 function expectBareRefusal(answer: string): void {
   for (const line of [
     "Content-Security-Policy: default-src 'none'",
@@ -86,7 +86,7 @@ describe('a dashboard', () => {
   };
 
   it.each(['0.0.0.0', '::', '192.168.1.10', 'node.example', '', '127.0.0.1.evil.example'])(
-    'does not bind to %j unless a proxy stands in front',
+    'does not bind to %j unless it is behind a proxy',
     (host) => {
       expect(codeFor({ host })).toBe('bind-refused');
       expect(codeFor({ host, behindProxy: true })).toBe('made');
@@ -104,7 +104,7 @@ describe('a dashboard', () => {
     },
   );
 
-  it('takes a public origin only as https and only behind a proxy', async () => {
+  it('accepts a public origin only with https and behind a proxy', async () => {
     const publicOrigin = 'https://phr.hospital.example';
     expect(codeFor({ publicOrigin })).toBe('origin-invalid');
     for (const wrong of [
@@ -130,19 +130,19 @@ describe('a dashboard', () => {
     expect((await served.ask({ path: '/api/v1/status', headers: foreign })).status).toBe(403);
   });
 
-  it('answers under the address that it listens on', async () => {
+  it('responds to the address that it listens on', async () => {
     const { port } = await serve({ options: { host: '127.0.0.2', behindProxy: true } });
     expect((await fetch(`http://127.0.0.2:${port}/api/v1/status`)).status).toBe(200);
   });
 
-  it('says that a port is taken', async () => {
+  it('reports a port that is in use', async () => {
     const served = await serve();
     const second = createDashboard(optionsWith({ port: served.port }));
     await expect(second.start()).rejects.toMatchObject({ code: 'EADDRINUSE' });
     await second.stop();
   });
 
-  it('starts once, stops, frees the port and lets go of the node', async () => {
+  it('starts once, stops, frees the port and unsubscribes from the node', async () => {
     const served = await startTestDashboard();
     await expect(served.dashboard.start()).rejects.toMatchObject({ code: 'state' });
     await served.dashboard.stop();
@@ -175,7 +175,7 @@ describe('the host of a request', () => {
     expect(await raw(port, `GET ${PATH} HTTP/1.1\r\nConnection: close\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 /);
   });
 
-  it('is not taken from the target', async () => {
+  it('is not taken from the request target', async () => {
     const { port } = await serve();
     const host = `127.0.0.1:${port}`;
     const to = (target: string, name: string): Promise<string> =>
@@ -186,7 +186,7 @@ describe('the host of a request', () => {
     expect(await to(PATH, `NORTH.localhost:${port}`)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it('is no tunnel', async () => {
+  it('cannot be used as a tunnel', async () => {
     const { port } = await serve();
     expect(await raw(port, `CONNECT evil.example:443 HTTP/1.1\r\nHost: evil.example:443\r\n\r\n`)).toBe('');
   });
@@ -199,15 +199,15 @@ describe('slow and broken clients', () => {
       'sends nothing but a promise',
       'POST /api/v1/transactions HTTP/1.1\r\nHost: 127.0.0.1:PORT\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{',
     ],
-  ])('are cut off when one %s', async (_, text) => {
+  ])('are disconnected when one %s', async (_, text) => {
     const { port } = await serve({ limits: { headersTimeoutMs: 150, requestTimeoutMs: 300 } });
-    // Ends because the server ends it: the client never does.
+    // This returns only because the server closes the connection; the client never does.
     const answer = await raw(port, text.replace('PORT', String(port)), { isOpenEnded: true });
     expect(answer).toMatch(/^HTTP\/1\.1 408 /);
     expectBareRefusal(answer);
   });
 
-  it('that want to be told to go on are refused, under the same headers', async () => {
+  it('that send Expect are refused, with the same headers', async () => {
     const { port, host } = await serve();
     const head = `POST /api/v1/session HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\nContent-Length: 2\r\n`;
     const answer = await raw(port, `${head}Expect: something\r\n\r\n{}`);
@@ -256,14 +256,14 @@ describe('slow and broken clients', () => {
     expect(answer).toContain('"too-large"');
   });
 
-  it('that are refused are read to their end, for proxies and programs that listen once they have sent all', async () => {
+  it('that are refused are drained, for proxies and programs that read only after sending everything', async () => {
     const served = await serve();
     const bytes = 20_000_000;
     const head = `POST /api/v1/state HTTP/1.1\r\nHost: ${served.host}\r\nContent-Length: ${bytes}\r\n\r\n`;
     expect(await firstOf(served.port, head + ' '.repeat(bytes))).toMatch(/^HTTP\/1\.1 401 /);
   });
 
-  it('that were refused and never end are not listened to for long', async () => {
+  it('that are refused and never finish are not drained for long', async () => {
     const served = await serve();
     const head = `POST /api/v1/state HTTP/1.1\r\nHost: ${served.host}\r\nContent-Length: 9\r\n\r\n`;
     let answer = '';
@@ -274,7 +274,7 @@ describe('slow and broken clients', () => {
     }).toMatch(/^HTTP\/1\.1 401 /);
   });
 
-  it('share one budget of bytes in flight, which is given back', async () => {
+  it('share one budget of bytes in flight, which is released afterwards', async () => {
     const served = await serve({ limits: { bodyBytesInFlightMax: 1000 } });
     served.services.addAccount(maria);
     const token = await served.signIn(maria);
@@ -293,8 +293,8 @@ describe('slow and broken clients', () => {
   });
 });
 
-describe('a service that takes its time', () => {
-  it('is not waited for longer than the limit, and the answer says what is known', async () => {
+describe('a slow service', () => {
+  it('is abandoned at the time limit, and the response says what is known', async () => {
     const served = await serve({ limits: { serviceTimeoutMs: 5_000 } });
     served.services.commit = Promise.withResolvers<void>().promise;
     const idle = served.clock.timers;
@@ -310,7 +310,7 @@ describe('a service that takes its time', () => {
     expect(served.clock.timers).toBe(idle);
   });
 
-  it('holds a stop up as long as it takes, and no longer: whoever asked may keep her connection', async () => {
+  it('delays a stop only until it responds, even if the client keeps its connection open', async () => {
     const { services, dashboard, origin } = await serve();
     const { promise, resolve } = Promise.withResolvers<void>();
     services.commit = promise;
@@ -339,7 +339,7 @@ describe('a service that takes its time', () => {
     ]);
   });
 
-  it('never sends what the wire does not name', async () => {
+  it('never sends fields that the schema does not list', async () => {
     const served = await serve();
     served.services.current = { ...served.services.statusWith(4), secret: 'key' } as ReturnType<
       FakeServices['statusWith']

@@ -11,7 +11,7 @@ export interface Mail {
   readonly text: string;
 }
 
-/** As much of an SMTP server (RFC 5321) as a test needs, on this machine alone. */
+/** A minimal local SMTP server (RFC 5321) for tests. */
 export class SmtpServer {
   readonly inbox: Mail[] = [];
   readonly logins: string[] = [];

@@ -48,7 +48,7 @@ function statusAt(port: number, host: string): Promise<number | undefined> {
   });
 }
 
-/** The last day of the certificate that a browser is shown. */
+/** The expiry date of the certificate that a browser is shown. */
 function lastDayAt(port: number): Promise<string> {
   return new Promise((done, failed) => {
     const socket: TLSSocket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false }, () => {
@@ -66,11 +66,11 @@ it('serves the public name over TLS, and everything else as before', async () =>
   expect((await node.ask({ path: '/api/v1/status' })).status).toBe(200);
   const details = await node.ask({ path: '/api/v1/status/details' });
   expect(details.json()).toMatchObject({ certificateExpiresAtMs: Date.parse('9999-12-31T23:59:59Z') });
-  // Plain HTTP on the port of TLS is hung up on.
+  // Plain HTTP on the TLS port is disconnected.
   await expect(fetch(`http://127.0.0.1:${portOf(node)}/`)).rejects.toThrow('fetch failed');
 });
 
-it('speaks TLS 1.2 and 1.3 alone, with forward secrecy', async () => {
+it('supports only TLS 1.2 and 1.3, with forward secrecy', async () => {
   const port = portOf(await serve('sound'));
   const agreedOn = (offer: object): Promise<string> =>
     new Promise((done) => {
@@ -89,7 +89,7 @@ it('speaks TLS 1.2 and 1.3 alone, with forward secrecy', async () => {
   expect(await agreedOn(old)).toMatch(/PROTOCOL_VERSION/);
 });
 
-it('takes a renewed certificate without a restart, and keeps the old one while the files do not fit', async () => {
+it('picks up a renewed certificate without a restart, and keeps the old one while the files do not match', async () => {
   const node = await serve('expired');
   expect(eventsOf(node)).toContain('certificate-expired');
   expect(await lastDayAt(portOf(node))).toContain('2020');
@@ -104,6 +104,6 @@ it('takes a renewed certificate without a restart, and keeps the old one while t
   expect(await lastDayAt(portOf(node))).toContain('9999');
 });
 
-it('does not start with a key of another certificate, and frees its port', async () => {
+it("does not start with another certificate's key, and frees its port", async () => {
   await expect(serve('sound', 'expired')).rejects.toMatchObject({ code: 'certificate-key-differs' });
 });

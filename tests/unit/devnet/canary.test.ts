@@ -41,7 +41,7 @@ describe('needles', () => {
     }
   });
 
-  it('finds a word in base64 and base64url wherever it stands in the text', () => {
+  it('finds a word in base64 and base64url at any position in the text', () => {
     for (let before = 0; before < 12; before += 1) {
       for (const alphabet of ['base64', 'base64url'] as const) {
         const encoded = Buffer.from(`${'#'.repeat(before)}${word('keyword')}~~~`).toString(alphabet);
@@ -60,7 +60,7 @@ describe('needles', () => {
 });
 
 describe('scan of files', () => {
-  it('finds a word across the border of two windows, and in a name', async () => {
+  it('finds a word across a window boundary, and in a file name', async () => {
     const { stem } = generateCanaries('kq');
     const directory = scratch();
     const needles = encodedNeedles(stem);
@@ -80,13 +80,13 @@ describe('scan of files', () => {
     expect(names).toHaveLength(1);
   });
 
-  it('says what it could not read', () => {
+  it('reports what it could not read', () => {
     expect(scanFile(join(scratch(), 'absent'), encodedNeedles('kqx')).skipped).toHaveLength(1);
   });
 });
 
 describe('scan of memory', () => {
-  it('reads regions and what they hold from smaps', () => {
+  it('reads regions and their resident sizes from smaps', () => {
     const smaps = [
       '7f0000000000-7f0000002000 rw-p 00000000 00:00 0                          [heap]',
       'Rss:                   4 kB',
@@ -108,7 +108,7 @@ describe('scan of memory', () => {
   });
 
   it.runIf(process.platform === 'linux')(
-    'finds what another process holds, and nothing in one that does not',
+    'finds a word in a process that holds it, and not in one that does not',
     async () => {
       const { stem } = generateCanaries('kq');
       const program = `process.stdin.once('data', (text) => { globalThis.kept = [String(text), Buffer.from(text)]; process.stdout.write('kept') }); setInterval(() => {}, 1e6)`;

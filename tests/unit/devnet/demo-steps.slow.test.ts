@@ -25,7 +25,7 @@ const step = (number: number, needs: number[], run: () => Promise<string>): Demo
 });
 
 describe('the demo', () => {
-  it('does not call true what was not tried or did not hold, and goes on with what does not depend on it', async () => {
+  it('does not pass a step that was skipped or failed, and continues with independent steps', async () => {
     const played: number[] = [];
     const outcomes = await playSteps(
       demo,
@@ -62,19 +62,19 @@ describe('the demo', () => {
     expect(outcomeText(inconclusive)).toMatch(/INCONCLUSIVE.*Memory is unreadable/s);
   });
 
-  it('has twelve steps that depend on earlier ones only', () => {
+  it('has twelve steps that depend only on earlier ones', () => {
     expect(DEMO_STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
     for (const { number, needs } of DEMO_STEPS) expect(needs.every((need) => need < number)).toBe(true);
   });
 
-  it('ends at once when the operator wants it to', async () => {
+  it('stops at once when the operator interrupts it', async () => {
     const ended = { signal: AbortSignal.abort() } as DemoContext;
     await expect(
       playSteps(ended, [step(1, [], () => Promise.reject(new Error('closed')))], () => undefined),
     ).rejects.toThrow('aborted');
   });
 
-  it('claims by content, not by count', () => {
+  it('asserts on content, not on counts', () => {
     expect(() => assertSameItems(['a', 'b'], ['b', 'a'], 'x')).not.toThrow();
     for (const actual of [['a'], ['a', 'c'], ['a', 'b', 'b'], []])
       expect(() => assertSameItems(actual, ['a', 'b'], 'x')).toThrow(DemoAssertionError);
@@ -101,7 +101,7 @@ describe('the oracle', () => {
 });
 
 describe('the offline verifier', () => {
-  it('has no way to the network and refuses what is no audit', () => {
+  it('has no network access, and refuses a file that is not an audit', () => {
     const directory = mkdtempSync(join(tmpdir(), 'phr-offline-'));
     try {
       const file = join(directory, 'not-an-audit');
@@ -115,7 +115,7 @@ describe('the offline verifier', () => {
       const { text, answer } = JSON.parse(
         execFileSync(process.execPath, ['-e', probe], { encoding: 'utf8' }),
       ) as { text: string; answer: { reachedNetwork: boolean; verdicts: { ok: boolean }[] } };
-      // The probe answers everybody else.
+      // Control: the probe is reachable from here.
       expect(text).toBe('x');
       expect(answer.reachedNetwork).toBe(false);
       expect(answer.verdicts.map(({ ok }) => ok)).toEqual([false]);
@@ -126,7 +126,7 @@ describe('the offline verifier', () => {
 });
 
 describe('the devnet command', () => {
-  it('answers a wrong word with 2 and help with 0', () => {
+  it('exits with 2 for a wrong argument and with 0 for help', () => {
     const main = join(import.meta.dirname, '../../../scripts/devnet/main.ts');
     const run = (...words: string[]) =>
       spawnSync(process.execPath, ['--disable-warning=ExperimentalWarning', main, ...words], {

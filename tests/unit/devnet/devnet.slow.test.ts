@@ -55,7 +55,7 @@ describe('plan and genesis', () => {
     );
   });
 
-  it('makes a genesis with sound keys of two administrators for each institution', async () => {
+  it('makes a genesis with valid keys for two administrators per institution', async () => {
     const genesis = decodeGenesis(
       await devnetGenesis(planDevnet({ seed: 'demo', nodes: 5, basePort: 9000 })),
     );
@@ -71,7 +71,7 @@ describe('plan and genesis', () => {
     expect(genesis.institutions.every(({ administrators }) => administrators.length === 2)).toBe(true);
   });
 
-  it('gives no port to two uses', () => {
+  it('assigns no port twice', () => {
     const ports = plannedPorts(planDevnet({ seed: 'x', nodes: 16, basePort: 7400 })).map(({ port }) => port);
     expect(new Set(ports).size).toBe(32);
   });
@@ -111,7 +111,7 @@ describe('plan and genesis', () => {
 });
 
 describe('ports', () => {
-  it('names a taken port, its use and who has it', async () => {
+  it('reports a port that is in use, its purpose and its holder', async () => {
     const basePort = await findFreeBasePort(4, 21_000);
     const server = createServer();
     await new Promise<void>((done) => server.listen(basePort + 11, '127.0.0.1', done));
@@ -127,14 +127,14 @@ describe('ports', () => {
     }
   });
 
-  it('gives nobody the ports of a node that is still to join another network', async () => {
+  it('does not give away the ports of a node that has yet to join another network', async () => {
     const five = await findFreeBasePort(5, 21_500);
     expect(await findFreeBasePort(4, five)).toBeGreaterThanOrEqual(five + 50);
   });
 });
 
 describe('processes', () => {
-  it('never signals a stranger that got a dead node’s pid', () => {
+  it("never signals an unrelated process that inherited a dead node's pid", () => {
     const self = identifyProcess(process.pid);
     expect(processState(self)).toBe('running');
     const stranger = { pid: process.pid, startTicks: (self.startTicks ?? 0) - 1 };
@@ -174,7 +174,7 @@ describe('processes', () => {
     await signalNode(dataDir, 'south', 'SIGCONT');
     await signalNode(dataDir, 'east', 'SIGSTOP');
 
-    // East is paused and west does not listen: both are gone all the same.
+    // East is paused and west ignores SIGTERM, but both are stopped anyway.
     const ids = [...requireDevnetState(dataDir).processes.values()];
     const { ended, forced } = await stopNodes(dataDir);
     expect(ended.toSorted()).toEqual(['east', 'north', 'south', 'west']);
@@ -182,7 +182,7 @@ describe('processes', () => {
     expect(ids.map(processState)).toEqual(['gone', 'gone', 'gone', 'gone']);
   });
 
-  it('says at once that a node ended, with its last words, and leaves none running', async () => {
+  it('reports at once that a node exited, with its last log lines, and leaves none running', async () => {
     const dataDir = scratch();
     const plan = planDevnet({ seed: 'test', nodes: 5, basePort: await findFreeBasePort(5, 23_000) });
     const failed = startDevnet(dataDir, plan, { fresh: false, io: silent(), entry: ENTRY });

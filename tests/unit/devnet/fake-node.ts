@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, resolve } from 'node:path';
 
-/** Stands in for a node process: answers the status of a network in which all is well, or ends as it is told to. */
+/** A fake node process, which reports a healthy network or exits as instructed. */
 const file = process.argv[process.argv.indexOf('--config') + 1] ?? '';
 const config = JSON.parse(readFileSync(file, 'utf8')) as { name: string; api: { port: number } };
 const state = JSON.parse(readFileSync(resolve(dirname(file), '..', 'devnet.json'), 'utf8')) as {
@@ -45,6 +45,6 @@ const status = {
 const server = createServer((_, response) => response.end(JSON.stringify(status)));
 server.listen(config.api.port, '127.0.0.1');
 process.on('SIGTERM', () => {
-  // West is the one that does not listen to a friendly word.
+  // West ignores SIGTERM.
   if (config.name !== 'west') process.exit(0);
 });

@@ -54,12 +54,12 @@ describe('the scenario clinic', () => {
     expect(planClinic(devnet(), NOW_MS + 24 * 3_600_000)).not.toEqual(plan);
   });
 
-  it('has no reading of a time that is still to come', () => {
+  it('has no readings in the future', () => {
     expect(plan.endMs).toBeLessThanOrEqual(NOW_MS);
     expect(plan.months).toEqual(['2026-10', '2026-11']);
   });
 
-  it('names only people who live in it, and nobody as her own doctor or delegate', () => {
+  it('names only its own people, and nobody as her own doctor or delegate', () => {
     const known = new Set([...plan.people, ...plan.administrators].map(({ account }) => account));
     const named = [
       ...plan.assignments.flatMap(({ patient, doctor }) => [patient, doctor]),
@@ -83,7 +83,7 @@ describe('the scenario clinic', () => {
     );
   });
 
-  it('lets patients move to institutions that are not their homes', () => {
+  it('lets patients move only to other institutions', () => {
     const homes = new Set(plan.administrators.map(({ home }) => home));
     for (const { patient, to } of plan.moves) {
       const from = plan.people.find(({ account }) => account === patient);
@@ -105,7 +105,7 @@ describe('the scenario clinic', () => {
     expect(plan.requests.filter(({ patient, to }) => !inCharge(patient, to))).toEqual([]);
   });
 
-  it('refuses a network that lacks one of the four institutions, and a scenario nobody wrote', () => {
+  it('refuses a network that lacks one of the four institutions, and an unknown scenario', () => {
     expect(() => requireClinicHomes(devnet('demo', 3))).toThrow(/use --nodes 4/);
     expect(() => scenarioNamed('load')).toThrow(/empty or clinic/);
     expect(scenarioNamed(undefined)).toBe('empty');
@@ -113,7 +113,7 @@ describe('the scenario clinic', () => {
 });
 
 describe('charts', () => {
-  it('are the same bytes for the same seed, and others for another where they are drawn', () => {
+  it('are identical for the same seed, and differ between seeds where they are generated', () => {
     expect(charts('demo')).toEqual(charts('demo'));
     const [one, other] = [charts('demo'), charts('other')];
     const drawn = patients.flatMap(({ account }, i) => (one[i] === other[i] ? [] : [account]));
@@ -134,7 +134,7 @@ describe('charts', () => {
     }
   });
 
-  it('have documents that a viewer opens: a PDF with its cross references in place, a PNG', () => {
+  it('have documents that a viewer can open: a PDF with valid cross-references, and a PNG', () => {
     const [ove] = patients.filter(({ account }) => account === 'ove-lindqvist');
     if (ove === undefined) throw new Error('nobody');
     const bytesOf = (kind: 'letter' | 'ecg'): Buffer => {
@@ -164,7 +164,7 @@ describe('charts', () => {
 });
 
 describe('wearables', () => {
-  it('are the same month for the same seed, one object a day and sign', () => {
+  it('are identical for the same seed, with one resource per day and vital sign', () => {
     const records = monthOf('demo');
     expect(records).toHaveLength(30 * 4);
     expect(digestOf(monthOf('demo'))).toBe(digestOf(records));
@@ -187,7 +187,7 @@ describe('wearables', () => {
 });
 
 describe('accounts', () => {
-  it('lists administrators alone for an empty network, and everybody with a dashboard for the clinic', () => {
+  it('lists only administrators for an empty network, and everybody with a dashboard for the clinic', () => {
     expect(new Set(seededAccounts(devnet(), 'empty').map(({ role }) => role))).toEqual(
       new Set(['administrator']),
     );

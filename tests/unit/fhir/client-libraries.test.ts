@@ -11,7 +11,7 @@ import {
   type TestResource,
 } from './router-fixture.ts';
 
-/** The clients that programs for other servers are written with, as they come from the registry. */
+/** The published client libraries with which programs for other servers are written. */
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const code = { coding: [{ system: 'http://loinc.org', code: '4548-4' }] };
 

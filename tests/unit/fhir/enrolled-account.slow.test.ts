@@ -27,7 +27,7 @@ const result = (value: number, subject: object = { identifier: { system: SYSTEM,
   valueQuantity: { value, unit: 'mmol/L' },
 });
 
-describe('a system of the hospital that patients have enrolled', () => {
+describe('a hospital system that patients have enrolled', () => {
   it('writes results for them, each once, and can read nothing', async () => {
     const { network, maria, alice } = await openClinic();
     const { backend } = network;
@@ -60,7 +60,7 @@ describe('a system of the hospital that patients have enrolled', () => {
     }));
     const bundle = { resourceType: 'Bundle', type: 'transaction', entry };
     const first = responseEntries(await call('POST', '', { body: bundle }));
-    // After a restart it knows nothing but what the ledger says.
+    // After a restart it knows only what the ledger says.
     const again = responseEntries(await open()('POST', '', { body: bundle }));
     expect(again.map(({ response }) => response.location)).toEqual(
       first.map(({ response }) => response.location),
@@ -105,7 +105,7 @@ describe('a system of the hospital that patients have enrolled', () => {
     });
   });
 
-  it('is served by phr fhir out of the folder of its enrolments', async () => {
+  it('is served by phr fhir from the folder of its enrolments', async () => {
     const fixture = await GatewayFixture.open();
     const file = (name: string, text: string): string => {
       writeFileSync(join(fixture.directory, name), text);

@@ -29,7 +29,7 @@ const post = (resource: { resourceType: string }): Promise<FhirTestResponse> =>
 const transaction = (...entry: unknown[]): Promise<FhirTestResponse> =>
   fixture.call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
 
-/** A mother and her daughter, who share the number of their insurance. */
+/** A mother and her daughter, who share an insurance number. */
 beforeAll(async () => {
   const mother = { resourceType: 'Patient', birthDate: '1970-05-01', identifier: [number('1'), FAMILY] };
   fixture = await openFhirFixture([fhirUploadRecord(mother)]);
@@ -48,7 +48,7 @@ beforeAll(async () => {
   fixture = { ...fixture, call: createRouterCaller(createTestRouter(alice)) };
 });
 
-describe('whose a resource is that comes through the FHIR server', () => {
+describe('the patient of a resource that is written through the FHIR server', () => {
   it.each([
     ['a number that two patients have', { reference: 'Patient?identifier=urn:insurance|F-1' }, 412],
     ['that number as an identifier', { identifier: FAMILY }, 422],
@@ -65,12 +65,12 @@ describe('whose a resource is that comes through the FHIR server', () => {
     expect([error.status, error.issues[0]?.expression]).toEqual([status, 'Observation.subject']);
   });
 
-  it('is found by a number without its system, where one patient has it', async () => {
+  it('is found by a number without its system, if only one patient has it', async () => {
     const { body } = await post(glucose({ subject: { reference: 'Patient?identifier=2' } }));
     expect(body.subject.reference).toBe(`Patient/${olga}`);
   });
 
-  it('is found among all who take part in an appointment', async () => {
+  it("is found among an appointment's participants", async () => {
     const participant = ['Practitioner/7', `Patient/${olga}`].map((reference) => ({
       actor: { reference },
       status: 'accepted',
@@ -81,7 +81,7 @@ describe('whose a resource is that comes through the FHIR server', () => {
     expect(found.body.total).toBe(1);
   });
 
-  it('is that of the patient whose device measured', async () => {
+  it('is the patient whose device took the measurement', async () => {
     const device = `urn:uuid:${crypto.randomUUID()}`;
     const create = (resource: { resourceType: string }, fullUrl?: string) => ({
       fullUrl,
@@ -96,7 +96,7 @@ describe('whose a resource is that comes through the FHIR server', () => {
     ]);
   });
 
-  it('does not follow a number to somebody who was born on another day', async () => {
+  it('is not matched by a number if the birth date differs', async () => {
     const patient = `urn:uuid:${crypto.randomUUID()}`;
     const sent = (birthDate: string): Promise<FhirTestResponse> =>
       transaction(
@@ -116,7 +116,7 @@ describe('whose a resource is that comes through the FHIR server', () => {
     expect(responseEntries(await sent('1999-12-24'))).toHaveLength(2);
   });
 
-  it('can not be changed into somebody who is not here', async () => {
+  it('cannot be changed to somebody unknown', async () => {
     const { body } = await post(
       glucose({ subject: { reference: `Patient/${olga}` }, issued: '2026-01-01T00:00:00Z' }),
     );
@@ -136,7 +136,7 @@ describe('deletions through the FHIR server', () => {
       }),
     );
 
-  it('leave what has changed since the caller saw it', async () => {
+  it('spare a resource that has changed since the caller saw it', async () => {
     const { body } = await create(1);
     const address = `Observation/${body.id}`;
     await fixture.call('PUT', address, { body: { ...body, status: 'amended' } });
@@ -147,7 +147,7 @@ describe('deletions through the FHIR server', () => {
     expect((await fixture.call('GET', address)).body.status).toBe('amended');
   });
 
-  it('leave what the same transaction creates anew', async () => {
+  it('spare a resource that the same transaction creates again', async () => {
     const { body } = await create(2);
     const { id: _, meta: _meta, ...resource } = body;
     const address = `Observation/${body.id}`;

@@ -82,7 +82,7 @@ describe('a program that creates patients', () => {
     expect(asthma?.resource.subject.reference).toBe(`Patient/${ana?.resource.id}`);
   });
 
-  it('goes on where it was when the network fails in the middle', async () => {
+  it('resumes after the network fails midway', async () => {
     const before = codes.length;
     const { care } = fixture.administrators[0]!;
     const assign = vi.spyOn(care, 'assign').mockRejectedValueOnce(new Error('away'));
@@ -92,7 +92,7 @@ describe('a program that creates patients', () => {
     expect([assign.mock.calls.length, codes.length]).toEqual([2, before + 1]);
   });
 
-  it('has one patient when the rest of the Bundle was refused at first', async () => {
+  it('creates only one patient if the rest of the Bundle was refused at first', async () => {
     const before = codes.length;
     const patient = `urn:uuid:${crypto.randomUUID()}`;
     const send = async (reference: string): Promise<FhirTestResponse> => {

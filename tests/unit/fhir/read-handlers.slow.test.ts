@@ -15,7 +15,7 @@ import { until } from '../../until.ts';
 
 const LABORATORY = 'http://terminology.hl7.org/CodeSystem/observation-category';
 
-/** Four results of a day each, so that every bound of a date has something on both sides. */
+/** Four results on different days, so that every date bound has results on both sides. */
 const results = [1, 2, 3, 4].map((day) =>
   fhirUploadRecord({
     resourceType: 'Observation',
@@ -53,7 +53,7 @@ beforeAll(async () => {
 });
 
 describe('a record behind the FHIR server', () => {
-  it('has one patient, under the number of her account, to whom everything refers', async () => {
+  it('has one Patient, with her account number as its id, to which everything refers', async () => {
     const { body } = await get('Patient');
     expect(body).toMatchObject({ type: 'searchset', total: 1 });
     expect(body.entry?.[0]).toMatchObject({
@@ -102,7 +102,7 @@ describe('a record behind the FHIR server', () => {
     expect(found.body.total).toBe(days.length);
   });
 
-  it('gives every match on one page, though new ones come between', async () => {
+  it('returns every match on exactly one page, even if new ones are added in between', async () => {
     const pages: string[] = [];
     let address = 'Observation?_count=3&_sort=date';
     for (let i = 0; address !== '' && i < 4; i += 1) {
@@ -142,7 +142,7 @@ describe('a record behind the FHIR server', () => {
     expect(diagnosed).toBeLessThan(encounters);
   });
 
-  it('reads a resource with its version, and says when the caller has it already', async () => {
+  it('reads a resource with its version, and says if the caller already has it', async () => {
     const [id] = idsOf(await get('Observation?identifier=order-1'));
     const one = await get(`Observation/${id}`);
     expect(one).toMatchObject({
@@ -165,7 +165,7 @@ describe('a record behind the FHIR server', () => {
     expect(responseResources(part)[0]?.subject).toBeUndefined();
   });
 
-  it('hands over everything of a patient', async () => {
+  it("returns a patient's whole record", async () => {
     const all = await get(`Patient/${fixture.patient}/$everything`);
     expect(all.body.entry).toHaveLength(all.body.total);
     const types = new Set(responseResources(all).map(({ resourceType }) => resourceType));
@@ -179,7 +179,7 @@ describe('a record behind the FHIR server', () => {
     expect(posted.body.total).toBe(conditions.body.total);
   });
 
-  it('exports records in the background as files, until they are deleted', async () => {
+  it('exports records to files in the background, and keeps them until they are deleted', async () => {
     const prefer = { prefer: 'respond-async' };
     const begun = await get(
       'Patient/$export?_type=Observation,Encounter&_elements=Observation.status',
@@ -230,7 +230,7 @@ describe('a record behind the FHIR server', () => {
     ).toHaveLength(1);
   });
 
-  it('summarises a patient as a document of the international guide', async () => {
+  it('summarises a patient as an International Patient Summary', async () => {
     const { body } = await get(`Patient/${fixture.patient}/$summary`);
     expect(body.type).toBe('document');
     const [composition, patient] = responseResources({ body });
@@ -255,19 +255,19 @@ describe('a record behind the FHIR server', () => {
     expect(error.issues[0]?.expression).toBe(expression);
   });
 
-  it('ignores what it does not know when the caller wants that, and says so', async () => {
+  it('ignores unknown parameters if the caller asks for that, and says so', async () => {
     const found = await get('Observation?colour=red&code=4548-4', { prefer: 'handling=lenient' });
     expect(found.body.total).toBe(results.length);
     expect(found.body.entry?.at(-1)).toMatchObject({ search: { mode: 'outcome' } });
   });
 
-  it('shows a doctor of another patient nothing', async () => {
+  it("shows nothing to another patient's doctor", async () => {
     const call = createRouterCaller(createTestRouter(fixture.bob));
     expect((await call('GET', 'Observation')).body).toMatchObject({ total: 0 });
     await expect(call('GET', `Patient/${fixture.patient}`)).rejects.toMatchObject({ status: 404 });
   });
 
-  it('shows a caller with some scopes nothing else, by no way round', async () => {
+  it('shows a caller nothing outside its scopes, by any route', async () => {
     const scopes = 'user/Condition.rs user/Patient.r';
     const ask = (address: string): Promise<FhirTestResponse> => fixture.call('GET', address, { scopes });
     const typesIn = async (address: string): Promise<string[]> => [
@@ -284,7 +284,7 @@ describe('a record behind the FHIR server', () => {
     for (const address of forbidden) await expect(ask(address)).rejects.toMatchObject({ status: 403 });
   });
 
-  it('promises in its metadata only what it then does', async () => {
+  it('promises in its metadata only what it supports', async () => {
     const { body } = await get('metadata');
     const types = body.rest[0]?.resource ?? [];
     expect(types.map(({ type }) => type)).toContain('ServiceRequest');
@@ -297,7 +297,7 @@ describe('a record behind the FHIR server', () => {
     }
   });
 
-  /** What `@medplum/fhir-router` answers from its memory, asked about the same resources. */
+  /** Compares with the responses of `@medplum/fhir-router` for the same resources. */
   it('reads parameters as other servers do', async () => {
     const lasting = { start: '2014-08-09T12:18:29-04:00', end: '2015-02-01' };
     const add = [

@@ -25,7 +25,7 @@ interface Reference {
   readonly reference: string;
 }
 
-/** What tests read of resources; which of it is there depends on the type. */
+/** The resource members that tests read. Which are present depends on the type. */
 export interface TestResource {
   readonly resourceType: string;
   readonly id: string;
@@ -50,7 +50,7 @@ export interface TestBundle extends TestResource {
     readonly resource: TestResource;
     readonly response: { readonly status: string; readonly location: string; readonly etag: string };
   }[];
-  /** Of a CapabilityStatement. */
+  /** For a CapabilityStatement. */
   readonly rest: readonly {
     readonly resource: readonly {
       readonly type: string;
@@ -63,7 +63,7 @@ export interface FhirTestResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: TestBundle;
-  /** What is no resource. */
+  /** A response body that is not a resource. */
   readonly text: string;
 }
 
@@ -72,7 +72,7 @@ export const responseEntries = ({ body }: Pick<FhirTestResponse, 'body'>): NonNu
 export const responseResources = (answer: Pick<FhirTestResponse, 'body'>): TestResource[] =>
   responseEntries(answer).map(({ resource }) => resource);
 
-/** Why the router refused. */
+/** Returns the error with which the router refused. */
 export async function catchFhirError(run: Promise<unknown>): Promise<FhirError> {
   const error: unknown = await run.then(
     () => undefined,
@@ -98,7 +98,7 @@ export interface FhirFixture extends Clinic {
   ): Promise<FhirTestResponse>;
 }
 
-/** A router at a client, called without HTTP. */
+/** Calls a client's router without HTTP. */
 export function createRouterCaller(router: FhirRouter, patient?: string): FhirFixture['call'] {
   return async (
     method,

@@ -32,9 +32,9 @@ beforeAll(async () => {
 const count = async (question: string): Promise<number> =>
   (await fixture.call('GET', `Observation?_summary=count&${question}`)).body.total;
 
-/** What uploaders and apps do at public servers, where they are alone. */
+/** What uploaders and apps do on public test servers, where they assume that they are the only user. */
 describe('programs written for another server', () => {
-  it('keeps an id that a program chose, for as long as the resource is there', async () => {
+  it('keeps a client-assigned id for as long as the resource exists', async () => {
     const put = (value: number, more = {}): Promise<FhirTestResponse> =>
       fixture.call('PUT', 'Observation/mine-1', { body: glucose(value, { id: 'mine-1', ...more }) });
     const seen = async (): Promise<unknown[]> => {
@@ -57,7 +57,7 @@ describe('programs written for another server', () => {
     expect(await seen()).toEqual(['mine-1', 'W/"4"']);
   });
 
-  it('takes a Bundle whose resources call each other as they were called elsewhere', async () => {
+  it('accepts a Bundle whose resources refer to each other by their ids on another server', async () => {
     const put = (resource: { resourceType: string; id: string }) => ({
       resource,
       request: { method: 'PUT', url: `${resource.resourceType}/${resource.id}` },
@@ -87,7 +87,7 @@ describe('programs written for another server', () => {
     });
   });
 
-  it('learns from a patient who she is, when her record does not say it', async () => {
+  it("takes a patient's identity from her own Patient resource if her record has none", async () => {
     const nina = await registerAndApprove(fixture.network, 'nina', 'patient');
     const call = createRouterCaller(createTestRouter(nina));
     const patient = `urn:uuid:${crypto.randomUUID()}`;
@@ -99,7 +99,7 @@ describe('programs written for another server', () => {
         request: { method: 'POST', url: 'Patient' },
       },
       {
-        // As Synthea has it in places: one where a list belongs.
+        // Synthea sometimes has a single value where a list is required.
         resource: glucose(5, { subject: { reference: patient }, performer: { display: 'Laboratory' } }),
         request: { method: 'POST', url: 'Observation' },
       },

@@ -50,7 +50,7 @@ beforeAll(async () => {
 afterAll(async () => await server?.stop());
 
 describe('the FHIR server over HTTP', () => {
-  it('asks everybody for the token but who wants to know what it is', async () => {
+  it('requires the token for everything except its metadata', async () => {
     expect((await fetch(`${origin}/fhir/metadata`)).status).toBe(200);
     for (const authorization of ['', 'Bearer', `Bearer ${TOKEN}x`, `Basic ${TOKEN}`]) {
       const answer = await fetch(`${origin}/fhir/Patient`, { headers: { authorization } });
@@ -63,14 +63,14 @@ describe('the FHIR server over HTTP', () => {
     }
   });
 
-  it('takes the token in the address from programs that can be told no more', async () => {
+  it('accepts the token in the URL, for programs that support nothing else', async () => {
     const base = `${origin}/${TOKEN}/fhir`;
     const found = (await (await fetch(`${base}/Patient`)).json()) as TestBundle;
     expect(found.entry?.[0]?.fullUrl).toBe(`${base}/Patient/${fixture?.patient}`);
     expect((await fetch(`${origin}/${TOKEN.replace('a', 'b')}/fhir/metadata`)).status).toBe(401);
   });
 
-  it('keeps a token in the address out of records, summaries and exports', async () => {
+  it('keeps a token in the URL out of records, summaries and exports', async () => {
     const base = `${origin}/${TOKEN}/fhir`;
     const body = JSON.stringify({
       resourceType: 'DocumentReference',
@@ -98,7 +98,7 @@ describe('the FHIR server over HTTP', () => {
     }
   });
 
-  it('answers as FHIR JSON, to pages of other origins too, and HEAD without a body', async () => {
+  it('responds with FHIR JSON, including to other origins, and to HEAD without a body', async () => {
     const answer = await call('/fhir/Patient', { headers: { accept: 'application/json' } });
     expect(answer.headers.get('content-type')).toBe('application/fhir+json; charset=utf-8');
     expect(answer.headers.get('access-control-allow-origin')).toBe('*');
@@ -108,7 +108,7 @@ describe('the FHIR server over HTTP', () => {
     expect((await call('/fhir/Patient', { headers: { accept: 'text/turtle' } })).status).toBe(406);
   });
 
-  it('speaks XML with clients that speak nothing else', async () => {
+  it('uses XML with clients that accept nothing else', async () => {
     const headers = { accept: 'application/fhir+xml', 'content-type': 'application/fhir+xml; charset=utf-8' };
     const subject = `<subject><reference value="Patient/${fixture?.patient}"/></subject>`;
     const note = '<note><text value="Fasting &amp; rested&#10;since 8"/></note>';
@@ -122,7 +122,7 @@ describe('the FHIR server over HTTP', () => {
     const text = await created.text();
     expect(text).toContain(`<value value="5.10"/></valueQuantity>${note}</Observation>`);
     expect(text).toContain('<b>5.10</b></div></text><status value="final"/>');
-    // The control: our own reader of XML finds the same resource in it.
+    // Control: our own XML parser finds the same resource in it.
     const id = /<id value="([^"]+)"/.exec(text)?.[1] ?? '';
     const json = (await (await call(`/fhir/Observation/${id}`)).json()) as object;
     expect(
@@ -136,7 +136,7 @@ describe('the FHIR server over HTTP', () => {
     await call(`/fhir/Observation/${id}`, { method: 'DELETE' });
   });
 
-  it('takes and gives the bytes of a file as they are', async () => {
+  it("accepts and returns a file's raw bytes", async () => {
     const bytes = new Uint8Array([0, 255, 13, 10]);
     const headers = { 'content-type': 'image/png', 'x-security-context': `Patient/${fixture?.patient}` };
     const created = await call('/fhir/Binary', { method: 'POST', headers, body: bytes });
@@ -150,13 +150,13 @@ describe('the FHIR server over HTTP', () => {
     expect(await resource.json()).toMatchObject({ contentType: 'image/png', data: 'AP8NCg==' });
   });
 
-  it('searches by a form, whose words stand in no address', async () => {
+  it('searches by a form, so that the terms are not in the URL', async () => {
     const body = new URLSearchParams({ code: 'http://loinc.org|4548-4' });
     const answer = await call('/fhir/Observation/_search', { method: 'POST', body });
     expect(await answer.json()).toMatchObject({ total: 1 });
   });
 
-  it('refuses what is too large or nowhere, and calls none of it a failure of its own', async () => {
+  it('refuses oversized requests and unknown paths, and reports neither as an internal failure', async () => {
     const large = await call('/fhir/Observation/_search', {
       method: 'POST',
       body: 'x'.repeat(33 << 20),
@@ -214,7 +214,7 @@ describe('programs with tokens of their own', () => {
         scope,
       });
 
-    it('gets a token for what was registered, and can do no more with it', async () => {
+    it('gets a token for its registered scopes, and can do no more with it', async () => {
       const configuration = await fetch(`${origin}/fhir/.well-known/smart-configuration`);
       expect(await configuration.json()).toMatchObject({ token_endpoint: `${origin}/fhir/auth/token` });
       const answer = await signIn(await proof(), 'system/Observation.rs system/Condition.rs');
@@ -228,7 +228,7 @@ describe('programs with tokens of their own', () => {
       );
     });
 
-    it('is refused with a proof that is old, used, for another server or of another key', async () => {
+    it('is refused with an assertion that is expired, reused, for another server or signed by another key', async () => {
       const used = await proof();
       expect((await signIn(used)).status).toBe(200);
       const other = (await generateKeyPair('ES384')).privateKey;
@@ -265,7 +265,7 @@ describe('programs with tokens of their own', () => {
       });
     const system = { grant_type: 'client_credentials', scope: 'system/Observation.rs' };
 
-    it('gets a token with it in the header or the form, and with nothing else', async () => {
+    it('gets a token by sending it in the header or the form, and in no other way', async () => {
       const answer = (await (await signIn(system, SECRET)).json()) as TokenAnswer;
       expect(await statusOf(answer.access_token, 'Observation')).toBe(200);
       const inForm = { ...system, client_id: 'ward-board', client_secret: SECRET };
@@ -275,7 +275,7 @@ describe('programs with tokens of their own', () => {
       expect((await signIn({ ...system, client_id: 'laboratory', client_secret: SECRET })).status).toBe(401);
     });
 
-    it('is let in by a person without PKCE, as it proves itself for its code', async () => {
+    it('can be approved by a user without PKCE, since it authenticates to redeem its code', async () => {
       const redirect = 'https://board.example/back';
       const question = new URLSearchParams({
         response_type: 'code',
@@ -293,7 +293,7 @@ describe('programs with tokens of their own', () => {
     });
   });
 
-  describe('an app that a person lets in', () => {
+  describe('an app that a user approves', () => {
     const verifier = 'a-verifier-of-43-characters-or-more-as-pkce-asks';
     const redirect = 'http://localhost:9999/back';
     const question = (changes: Record<string, string> = {}): string =>
@@ -374,7 +374,7 @@ describe('programs with tokens of their own', () => {
       expect(await statusOf(held.access_token, 'Subscription')).toBe(401);
     });
 
-    it('gets nothing for a code that it did not ask for, or used', async () => {
+    it('gets nothing for a code that it did not request or has already used', async () => {
       const codes = [1, 2, 3].map(async () => codeOf(await form(question(), { token: TOKEN })));
       const [first = '', second = '', third = ''] = await Promise.all(codes);
       expect((await exchange(first, { code_verifier: `${verifier}x` })).status).toBe(400);
@@ -383,7 +383,7 @@ describe('programs with tokens of their own', () => {
       expect((await exchange(third)).status).toBe(400);
     });
 
-    it('is sent nowhere but to this machine, and not without PKCE', async () => {
+    it('is redirected only to this machine, and only with PKCE', async () => {
       const elsewhere = await form(question({ redirect_uri: 'https://app.example/back' }), { token: TOKEN });
       expect([elsewhere.status, elsewhere.headers.get('location')]).toEqual([400, null]);
       const plain = await form(question({ code_challenge_method: 'plain' }), { token: TOKEN });

@@ -28,7 +28,7 @@ interface Heard {
   readonly text: string;
 }
 
-/** A receiver on this machine, which can be away. */
+/** A local receiver, which can be made unavailable. */
 const heard: Heard[] = [];
 let isAway = false;
 const receiver = createServer((request, response) => {
@@ -74,7 +74,7 @@ function notifying(...args: Parameters<typeof createTestRouter>): FhirRouter {
   return router;
 }
 
-it('tells a subscriber what others wrote, once, also when she was away and over a restart', async () => {
+it('notifies a subscriber once of what others wrote, even after her downtime and a restart', async () => {
   if (fixture === undefined) throw new Error('no fixture');
   const { alice, maria, patient } = fixture;
   let saved = '[]';
@@ -119,7 +119,7 @@ it('tells a subscriber what others wrote, once, also when she was away and over 
   expect(heard).toHaveLength(3);
 });
 
-it('calls nowhere but on this machine and where the hospital allows', async () => {
+it('calls only this machine and the origins that the hospital allows', async () => {
   if (fixture === undefined) throw new Error('no fixture');
   // Nothing could leave, even if the guard failed.
   const send = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());

@@ -36,7 +36,10 @@ const post = (address: string, body: unknown, headers = {}): Promise<FhirTestRes
 const count = async (question: string): Promise<number> =>
   (await fixture.call('GET', `Observation?_summary=count&${question}`)).body.total;
 
-/** What a laboratory sends: who she is, who measured, and results that refer to both by UUIDs of this Bundle. */
+/**
+ * A laboratory's Bundle: the patient, the performer, and results that refer to both by UUIDs within the
+ * Bundle.
+ */
 function laboratoryBundle(values: readonly number[]): object {
   const [patient, laboratory] = [`urn:uuid:${crypto.randomUUID()}`, `urn:uuid:${crypto.randomUUID()}`];
   const entry = (resource: { resourceType: string }, fullUrl = `urn:uuid:${crypto.randomUUID()}`) => ({
@@ -58,7 +61,7 @@ function laboratoryBundle(values: readonly number[]): object {
 }
 
 describe('writing through the FHIR server', () => {
-  it('creates a resource once, whoever sends it how often', async () => {
+  it('creates a resource once, whoever sends it and however often', async () => {
     const created = await post('Observation', glucose(4.1));
     expect(created).toMatchObject({ status: 201, headers: { etag: 'W/"1"' } });
     expect(created.headers['location']).toBe(
@@ -67,7 +70,7 @@ describe('writing through the FHIR server', () => {
     expect(created.body.subject.reference).toBe(`Patient/${fixture.patient}`);
     const again = await post('Observation', glucose(4.1));
     expect([again.status, again.body.id]).toEqual([200, created.body.id]);
-    // Another process of the same account has the ledger alone to go by.
+    // Another process of the same account can rely only on the ledger.
     const other = createRouterCaller(
       createTestRouter(fixture.network.client(fixture.network.person('alice'))),
     );
@@ -76,7 +79,7 @@ describe('writing through the FHIR server', () => {
     expect(await count('value-quantity=4.1')).toBe(1);
   });
 
-  it('takes what the document posts as its example', async () => {
+  it('accepts the example from the documentation', async () => {
     const guide = readFileSync(new URL('../../../docs/FHIR.md', import.meta.url), 'utf8');
     const [, example = ''] = /-d '([^']+)'/.exec(guide) ?? [];
     expect(
@@ -89,7 +92,7 @@ describe('writing through the FHIR server', () => {
     });
   });
 
-  it('stores a transaction whole, with its references, and a second time not at all', async () => {
+  it('stores a whole transaction with its references, and nothing when it is repeated', async () => {
     const first = await post('', laboratoryBundle([6.1, 6.2, 6.3]));
     expect(first.body.type).toBe('transaction-response');
     expect(responseEntries(first).map(({ response }) => response.status.slice(0, 3))).toEqual([
@@ -115,8 +118,8 @@ describe('writing through the FHIR server', () => {
     expect(await count('value-quantity=ge6,le7&performer.name=Laboratory')).toBe(3);
   });
 
-  it('loses and doubles nothing when it is killed in the middle of a Bundle', async () => {
-    // More than the ledger takes at once: a part of it stands when the server dies.
+  it('loses and duplicates nothing when it is killed in the middle of a Bundle', async () => {
+    // More than the ledger accepts at once, so that part of it is committed when the server dies.
     const bundle = laboratoryBundle(Array.from({ length: 70 }, (_, i) => 600 + i));
     const { network } = fixture;
     const wire = network.fetchOf();
@@ -143,7 +146,7 @@ describe('writing through the FHIR server', () => {
     expect(new Set(all.map((one) => /"value":(\d+)/.exec(JSON.stringify(one))?.[1])).size).toBe(70);
   });
 
-  it('joins a document to its file', async () => {
+  it('links a document to its file', async () => {
     const file = `urn:uuid:${crypto.randomUUID()}`;
     const attachment = { contentType: 'text/plain', url: file };
     const document = {
@@ -163,7 +166,7 @@ describe('writing through the FHIR server', () => {
     expect(letter).toMatchObject({ content: [{ attachment: { url: `Binary/${kept?.id}` } }] });
   });
 
-  it('lets a system write that may not read, and tells it nothing', async () => {
+  it('lets a write-only system write, and reveals nothing to it', async () => {
     const scopes = 'system/Observation.c system/Patient.c system/Organization.c';
     const post = (address: string, body: unknown, headers = {}): Promise<FhirTestResponse> =>
       fixture.call('POST', address, { body, headers, scopes });
@@ -191,7 +194,7 @@ describe('writing through the FHIR server', () => {
     ]);
   });
 
-  it('updates as a new version, for who knows the one before', async () => {
+  it('stores an update as a new version, if the caller knows the previous one', async () => {
     const { body } = await post('Observation', glucose(8.1));
     const changed = { ...glucose(8.2), id: body.id, status: 'corrected' };
     const put = (headers = {}): Promise<FhirTestResponse> =>
@@ -209,7 +212,7 @@ describe('writing through the FHIR server', () => {
     expect(old.body).toMatchObject({ status: 'final', valueQuantity: { value: 8.1 } });
   });
 
-  it('patches what is there, and nothing else', async () => {
+  it('patches only existing resources', async () => {
     const { body } = await post('Observation', glucose(8.4, { note: [{ text: 'a' }, { text: 'b' }] }));
     const patch = (operations: unknown, headers = {}): Promise<FhirTestResponse> =>
       fixture.call('PATCH', `Observation/${body.id}`, { body: operations, headers });
@@ -241,7 +244,7 @@ describe('writing through the FHIR server', () => {
     expect((await catchFhirError(patch([], { 'if-match': 'W/"1"' }))).status).toBe(412);
   });
 
-  it('creates and updates by a condition', async () => {
+  it('supports conditional creates and updates', async () => {
     const order = { identifier: [{ system: 'urn:order', value: '1' }] };
     const condition = { 'if-none-exist': 'identifier=urn:order|1' };
     const created = await post('Observation', glucose(9.1, order), condition);
@@ -276,7 +279,7 @@ describe('writing through the FHIR server', () => {
     expect([error.status, error.issues[0]?.expression]).toEqual([status, expression]);
   });
 
-  it('says what is wrong with a resource without writing it', async () => {
+  it("reports a resource's errors without writing it", async () => {
     const before = await count('_lastUpdated=gt1900');
     const said = async (resource: object): Promise<unknown> =>
       await post('Observation/$validate', {
@@ -289,7 +292,7 @@ describe('writing through the FHIR server', () => {
     expect(await count('_lastUpdated=gt1900')).toBe(before);
   });
 
-  it('lets the patient alone erase, and says afterwards that it is gone', async () => {
+  it('lets only the patient erase, and reports the resource as gone afterwards', async () => {
     const { body } = await post('Observation', glucose(3.3));
     expect((await catchFhirError(fixture.call('DELETE', `Patient/${fixture.patient}`))).status).toBe(403);
     const maria = createRouterCaller(createTestRouter(fixture.maria));

@@ -22,15 +22,15 @@ afterEach(async () => {
 const sent = async (gateway: Gateway): Promise<void> =>
   await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
 
-describe('a gateway that writes seldom', () => {
-  it('sends what waits when somebody looks, and at once what is unusual', async () => {
+describe('a gateway that writes infrequently', () => {
+  it('sends pending readings when somebody is watching, and abnormal ones at once', async () => {
     fixture = await GatewayFixture.open();
     const { network, maria } = fixture;
     const patient = maria.keys.id;
     let asked = 0;
     const looks = new ViewerPresence({
       now: () => fixture.time.wallMs,
-      // The first question is answered soon, the second waits for a look.
+      // The first poll is answered soon; the second waits for a viewer.
       setTimeout: (run) => {
         asked += 1;
         if (asked === 1) run();
@@ -62,7 +62,7 @@ describe('a gateway that writes seldom', () => {
       return wire(input, init);
     });
     const list = { patient, categories: ['vital-signs'], keywords: '*' };
-    // A list of many patients is no look at one of them.
+    // Listing many patients does not count as watching one of them.
     await reader.records.search(list, { reports: 'openings' });
     gateway.segmentDue();
     expect(gateway.status().messages).toBe(1);
@@ -74,7 +74,7 @@ describe('a gateway that writes seldom', () => {
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 2 }));
   });
 
-  it('makes one segment of what a stream has while the node is away', async () => {
+  it("makes one segment of a stream's readings while the node is down", async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     fixture.wire = () => Promise.reject(new TypeError('fetch failed'));
@@ -97,7 +97,7 @@ describe('a gateway that writes seldom', () => {
     expect(readings).toEqual(expectedPulseLines('watch-1', parts.flat()));
   });
 
-  it('puts what is left of a day into its object alone, and counts it as sent then', async () => {
+  it('puts the rest of a day only into its daily record, and then counts it as sent', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const parts = [pulseReadings(20), pulseReadings(20, 21, GATEWAY_NOW_MS + MINUTE_MS)];

@@ -11,7 +11,7 @@ const blockOf = (language: string, has: string): string =>
   )?.[2] ?? '';
 const bytes = (words: string): Uint8Array => new TextEncoder().encode(words);
 
-it('docs/DEVICES.md has an authenticated message to check code against that is right', () => {
+it('the authenticated example message in docs/DEVICES.md is correct', () => {
   const said = Object.fromEntries(
     blockOf('', 'payload  ')
       .split('\n')
@@ -24,7 +24,7 @@ it('docs/DEVICES.md has an authenticated message to check code against that is r
   expect(payloadOf('phr/watch-2/readings')).not.toBe(payload);
 });
 
-it('the message and the table of docs/DEVICES.md are what the gateway takes', () => {
+it('the gateway accepts the message and the table in docs/DEVICES.md', () => {
   const readings = decodeDeviceMessage(bytes(blockOf('json', 'readings')), '');
   expect(readings.map(({ values }) => values.map((value) => Number(value.toFixed(3))))).toEqual([
     [66],

@@ -36,7 +36,7 @@ beforeAll(() => {
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 describe('the enrolment code', () => {
-  it('comes back from its text, and nothing else does', () => {
+  it('round-trips through its text, and no other text is accepted', () => {
     const code = invitation();
     expect(readEnrolmentCode(` ${encodeEnrolmentCode(code)}\n`)).toEqual(code);
     const text = encodeEnrolmentCode(code);
@@ -44,7 +44,7 @@ describe('the enrolment code', () => {
       expect(() => readEnrolmentCode(wrong)).toThrow('input-invalid');
   });
 
-  it('takes an answer that was made with it, in time, and no other', () => {
+  it('accepts only a timely answer that was made with it', () => {
     const code = invitation();
     const answer = encodeDeviceAnswer(backend, code, device);
     expect(readDeviceAnswer(backend, { code, answer, nowMs: GATEWAY_NOW_MS })).toMatchObject({
@@ -55,7 +55,7 @@ describe('the enrolment code', () => {
     expect(() => readDeviceAnswer(backend, { code: invitation(), answer, nowMs: GATEWAY_NOW_MS })).toThrow(
       'answer to the enrolment code is not valid',
     );
-    // Somebody in between puts in the keys of another device, under the authentication code of the first.
+    // A man in the middle substitutes another device's keys, keeping the first one's authentication code.
     const mixed = encodeDeviceAnswer(backend, { ...code, secret: new Uint8Array(32) }, other);
     expect(() => readDeviceAnswer(backend, { code, answer: mixed, nowMs: GATEWAY_NOW_MS })).toThrow(
       'answer to the enrolment code is not valid',
@@ -64,7 +64,7 @@ describe('the enrolment code', () => {
 });
 
 describe('the enrolment file of a gateway', () => {
-  it('is made once, for the network of the code, and opens with its passphrase alone', async () => {
+  it("is created once, for the code's network, and opens only with its passphrase", async () => {
     const directory = join(scratch, 'home');
     const init = {
       backend,

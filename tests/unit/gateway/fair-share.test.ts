@@ -17,8 +17,8 @@ import { until } from '../../until.ts';
 const MESSAGE = (n: number, count = 1): Uint8Array =>
   new TextEncoder().encode(JSON.stringify({ readings: pulseReadings(count, n) }));
 
-describe('the line of those who send', () => {
-  it('gives one with much one turn for every turn of those with little', async () => {
+describe('the queue of senders', () => {
+  it('gives a busy sender one turn for every turn of the quiet ones', async () => {
     const left = new Map([
       ['noisy', 6],
       ...Array.from({ length: 8 }, (_, i): [string, number] => [`quiet-${i}`, 1]),
@@ -38,7 +38,7 @@ describe('the line of those who send', () => {
     await line.stop();
   });
 
-  it('goes on past one whose turn does not end', async () => {
+  it('continues past a sender whose turn never ends', async () => {
     const turns: string[] = [];
     const never = Promise.withResolvers<boolean>();
     const line = new RoundRobin<string>((one) => {
@@ -52,8 +52,8 @@ describe('the line of those who send', () => {
   });
 });
 
-describe('what one source may send', () => {
-  it('ends at its allowance, comes back with time, and touches nobody else’s', async () => {
+describe("a source's rate limit", () => {
+  it('stops at its allowance, refills over time, and affects no other source', async () => {
     let nowMs = 0;
     const limits = new SourceRateLimiter(() => nowMs);
     const work = (): Promise<string> => Promise.resolve('taken');
@@ -68,7 +68,7 @@ describe('what one source may send', () => {
     await expect(limits.within('noisy', 65_536, work)).rejects.toMatchObject({ code: 'too-fast' });
   });
 
-  it('has few messages on their way at once', async () => {
+  it('allows only a few messages in flight at once', async () => {
     const limits = new SourceRateLimiter(() => 0);
     const slow = Promise.withResolvers<number>();
     const waiting = Array.from({ length: 16 }, () => limits.within('noisy', 10, () => slow.promise));
@@ -97,7 +97,7 @@ describe('the disk', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('is filled by one device to its share, and the others go on', async () => {
+  it('can be filled by one device only up to its share, and the others continue', async () => {
     const intake = new Intake({ file, now: () => GATEWAY_NOW_MS, bytesMax: 2 * 1024 * 1024 });
     const [a, b] = [
       { patient: 'a', queue: queueOf('a', 1) },
@@ -112,19 +112,19 @@ describe('the disk', () => {
     expect(file.bytes).toBeGreaterThan(1024 * 1024);
     expect(file.bytes).toBeLessThan(1.3 * 1024 * 1024);
     for (let i = 2; i < 40; i += 1) expect((await intake.accept(b, 'watch', MESSAGE(i))).accepted).toBe(1);
-    // A device that nobody has heard of before has its place too.
+    // A new device gets its share too.
     expect((await intake.accept(a, 'another', MESSAGE(1))).accepted).toBe(1);
     await expect(flood()).rejects.toMatchObject({ code: 'share-full' });
   });
 
-  it('gives up of a lane whose keys are gone, and of no other', () => {
+  it('discards only the data of a lane whose keys are gone', () => {
     const [a, b] = [queueOf('a', 1), queueOf('b', 2)];
     const readings = [
       { n: 7, timeMs: GATEWAY_NOW_MS, code: '8867-4', values: [70], claimedMs: null, flags: [] },
     ];
     for (const queue of [a, b])
       file.transaction(() => queue.accept({ source: 'watch', readings }, { last: 7, gaps: [[1, 6]] }));
-    // The same name with other keys is another lane.
+    // The same name with different keys is a different lane.
     expect(queueOf('a', 3).countersOf('watch')).toEqual({ last: 0, gaps: [] });
     expect(file.lanes().toSorted()).toEqual([a.lane, b.lane]);
     expect(file.unsentOf(a.lane)).toEqual({ readings: 1, rows: 1 });

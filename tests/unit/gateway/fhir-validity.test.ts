@@ -19,13 +19,13 @@ const segment: StreamObject = {
   amends: null,
 };
 /**
- * vs-1 speaks of a date and holds for a Period by the rules of FHIRPath (empty is not false); this validator reads
- * empty as unmet. It must be the only thing that it says.
+ * vs-1 concerns a date, and holds for a Period under FHIRPath's rules (empty is not false), but this
+ * validator treats empty as a failure. That must be its only complaint.
  */
 const PERIOD = /^OperationOutcomeError: Constraint vs-1 not met[^;]*$/;
 const header = linkOf('dag-cbor', new Uint8Array(3));
 
-describe('what a gateway writes is FHIR R4 by the word of two outside validators', () => {
+describe("two external validators accept a gateway's output as FHIR R4", () => {
   it.each([
     ['a row on a grid', segment],
     ['one reading', { ...segment, samples: [sample(0, [60])] }],
@@ -50,7 +50,7 @@ describe('what a gateway writes is FHIR R4 by the word of two outside validators
     const observation = streamObservation(object, id(7), id(8));
     expect(fhirPackageErrors(observation)).toEqual([]);
     expect(medplumErrors(observation).filter((fault) => !PERIOD.test(fault))).toEqual([]);
-    // And the validators are awake.
+    // Control: the validators do reject invalid input.
     expect(medplumErrors({ ...observation, status: undefined })).not.toEqual([]);
   });
 });

@@ -35,22 +35,22 @@ function segments(
 }
 
 describe('readings are sealed', () => {
-  it('every few hours while nobody looks and nothing is unusual', () => {
+  it('every few hours while nobody is watching and nothing is abnormal', () => {
     expect(segments(24, () => 70)).toEqual([361, 722, 1083]);
   });
 
-  it('at once when somebody begins to look, then every two minutes for as long as that lasts', () => {
+  it('at once when somebody starts watching, and then every two minutes while they watch', () => {
     const looks = (minute: number): boolean => minute >= 100 && minute < 106;
     expect(segments(3, () => 70, looks)).toEqual([100, 102, 104]);
   });
 
-  it('every two minutes as long as nobody knows whether somebody looks', () => {
+  it('every two minutes while it is unknown whether somebody is watching', () => {
     const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     flushPolicy.addReadings([reading(70)], 0);
     expect(flushPolicy.isDue(0)).toBe(true);
   });
 
-  it('at once when a value is unusual, again when it gets worse, and each hour while it stays', () => {
+  it('at once when a value is abnormal, again when it worsens, and hourly while it persists', () => {
     const rising = (minute: number): number => (minute < 60 ? 70 : Math.min(104, minute + 41));
     expect(segments(3, rising)).toEqual([60, 62, 64, 123]);
     expect(segments(9, (minute) => (minute < 60 ? 70 : 46))).toEqual([
@@ -58,7 +58,7 @@ describe('readings are sealed', () => {
     ]);
   });
 
-  it('not for a value that cannot be true', () => {
+  it('not early for an impossible value', () => {
     const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     flushPolicy.isWatched = false;
     flushPolicy.addReadings([reading(600, ['implausible'])], 0);
@@ -67,7 +67,7 @@ describe('readings are sealed', () => {
     expect(flushPolicy.isDue(MINUTE)).toBe(true);
   });
 
-  it('again soon when the disk did not take them, and not every second', () => {
+  it('again soon after a disk failure, but not every second', () => {
     const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     flushPolicy.addReadings([reading(180)], 0);
     const full = (): void => {

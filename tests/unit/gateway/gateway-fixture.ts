@@ -28,14 +28,14 @@ export class GatewayFixture {
   readonly alice: PhrClient;
   readonly directory: string;
   readonly enrolment: GatewayEnrolment;
-  /** Patients beside Maria, by the name of their enrolment. */
+  /** Patients other than Maria, by enrolment name. */
   readonly others = new Map<
     string,
     { client: PhrClient; enrolment: GatewayEnrolment; secrets: SourceSecrets }
   >();
   readonly secrets: SourceSecrets;
   readonly time = { wallMs: GATEWAY_NOW_MS, monotonicMs: 0 };
-  /** What is done to the gateway's requests on their way. */
+  /** Intercepts the gateway's requests. */
   wire: (path: string, send: () => Promise<Response>) => Promise<Response> = (_path, send) => send();
   #gateways: Gateway[] = [];
 
@@ -73,7 +73,7 @@ export class GatewayFixture {
     this.others.set(name, { client, enrolment, secrets: new SourceSecrets(enrolment.keys.root) });
   }
 
-  /** What the gateways say of their enrolments. */
+  /** The enrolment events that the gateways report. */
   readonly events: EnrolmentEvent[] = [];
 
   async gateway(init: Partial<GatewayInit> = {}): Promise<{ gateway: Gateway; url: string }> {
@@ -104,7 +104,7 @@ export class GatewayFixture {
     return { gateway, url };
   }
 
-  /** Everybody's clock goes on. */
+  /** Advances every clock. */
   pass(ms: number): void {
     this.time.wallMs += ms;
     this.time.monotonicMs += ms;
@@ -173,7 +173,7 @@ export interface IntakeTestResponse {
   error?: { code: string; facts?: Record<string, string | number> };
 }
 
-/** A heart rate reading a second. */
+/** One heart rate reading per second. */
 export const pulseReadings = (count: number, firstN = 1, startMs = GATEWAY_NOW_MS - 60_000) =>
   Array.from({ length: count }, (_, i) => ({
     n: firstN + i,
@@ -201,7 +201,7 @@ export interface ReadBack {
   readonly objects: readonly { id: string; tags: string[]; amended: boolean; resource: Authored }[];
 }
 
-/** What a person sees who opens everything and shows a day object in the stead of what it covers. */
+/** Opens everything as a reader would, showing a daily record instead of the segments that it covers. */
 export async function readBack(
   client: PhrClient,
   patient: Uint8Array,

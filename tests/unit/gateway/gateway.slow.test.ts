@@ -50,7 +50,7 @@ describe('from a wearable to the doctor', () => {
     expect((await readBack(fixture.alice, patient, 'loinc:8867-4 form:segment')).readings).toHaveLength(50);
   });
 
-  it('goes on in the new generation, and keeps what has no kit yet until the patient gives one', async () => {
+  it('continues in the new generation, and holds readings without a kit until the patient provides one', async () => {
     fixture = await GatewayFixture.open(['2026-11']);
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch-1', pulseReadings(5));
@@ -77,7 +77,7 @@ describe('from a wearable to the doctor', () => {
     expect(hits.map(({ compartment }) => compartment.generation).toSorted()).toEqual([0, 1, 1]);
   });
 
-  it('makes one object of a day, and a new version of it when late data comes', async () => {
+  it('compacts a day into one record, and makes a new version when late data arrives', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const all = [
@@ -96,7 +96,7 @@ describe('from a wearable to the doctor', () => {
     const before = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(before.readings).toEqual(expectedPulseLines('watch-1', all.slice(0, 2).flat()));
     expect(before.objects.filter(({ tags }) => tags.includes('day'))).toHaveLength(1);
-    // The wearable was out of reach: its last hour of that day comes now.
+    // The wearable was out of range, so its last hour of that day arrives now.
     await fixture.post(url, 'watch-1', all[2]);
     gateway.segment();
     await sent(gateway);
@@ -116,7 +116,7 @@ describe('from a wearable to the doctor', () => {
 });
 
 describe('a search for a range of values', () => {
-  it('finds the day that holds such a sample, as segments and compacted, and not the quiet day', async () => {
+  it('finds the day with a matching sample, as segments and compacted, and not the quiet day', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const patient = fixture.maria.keys.id;
@@ -158,7 +158,7 @@ describe('a search for a range of values', () => {
 });
 
 describe('a device that has written for years', () => {
-  it('goes on behind its own words with a new client, and each record is found by them', async () => {
+  it('continues its keyword sequences with a new client, and each record can be found', async () => {
     fixture = await GatewayFixture.open();
     const { network, maria, enrolment } = fixture;
     const patient = maria.keys.id;
@@ -176,7 +176,7 @@ describe('a device that has written for years', () => {
     expect([hits.length, complete, matched]).toEqual([5, true, 'questions']);
   });
 
-  it('writes what several streams have in one transaction, with few tags', async () => {
+  it('writes several streams in one transaction, with few tags', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch-1', pulseReadings(50));
@@ -189,13 +189,13 @@ describe('a device that has written for years', () => {
     const [{ transaction }] = decodeBlock(block).transactions.map(decodeTransaction) as [DecodedTransaction];
     const tags = transaction.kind === 'record.anchor' ? transaction.body.records.map((one) => one.tags) : [];
     expect(tags.map(({ length }) => length)).toEqual([16, 16]);
-    // Only what lists a record is whole, and has an entry in the index.
+    // Only a record's listing tag is full length and has an index entry.
     expect(tags.map((all) => all.filter((tag) => tag.length > SHORT_TAG_BYTES).length)).toEqual([1, 1]);
   });
 });
 
 describe('the keys of a gateway', () => {
-  it('write, and can neither open nor search: not other lanes and not their own', async () => {
+  it('can write, but can neither open nor search any lane, including their own', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch-1', pulseReadings(5));
@@ -227,7 +227,7 @@ describe('the keys of a gateway', () => {
     for (const hit of hits) expect(await failureCode(client.records.open(hit))).toBe('no-access');
   });
 
-  it('leave no reading, name of a source or key on the disk in the clear', async () => {
+  it('leave no reading, source name or key unencrypted on disk', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const marked = [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8867-4', value: 123.456789 }];
@@ -253,7 +253,7 @@ describe('the keys of a gateway', () => {
     search();
   });
 
-  it('stop writing when the patient revokes the device, and nothing that was accepted is thrown away', async () => {
+  it('stop writing when the patient revokes the device, without discarding accepted readings', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     await fixture.maria.care.revokeDevice(fixture.enrolment.keys.id);
@@ -265,10 +265,10 @@ describe('the keys of a gateway', () => {
 });
 
 describe('exactly once', () => {
-  it('when the node is away, when answers are lost, and over a restart', async () => {
+  it('when the node is down, when responses are lost, and across a restart', async () => {
     fixture = await GatewayFixture.open();
     const first = await fixture.gateway();
-    // The node takes the anchor, and the answer never arrives.
+    // The node accepts the anchor, but the response never arrives.
     let lost = 0;
     fixture.wire = async (path, send) => {
       const response = await send();
@@ -299,7 +299,7 @@ describe('exactly once', () => {
     });
   });
 
-  it('also when somebody saw the ids on their way and anchored something else under them', async () => {
+  it('even if somebody saw the ids in transit and anchored something else under them', async () => {
     fixture = await GatewayFixture.open();
     const mallory = await registerAndApprove(fixture.network, 'mallory', 'patient', 2);
     const seen = frontRunAnchors(fixture.network, mallory, 2);

@@ -11,12 +11,12 @@ import { overHttp, overMqtt, type DeviceTransport } from './transports.ts';
 import { expectedPulseLines, GatewayFixture, pulseReadings, readBack } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-/** What a device may send at once, in its largest messages. */
+/** A device's burst allowance, in messages of the largest size. */
 const BURST_MESSAGES = 64;
 const SOURCES_MAX = 4_096;
 let fixture: GatewayFixture;
 
-/** A reading in as many bytes as a message may have. */
+/** A reading padded to the maximum message size. */
 const large = (n: number): string =>
   JSON.stringify({ readings: pulseReadings(1, n) }).padEnd(DEVICE_MESSAGE_BYTES_MAX, ' ');
 const small = (n: number): string => JSON.stringify({ readings: pulseReadings(1, n) });
@@ -43,7 +43,7 @@ describe.each([
   });
   afterAll(() => fixture.close());
 
-  it('a device that sends too fast is told when to go on, loses nothing by it, and holds up no other', async () => {
+  it('a device that sends too fast is told when to retry, loses nothing, and delays no other', async () => {
     transport = await open(fixture);
     const [noisy, quiet] = [device('noisy'), device('quiet')];
     for (let n = 1; n <= BURST_MESSAGES; n += 1)
@@ -63,7 +63,7 @@ describe.each([
       messages: before.messages + 1,
       refusals: { 'too-fast': 1 },
     });
-    // Too early is too early, and after the time that it was told the same message is taken.
+    // An early retry is refused, and the same message is accepted after the stated time.
     fixture.pass(retryMs / 2);
     expect((await transport.send(noisy, large(BURST_MESSAGES + 1))).error?.code).toBe('too-fast');
     fixture.pass(retryMs / 2);
@@ -74,7 +74,7 @@ describe.each([
     expect(await arrived(quiet)).toHaveLength(1);
   });
 
-  it('what the disk did not take is not acknowledged, and comes again in its order', async () => {
+  it('a message that could not be written to disk is not acknowledged, and is redelivered in order', async () => {
     transport = await open(fixture);
     const source = device('patient-one');
     const { gateway } = transport;
@@ -97,7 +97,7 @@ describe.each([
       expect(answers.map(({ next }) => next).toSorted()).toEqual([2, 3, 4]);
       expect(gateway.status().refusals).toEqual({ 'queue-failed': 1 });
       await until(() => expect(transport.acknowledged).toHaveLength(3));
-      // At every acknowledgement that many messages and no fewer were on the disk.
+      // At every acknowledgement, at least that many messages were on disk.
       for (const [i, rows] of transport.acknowledged.entries()) expect(rows).toBeGreaterThan(i);
     }
     expect(gateway.status().failure).toBeNull();
@@ -105,7 +105,7 @@ describe.each([
     expect(await arrived(source)).toHaveLength(name === 'HTTP' ? 1 : 3);
   });
 
-  it('a new device is refused when the gateway has counters of as many as it keeps, and the known ones go on', async () => {
+  it('a new device is refused once the gateway has its maximum of counters, and known ones continue', async () => {
     const file = new QueueDatabase(join(fixture.directory, 'queue.sqlite'));
     const seal = new DiskCipher(fixture.enrolment.keys.root);
     const { lane } = new EnrolmentQueue(file, { name: 'default', seal, recordIdOf: (nonce) => nonce });

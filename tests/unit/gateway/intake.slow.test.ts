@@ -90,7 +90,7 @@ describe('a message that is refused', () => {
       'message-too-large',
     ],
   ] as [string, unknown, number, string][])(
-    'refuses %s, and takes no part of it',
+    'refuses %s, and stores no part of it',
     async (what, message, status, code) => {
       const source = what.toLowerCase().replaceAll(' ', '-');
       const before = gateway.status();
@@ -99,7 +99,7 @@ describe('a message that is refused', () => {
         messages: before.messages,
         refusals: { [code]: (before.refusals[code] ?? 0) + 1 },
       });
-      // And the counter has not moved.
+      // The counter has not advanced.
       expect((await fixture.post(url, source, pulseReadings(1))).status).toBe(200);
     },
   );
@@ -112,7 +112,7 @@ describe('over HTTP', () => {
   });
   afterEach(() => fixture.close());
 
-  it('refuses what a stranger or another source makes', async () => {
+  it('refuses a message from a stranger or another source', async () => {
     const foreign = fixture.secrets.secretOf('watch-2');
     expect(await fixture.post(url, 'watch-1', pulseReadings(1), foreign)).toMatchObject({
       status: 401,
@@ -133,7 +133,7 @@ describe('over HTTP', () => {
     expect(gateway.status()).toMatchObject({ messages: 0, refusals: { forged: 4 } });
   });
 
-  it('refuses a message that was taken before, and says where to go on', async () => {
+  it('refuses a message that was already accepted, and says where to continue', async () => {
     const readings = pulseReadings(10);
     expect((await fixture.post(url, 'watch-1', readings)).body).toEqual({
       accepted: 10,
@@ -143,13 +143,13 @@ describe('over HTTP', () => {
     const replayed = { status: 409, body: { error: { code: 'replayed', facts: { next: 11 } } } };
     expect(await fixture.post(url, 'watch-1', readings)).toMatchObject(replayed);
     expect(await fixture.post(url, 'watch-1', pulseReadings(5, 8))).toMatchObject(replayed);
-    // Counters of one source say nothing about another's.
+    // Each source has its own counters.
     expect((await fixture.post(url, 'watch-2', readings)).status).toBe(200);
     await sent();
     expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toHaveLength(20);
   });
 
-  it('flags what no body has and what no clock shows, and loses neither', async () => {
+  it('flags impossible values and times, and keeps both', async () => {
     const readings = [
       { n: 1, timeMs: GATEWAY_NOW_MS - 1000, code: '8867-4', value: 999 },
       { n: 2, timeMs: GATEWAY_NOW_MS + YEAR_MS, code: '8867-4', value: 70 },
@@ -173,11 +173,11 @@ describe('over HTTP', () => {
     const claimed = objects.find(({ tags }) => tags.includes('clock'))?.resource.extension?.[0]?.valueString;
     expect(claimed).toBe(`${GATEWAY_NOW_MS + YEAR_MS} 0`);
     expect((await readBack(fixture.maria, patient, 'flag:clock')).readings).toHaveLength(2);
-    // An artefact is no finding: it is not in the doctor's list of abnormal values.
+    // An artefact is not a finding, so it is not in the doctor's list of abnormal values.
     expect((await readBack(fixture.maria, patient, 'flag:abnormal')).readings).toEqual([]);
   });
 
-  it('takes many messages at once, each once', async () => {
+  it('accepts many messages at once, each exactly once', async () => {
     const sources = Array.from({ length: 20 }, (_, i) => `watch-${i}`);
     await Promise.all(sources.map((source) => fixture.post(url, source, pulseReadings(10))));
     await Promise.all(
@@ -190,7 +190,7 @@ describe('over HTTP', () => {
   });
 });
 
-/** Another broker than the one that the tests bring, a mosquitto for example: `mqtt://127.0.0.1:1883`. */
+/** An external broker to use instead of the tests' own, such as mosquitto at `mqtt://127.0.0.1:1883`. */
 const BROKER = process.env['PHR_MQTT_BROKER'];
 
 describe('over MQTT', () => {
@@ -242,7 +242,7 @@ describe('over MQTT', () => {
     answers.length = 0;
   };
 
-  it('takes readings of a source that proves itself, and tells it what became of others', async () => {
+  it('accepts readings from an authenticated source, and tells it what happened to others', async () => {
     await connected();
     const readings = pulseReadings(10);
     await publish(readings);
@@ -261,7 +261,7 @@ describe('over MQTT', () => {
     );
   });
 
-  it('gets what was sent while it was away, from a broker that keeps it', async () => {
+  it('receives what was sent while it was down, from a broker that retains it', async () => {
     await connected();
     await publish(pulseReadings(5));
     await until(() => expect(answers).toContainEqual({ accepted: 5, flagged: 0, next: 6 }));
@@ -273,7 +273,7 @@ describe('over MQTT', () => {
     expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toHaveLength(10);
   });
 
-  it('does not speak to a broker elsewhere without TLS', async () => {
+  it('does not connect to a remote broker without TLS', async () => {
     const started = fixture.gateway({ mqttUrl: 'mqtt://broker.example' });
     await expect(started).rejects.toThrow(GatewayError);
     await expect(started).rejects.toMatchObject({ code: 'transport-insecure' });

@@ -50,12 +50,12 @@ const restarted = async (): Promise<{ gateway: Gateway; url: string }> => {
   return await fixture.gateway({ enrolments, leftOut: leftOut.map(({ name }) => name) });
 };
 
-describe('an enrolment that is new', () => {
-  it('counts in a gateway that runs, and disturbs nobody', async () => {
+describe('a new enrolment', () => {
+  it('takes effect in a running gateway, without disturbing the others', async () => {
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch', pulseReadings(3));
     await fixture.enrol('bed-2');
-    // By itself: nobody asks the gateway to look.
+    // The gateway notices it without being told.
     await eventually(() => expect(served(gateway)).toEqual(['default', 'bed-2']));
     expect(kinds('bed-2')).toEqual(['taken-up']);
     expect((await post(url, 'bed-2', pulseReadings(5))).status).toBe(200);
@@ -69,7 +69,7 @@ describe('an enrolment that is new', () => {
     );
   });
 
-  it('is reported once when it does not open or is of another network, and taken up when it is mended', async () => {
+  it('is reported once if it does not open or is for another network, and is loaded once it is fixed', async () => {
     await fixture.enrol('bed-2');
     const sound = readFileSync(enrolmentFile('bed-2'), 'utf8');
     const genesis = toBase64Url(fixture.enrolment.genesis);
@@ -98,7 +98,7 @@ describe('an enrolment that is new', () => {
     expect(fixture.events.map(({ kind }) => kind)).toEqual(['left-out', 'left-out', 'taken-up']);
   });
 
-  it('is left out when the gateway serves as many as it may, until one of those ends', async () => {
+  it('is skipped while the gateway is at its limit, until another one ends', async () => {
     await fixture.enrol('bed-2');
     const { gateway, url } = await fixture.gateway({ enrolmentsMax: 2 });
     await fixture.enrol('bed-3');
@@ -123,7 +123,7 @@ describe('an enrolment that is new', () => {
     expect((await post(url, 'bed-3', pulseReadings(1))).status).toBe(200);
   });
 
-  it('has lanes and counters of its own when it has the name of one that ended', async () => {
+  it('has its own lanes and counters if it reuses the name of one that ended', async () => {
     await fixture.enrol('bed-2');
     const { gateway, url } = await fixture.gateway();
     const before = other('bed-2');
@@ -147,7 +147,7 @@ describe('an enrolment that is new', () => {
   });
 });
 
-describe('an enrolment that is withdrawn before all is sent', () => {
+describe('an enrolment that is withdrawn before everything is sent', () => {
   const stuck = async (): Promise<{ gateway: Gateway; url: string }> => {
     await fixture.enrol('bed-2');
     cutOff();
@@ -159,7 +159,7 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     return running;
   };
 
-  it('takes nothing more, sends what it has when the node is back, and only then loses its keys', async () => {
+  it('accepts nothing more, sends its backlog when the node is back, and only then loses its keys', async () => {
     const { gateway, url } = await stuck();
     expect(withdrawEnrolment(fixture.directory, 'bed-2')).toEqual({ kind: 'running' });
     expect((await post(url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
@@ -180,11 +180,11 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     expect(served(gateway)).toEqual(['default']);
   });
 
-  it('loses nothing when the gateway is started anew before the node is back', async () => {
+  it('loses nothing if the gateway restarts before the node is back', async () => {
     const first = await stuck();
     withdrawEnrolment(fixture.directory, 'bed-2');
     await fixture.stop(first.gateway);
-    // Once more, while none runs: it says what waits.
+    // Withdraw again while no gateway is running; it reports what is pending.
     expect(withdrawEnrolment(fixture.directory, 'bed-2')).toEqual({ kind: 'waits', readings: 7 });
     const second = await restarted();
     expect((await post(second.url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
@@ -197,7 +197,7 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     expect(existsSync(enrolmentFile('bed-2'))).toBe(false);
   });
 
-  it('keeps what the ledger refuses, since the patient revoked the device, until it is given up and counted', async () => {
+  it('keeps what the ledger refuses after the patient revoked the device, until it is discarded and counted', async () => {
     const { gateway } = await stuck();
     const { client, enrolment } = other('bed-2');
     await client.care.revokeDevice(enrolment.keys.id);
@@ -218,7 +218,7 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     expect(await seenOf('bed-2')).toEqual([]);
   });
 
-  it('is given up at once while no gateway runs, and everybody else’s stays', async () => {
+  it('is discarded at once while no gateway is running, and the others are kept', async () => {
     const first = await stuck();
     await fixture.post(first.url, 'watch', pulseReadings(3));
     await fixture.stop(first.gateway);
@@ -235,7 +235,7 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     expect(listEnrolments(fixture.directory)).toEqual([]);
   });
 
-  it('does not vanish silently when its folder does: the next start says how many readings nobody can open', async () => {
+  it('does not vanish silently with its folder: the next start reports how many readings are unreadable', async () => {
     const first = await stuck();
     await fixture.stop(first.gateway);
     rmSync(dirname(enrolmentFile('bed-2')), { recursive: true });
@@ -244,7 +244,7 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     expect(fixture.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
   });
 
-  it('ends when it is damaged too, as soon as it has nothing to lose or is given up', async () => {
+  it('also ends if it is damaged, as soon as it has nothing to lose or is discarded', async () => {
     const first = await stuck();
     await fixture.stop(first.gateway);
     writeFileSync(enrolmentFile('bed-2'), '{}');

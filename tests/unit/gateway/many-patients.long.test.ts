@@ -22,7 +22,7 @@ import {
 } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-/** One fixture for all, since each passphrase costs a second; every test has a device of its own. */
+/** One fixture for all tests, since each passphrase takes a second. Every test has its own device. */
 let fixture: GatewayFixture;
 let device: string;
 let devices = 0;
@@ -56,7 +56,7 @@ const sent = async (gateway: Gateway): Promise<void> =>
   await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
 
 describe('a gateway of several patients', () => {
-  it('writes each patient’s readings to that patient alone, once, over a restart with the node away', async () => {
+  it("writes each patient's readings only to that patient, once, across a restart with the node down", async () => {
     const first = await fixture.gateway();
     fixture.wire = () => Promise.reject(new TypeError('no route'));
     const readings = pulseReadings(10);
@@ -77,12 +77,12 @@ describe('a gateway of several patients', () => {
       const { readings: seen } = await readBack(client, client.keys.id, `source:${device}`);
       expect(seen).toEqual(expectedPulseLines(device, readings.slice(0, count)));
     }
-    // Counters are of a source in a lane: the same name in another lane has its own.
+    // Counters belong to a source within a lane, so the same name in another lane has its own.
     expect((await post(second.url, 'bed-2', pulseReadings(1, 5))).status).toBe(200);
     expect((await post(second.url, 'bed-3', pulseReadings(1, 5))).body.error?.code).toBe('replayed');
   });
 
-  it('lets a device write to its own patient alone: not with its secret to another’s, not with another’s name in it', async () => {
+  it('lets a device write only to its own patient, even if it uses its secret for another or names another', async () => {
     const { gateway, url } = await fixture.gateway();
     const secret = secretIn('bed-2');
     for (const address of [`bed-3/${device}`, device, `default/${device}`])
@@ -100,7 +100,7 @@ describe('a gateway of several patients', () => {
     expect((await post(url, 'bed-2', named(other('bed-2').client.keys.id))).status).toBe(200);
   });
 
-  it('says of a device that nobody enrolled that it is unknown', async () => {
+  it('reports a device that nobody enrolled as unknown', async () => {
     const { gateway, url } = await fixture.gateway();
     expect(await fixture.post(url, `bed-9/${device}`, pulseReadings(1))).toMatchObject({
       status: 401,
@@ -122,7 +122,7 @@ describe('a gateway of several patients', () => {
     expect(JSON.stringify(status)).not.toContain('bed-3');
   });
 
-  it('opens every enrolment with the passphrase, each with keys of its own, and leaves out one that is damaged', async () => {
+  it('opens every enrolment with the passphrase, each with its own keys, and skips a damaged one', async () => {
     const init = {
       backend: fixture.network.backend,
       directory: fixture.directory,
@@ -147,7 +147,7 @@ describe('a gateway of several patients', () => {
 });
 
 describe('over MQTT', () => {
-  it('takes a device’s readings on its own patient’s topic, and refuses them on another’s', async () => {
+  it("accepts a device's readings on its own patient's topic, and refuses them on another's", async () => {
     const broker = await Aedes.createBroker();
     const server = createServer(broker.handle);
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -173,7 +173,7 @@ describe('over MQTT', () => {
       await publish(device, 'bed-2', 1);
       await publish(`bed-9/${device}`, 'bed-2', 1);
       await until(() => expect(gateway.status().refusals).toMatchObject({ forged: 3, 'source-unknown': 1 }));
-      // Nothing was taken, or this counter would be used; and a refusal holds up nobody who comes behind it.
+      // Nothing was accepted, or this counter would be used up. A refusal does not delay later messages.
       await publish(`bed-3/${device}`, 'bed-3', 1);
       const accepted = `phr/bed-3/${device}/answers {"accepted":1,"flagged":0,"next":2}`;
       await until(() => expect(answers).toContain(accepted));
@@ -187,7 +187,7 @@ describe('over MQTT', () => {
 });
 
 describe('an enrolment that ends', () => {
-  it('goes on for the others when one patient revokes it', async () => {
+  it('does not affect the others when one patient revokes it', async () => {
     const { gateway, url } = await fixture.gateway();
     const { client, enrolment } = other('bed-2');
     await client.care.revokeDevice(enrolment.keys.id);
@@ -198,7 +198,7 @@ describe('an enrolment that ends', () => {
     expect(gateway.status().enrolments).toMatchObject({ default: null, 'bed-3': null });
   });
 
-  it('stops taking for an enrolment that is withdrawn, sends what it had, and forgets it', async () => {
+  it('stops accepting readings when withdrawn, sends its backlog, and is then forgotten', async () => {
     const { gateway, url } = await fixture.gateway();
     await post(url, 'bed-3', pulseReadings(5));
     withdrawEnrolment(fixture.directory, 'bed-3');

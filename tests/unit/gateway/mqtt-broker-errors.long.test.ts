@@ -22,7 +22,7 @@ afterEach(async () => {
   server.close();
 });
 
-it('a broker that refuses the connection is tried again, and the status says so until it lets the gateway in', async () => {
+it('a broker that refuses the connection is retried, and the status says so until it connects', async () => {
   let isOpen = false;
   broker.authenticate = (_client, _name, _password, done) =>
     isOpen ? done(null, true) : done(Object.assign(new Error('starting'), { returnCode: 3 }), false);
@@ -33,7 +33,7 @@ it('a broker that refuses the connection is tried again, and the status says so 
   await until(() => expect(gateway.status().mqtt).toBe('connected'));
 });
 
-it('a subscription that the broker refuses is no connection, and is asked for again', async () => {
+it('a refused subscription does not count as connected, and is retried', async () => {
   let isAllowed = false;
   broker.authorizeSubscribe = (_client, subscription, done) => done(null, isAllowed ? subscription : null);
   const { gateway } = await fixture.gateway({ mqttUrl });
@@ -55,13 +55,13 @@ it('reports a subscription that the broker refuses after a reconnection, and ask
   await until(() => expect(gateway.status().mqtt).toBe('connected'));
 });
 
-it('has a name that the strictest broker takes', async () => {
+it('has a client id that the strictest broker accepts', async () => {
   const named = new Promise<string>((resolve) => broker.on('client', ({ id }) => resolve(id)));
   await fixture.gateway({ mqttUrl });
   expect(await named).toMatch(/^[0-9a-zA-Z]{1,23}$/);
 });
 
-it('takes what a broker dropped when it comes later, once, and tells the device what is missing, over a restart too', async () => {
+it('accepts dropped messages once when they arrive later, and tells the device what is missing, even after a restart', async () => {
   const first = await fixture.gateway();
   const all = pulseReadings(30);
   const part = (from: number, to: number) => all.slice(from - 1, to);
@@ -78,7 +78,7 @@ it('takes what a broker dropped when it comes later, once, and tells the device 
   });
   await fixture.stop(first.gateway);
   const { gateway, url } = await fixture.gateway();
-  // What was taken is taken once, though a part of the message is missing.
+  // Readings are accepted only once, even if part of the message is missing.
   expect(await answerTo(url, part(8, 14))).toMatchObject({
     error: { code: 'replayed', facts: { next: 26 } },
   });

@@ -58,7 +58,7 @@ describe('a day that somebody watched', () => {
     (await client.records.search({ patient: fixture.maria.keys.id, ...all })).hits;
   const get = (key: Uint8Array): Uint8Array | undefined => fixture.network.state.get(key);
 
-  it('leaves one object behind, for who held the segments, who comes later, and who asks a node', async () => {
+  it('leaves one record, for readers who had the segments, later readers, and those who query a node', async () => {
     const { maria, alice, network, enrolment } = fixture;
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
@@ -75,7 +75,7 @@ describe('a day that somebody watched', () => {
     for (const reader of [alice, maria, newcomer]) {
       const { readings, objects } = await readBack(reader, patient);
       expect([readings, objects.map(({ tags }) => tags)]).toEqual([lines.toSorted(), [['day']]]);
-      // Words lead to it as well: the rows of tags go on where the segments began.
+      // Keywords find it too, since its tag sequences continue from where the segments began.
       expect((await readBack(reader, patient, 'loinc:8867-4 form:day')).objects).toHaveLength(1);
       expect((await readBack(reader, patient, 'form:segment')).objects).toEqual([]);
     }
@@ -87,17 +87,18 @@ describe('a day that somebody watched', () => {
       'questions',
       true,
     ]);
-    // Two keys for each segment went, two came for the day; one line tells that the doctor has opened it.
+    // Two keys were removed for each segment and two added for the day. One audit entry says that the doctor
+    // opened it.
     expect(readStanding(get, patient, enrolment.keys.id)).toBe(1);
     for (const { recordId } of segments) expect(readRecord(get, recordId)).toBeUndefined();
     expect([...network.state.entries()].length).toBeLessThan(keys);
 
-    // What somebody still has on the screen closes no list.
+    // Segments that are still on a screen must not make a list fail.
     expect(await alice.records.openAll(segments)).toEqual([]);
     expect(await failureCode(alice.records.open(segments[0]!))).toBe('not-found');
   });
 
-  it('is kept by nodes as its object alone', async () => {
+  it('is stored by nodes only as its daily record', async () => {
     const { network, maria } = fixture;
     const register = new RecordNumbering({
       store: new MemoryRows(network.chain),
@@ -109,7 +110,7 @@ describe('a day that somebody watched', () => {
     for (let i = 0; i < SEGMENTS; i += 1) await segment();
     const hits = (await hitsOf(maria)).toReversed();
     const segments = hits.map(({ recordId }) => recordId);
-    // What she has amended stays in the ledger, as the version before hers.
+    // A segment that she amended stays on the ledger as the previous version.
     const { recordId, header } = hits[1]!;
     const amended = { resource: new TextEncoder().encode('{}'), category: 'vital-signs', month: '2026-11' };
     const [hers] = await maria.records.upload({
@@ -124,7 +125,7 @@ describe('a day that somebody watched', () => {
     const left = hits.map((hit, i) => (i === 1 ? hit.header.toString() : undefined));
     expect(kept).toEqual([...left, hers!.header.toString(), day!.header.toString()]);
     expect(register.numberOf(day!.recordId)).toBe(SEGMENTS + 1);
-    // Each is to go, and its number is asked for when it does.
+    // Each is due for removal, which needs its number.
     const { transactions } = decodeBlock(network.chain.at(-1)!.block);
     const { transaction, hash } = decodeTransaction(transactions[0]!);
     const going = retentionEffects(transaction, hash, network.state).filter(({ kind }) => kind === 'release');
@@ -133,7 +134,7 @@ describe('a day that somebody watched', () => {
     );
   });
 
-  it('is open to a delegate: the segments while they stand, then the day', async () => {
+  it('is readable by a delegate: first the segments, then the daily record', async () => {
     const { maria, network } = fixture;
     const patient = maria.keys.id;
     const bob = network.client(network.person('bob'), { node: 1 });
@@ -180,7 +181,7 @@ describe('a day that somebody watched', () => {
     expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
   });
 
-  it('stays as it was when the keys of its month are gone', async () => {
+  it('is left unchanged if the keys for its month are gone', async () => {
     const { maria, enrolment } = fixture;
     const patient = maria.keys.id;
     const lines = await segment();

@@ -13,7 +13,7 @@ describe('the secret of a lost wearable', () => {
   beforeAll(async () => {
     fixture = await GatewayFixture.open();
     ({ gateway, url } = await fixture.gateway());
-    // As "phr gateway withdraw" does it: another process, beside the one that runs.
+    // Withdraw from a second process beside the running gateway, as "phr gateway withdraw" does.
     epochs = new SourceEpochs(fixture.directory, fixture.enrolment.keys.root);
     secrets = new SourceSecrets(fixture.enrolment.keys.root, (source) => epochs.epochOf(source));
   });
@@ -21,7 +21,7 @@ describe('the secret of a lost wearable', () => {
   const withSecret = async (source: string, n: number, secret: string) =>
     (await fixture.post(url, source, pulseReadings(1, n), secret)).status;
 
-  it('is refused from the next message on, in the gateway that runs; its new one is taken, and no other changes', async () => {
+  it('is refused by the running gateway from the next message on, its replacement is accepted, and no other changes', async () => {
     const [old, others] = [secrets.secretOf('watch-1'), secrets.secretOf('watch-2')];
     expect(await withSecret('watch-1', 1, old)).toBe(200);
     epochs.withdraw('watch-1');
@@ -32,15 +32,15 @@ describe('the secret of a lost wearable', () => {
     expect(await withSecret('watch-2', 1, others)).toBe(200);
     epochs.withdraw('watch-1');
     for (const secret of [old, renewed]) expect(await withSecret('watch-1', 3, secret)).toBe(401);
-    // A source named like another one and its epoch does not get that one's secret.
+    // A source whose name equals another's name plus epoch does not get that one's secret.
     expect(secrets.secretOf('watch-12')).not.toBe(secrets.secretOf('watch-1'));
-    // A gateway that starts anew knows it too.
+    // A restarted gateway knows it too.
     await fixture.stop(gateway);
     ({ gateway, url } = await fixture.gateway());
     expect(await withSecret('watch-1', 3, old)).toBe(401);
   });
 
-  it('does not come back with an older, a changed or a missing file: nothing is taken at all', async () => {
+  it('is not revived by an older, modified or missing file: nothing is accepted at all', async () => {
     const file = join(fixture.directory, 'sources.json');
     const sound = readFileSync(file, 'utf8');
     const none = new SourceSecrets(fixture.enrolment.keys.root).secretOf('watch-1');

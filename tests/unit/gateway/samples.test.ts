@@ -21,7 +21,7 @@ const HEART_RATE = vitalSignOf('8867-4')!;
 const START_MS = Date.UTC(2026, 10, 22);
 
 describe('SampledData', () => {
-  it('gives back every time and value, evenly measured or not', () => {
+  it('round-trips every time and value, whether or not they are evenly spaced', () => {
     const steps = fc.array(
       fc.record({
         step: fc.integer({ min: 0, max: 100_000 }),
@@ -47,7 +47,7 @@ describe('SampledData', () => {
     );
   });
 
-  it('puts a second-by-second row with gaps on a grid, and takes 0.4 MB at most for a day of it', () => {
+  it('puts per-second samples with gaps on a grid, and takes at most 0.4 MB per day', () => {
     const times = Array.from({ length: 86_400 }, (_, i) => START_MS + i * 1000).filter((_, i) => i % 100 > 3);
     const encoded = encodeSamples(
       HEART_RATE,
@@ -61,7 +61,7 @@ describe('SampledData', () => {
   });
 });
 
-describe('judgement by the clock', () => {
+describe('clock plausibility', () => {
   it.each([
     [READING_AHEAD_MS_MAX, false],
     [READING_AHEAD_MS_MAX + 1, true],
@@ -88,11 +88,11 @@ describe('the clock of the gateway', () => {
     expect(clock.now()).toBe(START_MS + 1000);
   });
 
-  it('starts no earlier than it has been before', () => {
+  it('never starts earlier than its previous time', () => {
     expect(at(0, START_MS).clock.now()).toBe(START_MS);
   });
 
-  it('is set right by blocks: behind any block, and ahead of one that was committed just now', () => {
+  it('is corrected by blocks, if it is behind any block or ahead of one that was just committed', () => {
     const late = at(0);
     late.clock.observe(START_MS, false);
     expect(late.clock.now()).toBe(START_MS);
@@ -103,7 +103,7 @@ describe('the clock of the gateway', () => {
     expect(early.clock.now()).toBe(START_MS);
   });
 
-  it('believes the machine’s clock again when blocks confirm it', () => {
+  it("trusts the machine's clock again when blocks confirm it", () => {
     const { machine, clock } = at(START_MS - 86_400_000);
     clock.observe(START_MS, true);
     machine.wallMs = START_MS + 3000;
@@ -114,7 +114,7 @@ describe('the clock of the gateway', () => {
 });
 
 describe('simulated sources', () => {
-  it('same seed, same messages; counters rise; some readings are artefacts and some seconds are missing', () => {
+  it('are deterministic for a seed, with rising counters, some artefacts and some missing seconds', () => {
     const init = { seed: 7, startMs: START_MS, seconds: 3_600, hz: 2 };
     const messages = [...simulateSource(init)];
     expect([...simulateSource(init)]).toEqual(messages);
@@ -129,7 +129,7 @@ describe('simulated sources', () => {
 });
 
 describe('the queue', () => {
-  it('does not open a box under another key, in another place or with a flipped bit', () => {
+  it('does not open a box under another key, in another position or with a flipped bit', () => {
     const seal = new DiskCipher(new Uint8Array(32).fill(1));
     const box = seal.seal('intake', { a: 1 });
     expect(seal.open('intake', box)).toEqual({ a: 1 });
@@ -142,7 +142,7 @@ describe('the queue', () => {
       expect(open).toThrow('disk-damaged');
   });
 
-  it('keeps messages or segments, never both and never neither, whatever fails in between', () => {
+  it('holds either the messages or their segments, never both or neither, whatever fails in between', () => {
     const directory = mkdtempSync(join(tmpdir(), 'phr-queue-'));
     const file = new QueueDatabase(join(directory, 'queue.sqlite'));
     const seal = new DiskCipher(new Uint8Array(32).fill(1));

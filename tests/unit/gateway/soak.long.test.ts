@@ -4,7 +4,7 @@ import { until } from '../../until.ts';
 
 const SOURCES = ['watch-1', 'watch-2', 'bed'];
 const STEPS = 60;
-/** Of the same patient for two weeks: each seed is another life of a gateway. */
+/** Each seed is a different two-week run of a gateway for the same patient. */
 const SEEDS = [20_261_122, 7, 4_711];
 let fixture: GatewayFixture;
 
@@ -23,7 +23,7 @@ describe('two weeks of a gateway', () => {
   const totals = new Map<string, number>();
 
   it.each(SEEDS)(
-    'every reading that was accepted is there once, over restarts, lost answers, replays and gaps (seed %i)',
+    'stores every accepted reading once, despite restarts, lost responses, replays and gaps (seed %i)',
     async (seed) => {
       const random = randomOf(seed);
       fixture = await GatewayFixture.open();
@@ -38,7 +38,7 @@ describe('two weeks of a gateway', () => {
       const say = async (): Promise<void> => {
         const source = SOURCES[random(SOURCES.length)]!;
         const firstN = next.get(source) ?? 1;
-        // A gap in the numbers is a message that the device never got out: what comes after it is taken.
+        // A gap in the numbers is a message that the device never sent. Later ones are accepted.
         const readings = pulseReadings(1 + random(8), firstN + random(3), fixture.time.wallMs - 30_000);
         const { status } = await fixture.post(url, source, readings);
         expect(status).toBe(200);
@@ -53,7 +53,8 @@ describe('two weeks of a gateway', () => {
         const known = messages.get(source)!;
         const readings = known[random(Math.max(1, known.length))];
         if (readings === undefined) return;
-        // Out of order or a second time: what is older than the newest is refused, and the answer says where to go on.
+        // A reordered or repeated message that is older than the newest is refused, and the response says
+        // where to continue.
         const { status, body } = await fixture.post(url, source, readings);
         expect({ status, code: body.error?.code }).toEqual({ status: 409, code: 'replayed' });
         expect(body.error?.facts?.['next']).toBe(next.get(source));
@@ -79,7 +80,7 @@ describe('two weeks of a gateway', () => {
         sayAgain,
         async () => {
           gateway.segment();
-          // Tried on whatever wire there is now, and then the next step.
+          // Wait for one attempt on the current connection before the next step.
           await until(() => expect(isTried()).toBe(true));
         },
         () => fixture.pass(60_000 * random(600)),
@@ -96,7 +97,7 @@ describe('two weeks of a gateway', () => {
         },
       ];
       for (let step = 0; step < STEPS; step += 1) await steps[random(steps.length)]!();
-      // At the end of every life the answer to an anchor is lost, whatever chance brought.
+      // Every run ends by losing the response to an anchor, whatever the random steps were.
       const { lost } = counts;
       fixture.wire = wires[2]!;
       await say();
@@ -124,7 +125,7 @@ describe('two weeks of a gateway', () => {
     },
   );
 
-  it('had every kind of misfortune in them', () => {
+  it('included every kind of fault', () => {
     expect(totals.size).toBe(6);
     for (const [what, count] of totals) expect(count, what).toBeGreaterThan(0);
   });

@@ -11,12 +11,12 @@ import {
 import type { GatewayFixture, IntakeTestResponse } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-/** One way from a device to a gateway. */
+/** A transport from a device to a gateway. */
 export interface DeviceTransport {
   readonly gateway: Gateway;
-  /** Resolves with what the gateway tells the device. */
+  /** Resolves with the gateway's response to the device. */
   send(source: string, message: string): Promise<IntakeTestResponse>;
-  /** Messages that the gateway acknowledged to the broker, each with the rows on its disk at that moment. */
+  /** For each message acknowledged to the broker, the number of rows on disk at that moment. */
   readonly acknowledged: readonly number[];
   close(): Promise<void>;
 }

@@ -15,17 +15,17 @@ it.each([
   ['a weight in pounds', { code: '29463-7', unit: '[lb_av]', value: 141.8 }, [64.32]],
   ['a pulse in bpm', { code: '8867-4', unit: 'bpm', value: 62 }, [62]],
   ['a temperature in °F', { code: '8310-5', unit: '°F', value: 97.7 }, [36.5]],
-])('takes %s as its own unit says', (_, reading, values) => {
+])('interprets %s in its stated unit', (_, reading, values) => {
   expect(decoded(reading)?.map((value) => Number(value.toPrecision(4)))).toEqual(values);
 });
 
-it('refuses a glucose without a unit that no meter reads in mmol/L', () => {
+it('refuses a glucose value without a unit that no meter could read in mmol/L', () => {
   expect(() => decoded({ code: '15074-8', value: 54 })).toThrow(
     expect.objectContaining({ code: 'unit-mismatch' }),
   );
 });
 
-it('refuses a unit of another quantity, and names one of the right one', () => {
+it('refuses a unit of another quantity, and suggests a correct one', () => {
   expect(() => decoded({ code: '15074-8', unit: 'kg', value: 58 })).toThrow(
     expect.objectContaining({
       code: 'unit-mismatch',

@@ -25,7 +25,9 @@ const commit = (store: LedgerStore, height: number): void =>
     transactions: [transactionOf(height)],
   });
 
-/** Everything that was said of each block, and nothing after them; then the next one is taken, and is there too. */
+/**
+ * Checks all data of each block and that nothing follows them, then appends the next block and checks it too.
+ */
 function expectChain(directory: string, height: number): void {
   const store = openLedgerStore(directory);
   expect(store.head()).toEqual(height === 0 ? undefined : blockOf(height));
@@ -44,7 +46,10 @@ function expectChain(directory: string, height: number): void {
 const chainIn = (directory: string): string =>
   join(directory, readdirSync(directory).find((name) => name.startsWith('chain-')) ?? 'none');
 
-/** A ledger of 20 blocks as a crash leaves it, and where each block ends in its file. The database knows the first 15. */
+/**
+ * A ledger of 20 blocks as a crash leaves it, with the end offset of each block in its file. The database has
+ * the first 15.
+ */
 function crashed(): { directory: string; ends: number[]; copy: () => string } {
   const [running, directory] = [scratchDirectory(), scratchDirectory()];
   const store = openLedgerStore(running);
@@ -70,7 +75,7 @@ const codeOf = (action: () => unknown): unknown => {
   }
 };
 
-it('a file of blocks ends with the last whole one, cut at any length or with any byte changed, and goes on there', () => {
+it('a block file that is truncated anywhere or has any byte changed ends at its last complete block, and continues there', () => {
   const path = join(scratchDirectory(), 'chain-1.log');
   const entryOf = (height: number) => ({ ...blockOf(height), changes: uint32(height) });
   const file = new ChainFile(path, 'wx+');
@@ -94,7 +99,7 @@ it('a file of blocks ends with the last whole one, cut at any length or with any
 });
 
 describe('a ledger', () => {
-  it('has all whole blocks after a crash, whatever the database knew of them', () => {
+  it('has all complete blocks after a crash, whether or not the database had them', () => {
     const { ends, copy } = crashed();
     expectChain(copy(), 20);
     for (const [length, height] of [
@@ -134,7 +139,7 @@ describe('a ledger', () => {
     expectChain(actual, 20);
   });
 
-  it('is refused when blocks are gone that were on the disk, and a damaged one is not given', () => {
+  it('is refused if blocks that were on disk are gone, and never returns a damaged one', () => {
     const { ends, copy } = crashed();
     const cut = copy();
     truncateSync(chainIn(cut), ends[13]);
@@ -152,7 +157,7 @@ describe('a ledger', () => {
     store.close();
   });
 
-  it('is whole in a copy that is taken while it is open, which is one file', async () => {
+  it('is complete in a single-file copy that is taken while it is open', async () => {
     const running = scratchDirectory();
     const store = openLedgerStore(running);
     for (let height = 1; height <= 20; height += 1) commit(store, height);
@@ -163,12 +168,12 @@ describe('a ledger', () => {
     expect(readdirSync(backup)).toEqual(['ledger.sqlite']);
     await copyLedger(join(backup, 'ledger.sqlite'), join(placed, 'ledger.sqlite'));
     expectChain(placed, 20);
-    // Some blocks lie in the database now, others beside it.
+    // Some blocks are now in the database, and others in the file beside it.
     await copyLedger(join(placed, 'ledger.sqlite'), join(scratchDirectory(), 'ledger.sqlite'));
     expectChain(placed, 21);
   });
 
-  it('of the version before is taken over, with its blocks in the database', async () => {
+  it('of the previous version is migrated, with its blocks in the database', async () => {
     const directory = scratchDirectory();
     const copy = join(scratchDirectory(), 'ledger.sqlite');
     await copyLedger(join(crashed().directory, 'ledger.sqlite'), copy);

@@ -36,7 +36,7 @@ describe('directory lock', () => {
     again();
   });
 
-  it('names a holder in another process, and outlives nothing that was killed', async () => {
+  it('names a holder in another process, and is released when that process is killed', async () => {
     const directory = scratchDirectory();
     const script = `
       import { lockDirectory } from '#storage';
@@ -61,7 +61,7 @@ describe('directory lock', () => {
     lockDirectory(directory)();
   });
 
-  it('locks directories apart from each other', () => {
+  it('locks different directories independently', () => {
     const releases = [lockDirectory(scratchDirectory()), lockDirectory(scratchDirectory())];
     for (const release of releases) release();
   });

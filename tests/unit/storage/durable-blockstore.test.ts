@@ -34,7 +34,7 @@ describe('durable block store', () => {
     ['a wrong length', (file) => writeFileSync(file, flip(readFileSync(file), PACK_HEADER.length))],
     ['no file', (file) => rmSync(file)],
   ];
-  it.each(damages)('sets a block with %s aside, and is repaired by a put', async (_name, damage) => {
+  it.each(damages)('quarantines a block with %s, and is repaired by a put', async (_name, damage) => {
     const directory = scratchDirectory();
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
@@ -47,7 +47,7 @@ describe('durable block store', () => {
     expect(await store.read(cid)).toEqual(bytes);
   });
 
-  it('takes a block that the disk can not read any more for damaged, not for a failure', async () => {
+  it('treats an unreadable block as damaged, not as a failure', async () => {
     const directory = scratchDirectory();
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
@@ -86,7 +86,7 @@ describe('durable block store', () => {
     }
   });
 
-  it('passes over files that are not blocks when listing', async () => {
+  it('skips files that are not blocks when listing', async () => {
     const directory = scratchDirectory();
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
@@ -105,7 +105,7 @@ describe('durable block store', () => {
     expect(await store.has(cid)).toBe(false);
   });
 
-  it('takes a block of exactly the limit and refuses one byte more, also from an endless source', async () => {
+  it('accepts a block of exactly the limit and refuses one more byte, even from an endless source', async () => {
     const store = await openBlockstore(scratchDirectory());
     const largest = block(BLOCK_BYTES_MAX);
     await store.put(largest.cid, largest.bytes);
@@ -118,7 +118,7 @@ describe('durable block store', () => {
     await expect(store.put(larger.cid, endless())).rejects.toMatchObject({ code: 'block-too-large' });
   });
 
-  it('refuses a CID of another hash', async () => {
+  it('refuses a CID with another hash function', async () => {
     const store = await openBlockstore(scratchDirectory());
     const identity = CID.createV1(0x55, createDigest(0x00, new Uint8Array(32)));
     await expect(store.put(identity, new Uint8Array(32))).rejects.toMatchObject({
@@ -126,7 +126,7 @@ describe('durable block store', () => {
     });
   });
 
-  it('reports a disk that takes no writes, and recovers when it does again', async () => {
+  it('reports a disk that rejects writes, and recovers when it accepts them again', async () => {
     const directory = scratchDirectory();
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();

@@ -3,7 +3,7 @@ import { InlineSyncBudget } from '../../../storage/files/inline-sync.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** How many of 1,000 syncs the process waits for, on a disk that takes so long. */
+/** How many of 1,000 syncs the process waits for, on a disk with the given sync times. */
 function waitedFor(syncMs: (count: number) => number): number {
   let nowMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
@@ -12,11 +12,11 @@ function waitedFor(syncMs: (count: number) => number): number {
     .length;
 }
 
-it('waits for a quick disk, also when it is slow now and then', () => {
+it('waits for a fast disk, even if it is occasionally slow', () => {
   expect(waitedFor(() => 0.3)).toBe(1_000);
   expect(waitedFor((count) => (count % 100 === 99 ? 15 : 0.3))).toBe(1_000);
 });
 
-it.each([2, 10, 200])('waits a millisecond a sync on average for a disk that takes %i', (ms) => {
+it.each([2, 10, 200])('waits one millisecond per sync on average for a disk that takes %i', (ms) => {
   expect(waitedFor(() => ms)).toBe(1_000 / ms);
 });

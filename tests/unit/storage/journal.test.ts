@@ -41,7 +41,7 @@ function reopened(directory: string): string[] {
   return texts(openJournal(directory).replay());
 }
 
-/** Each byte of a group's header and first records, and some of what fills the page behind them. */
+/** Every byte of a group's header and first records, and some of the padding after them. */
 function placesIn(start: number, end: number): number[] {
   const places = Array.from({ length: end - start }, (_, index) => start + index);
   return places.filter((at) => at < start + 64 || (at - start) % 251 === 0 || at === end - 1);
@@ -56,7 +56,7 @@ function codeOf(action: () => unknown): string {
   return 'none';
 }
 
-/** The real disk, counting; `fail` makes the next sync fail. */
+/** The real disk with counters; `fail` makes the next sync fail. */
 function countingDisk(): JournalDisk & { syncs: number; writes: number; fail: boolean } {
   let content = Buffer.alloc(0);
   return {
@@ -82,7 +82,7 @@ describe('journal', () => {
     expect(reopened(directory)).toEqual(['a', 'b', '', 'c'.repeat(100_000), 'd']);
   });
 
-  it('writes one page for a vote, and none that holds earlier ones, also behind groups of the first release', async () => {
+  it('writes one page per vote and never rewrites earlier ones, even after groups from the first release', async () => {
     const writes: { from: number; to: number }[] = [];
     const disk: JournalDisk = {
       write: async (_fd, bytes, position) =>
@@ -99,7 +99,7 @@ describe('journal', () => {
     }
     const pages = writes.map(({ from, to }) => [Math.floor(from / 4096), to / 4096]);
     expect(pages).toEqual([
-      // With room for those that follow.
+      // Including the space reserved for later groups.
       [0, 65],
       [1, 2],
       [2, 3],
@@ -108,7 +108,7 @@ describe('journal', () => {
     ]);
   });
 
-  it('goes on after being opened again', async () => {
+  it('continues after being reopened', async () => {
     const directory = scratchDirectory();
     await written(directory, [['a'], ['b']]);
     await written(directory, [['c']]);
@@ -126,7 +126,7 @@ describe('journal', () => {
     await journal.close();
   });
 
-  it('makes many appends durable by one write and one sync', async () => {
+  it('makes many appends durable with one write and one sync', async () => {
     const disk = countingDisk();
     const journal = openJournal(scratchDirectory(), { disk });
     const done: Promise<void>[] = [];
@@ -138,9 +138,9 @@ describe('journal', () => {
     expect([disk.writes, disk.syncs]).toEqual([1, 1]);
   });
 
-  // There a write ends when its bytes are on the disk, and no sync follows it.
+  // On Linux a write returns when its bytes are on disk, so no sync follows it.
   it.runIf(process.platform === 'linux')(
-    'opens its file for durable writes, also after a rewrite',
+    'opens its file for durable writes, including after a rewrite',
     async () => {
       const directory = scratchDirectory();
       const journal = openJournal(directory);
@@ -186,7 +186,7 @@ describe('journal', () => {
     expect(syncs).toBe(2);
   });
 
-  it('cuts a torn last group at any length and keeps all before it', async () => {
+  it('truncates a torn last group of any length, and keeps everything before it', async () => {
     const directory = scratchDirectory();
     const [, second, third] = (await written(directory, [['a'], ['b', 'c'], ['torn', 'group']])) as [
       number,
@@ -201,7 +201,7 @@ describe('journal', () => {
     }
   });
 
-  it('cuts a last group of which a sector was never written, and goes on behind the cut', async () => {
+  it('truncates a last group with an unwritten sector, and continues from there', async () => {
     const directory = scratchDirectory();
     const ends = await written(directory, [['a'], [randomBytes(4000).toString('hex')]]);
     const bytes = readFileSync(fileOf(directory));
@@ -213,7 +213,7 @@ describe('journal', () => {
     expect(reopened(directory)).toEqual(['a', 'b']);
   });
 
-  it('cuts a last group that was written into its room, whichever of its sectors are missing', async () => {
+  it('truncates a last group in reserved space, whichever of its sectors are missing', async () => {
     const directory = scratchDirectory();
     const [first, second] = (await written(directory, [['a'], ['b'.repeat(3000)]])) as [number, number];
     const whole = Buffer.concat([readFileSync(fileOf(directory))], second + 8192);
@@ -225,7 +225,7 @@ describe('journal', () => {
     }
   });
 
-  it('cuts a file that was lengthened but not written', async () => {
+  it('truncates a file that was extended but not written', async () => {
     const directory = scratchDirectory();
     const [end] = (await written(directory, [['a']])) as [number];
     truncateSync(fileOf(directory), end + 5000);
@@ -248,7 +248,7 @@ describe('journal', () => {
     expect(codeOf(() => openJournal(directory))).toBe('journal-corrupt');
   });
 
-  it('refuses a group lost whole, header and all, when a readable one follows it', async () => {
+  it('refuses a completely lost group, including its header, if a readable one follows it', async () => {
     const directory = scratchDirectory();
     const large = randomBytes(2000).toString('hex');
     const [first, second] = (await written(directory, [['a'], [large], ['c']])) as [number, number, number];
@@ -258,7 +258,7 @@ describe('journal', () => {
   });
 
   it.each([0, 8192])(
-    'refuses a damaged last group with %i zeros behind it: cutting it would forget a vote',
+    'refuses a damaged last group followed by %i zeros, since truncating it would forget a vote',
     async (room) => {
       const directory = scratchDirectory();
       const [first, second] = (await written(directory, [['a'], [randomBytes(300).toString('hex')]])) as [
@@ -283,7 +283,7 @@ describe('journal', () => {
     expect(codeOf(() => openJournal(directory))).toBe('journal-corrupt');
   });
 
-  it('refuses foreign bytes behind the end', async () => {
+  it('refuses foreign bytes after the end', async () => {
     const directory = scratchDirectory();
     await written(directory, [['a']]);
     appendFileSync(fileOf(directory), 'this is not a group, it is something else entirely');
@@ -306,7 +306,7 @@ describe('journal', () => {
     expect(disk.syncs).toBe(2);
   });
 
-  it('fails everyone who waits behind a failed sync', async () => {
+  it('fails every caller that is waiting on a failed sync', async () => {
     const disk = countingDisk();
     disk.fail = true;
     const journal = openJournal(scratchDirectory(), { disk });
@@ -319,7 +319,7 @@ describe('journal', () => {
     expect(outcomes.map(({ status }) => status)).toEqual(['rejected', 'rejected', 'rejected']);
   });
 
-  it('rewrites in one step: old records go, those appended later stay', async () => {
+  it('rewrites atomically, dropping old records and keeping those appended later', async () => {
     const directory = scratchDirectory();
     const journal = openJournal(directory);
     journal.append(record('old'));
@@ -333,7 +333,7 @@ describe('journal', () => {
     expect(reopened(directory)).toEqual(['kept-1', 'kept-2', 'new']);
   });
 
-  it('has let go of its file when another takes its place: Windows refuses it otherwise', async () => {
+  it('closes its file before replacing it, as Windows requires', async () => {
     const directory = scratchDirectory();
     const journal = openJournal(directory);
     const { rename } = promises;
@@ -361,7 +361,7 @@ describe('journal', () => {
     await journal.close();
   });
 
-  it('can be rewritten to nothing and used again', async () => {
+  it('can be rewritten as empty and used again', async () => {
     const directory = scratchDirectory();
     const journal = openJournal(directory);
     journal.append(record('old'));

@@ -22,7 +22,7 @@ function commit(store: LedgerStore, height: number): void {
 }
 
 describe('the write-ahead log', () => {
-  it('goes to its places beside whoever writes, and then begins anew', async () => {
+  it('is checkpointed concurrently with writes, and then restarts', async () => {
     const directory = scratchDirectory();
     const logBytesMax = 500_000;
     const store = openLedgerStore(directory, { logBytesMax });
@@ -46,7 +46,7 @@ describe('the write-ahead log', () => {
   });
 });
 
-describe('a block on a quick disk', () => {
+describe('a block on a fast disk', () => {
   const { fdatasyncSync } = fs;
   afterEach(() => {
     fs.fdatasyncSync = fdatasyncSync;
@@ -83,7 +83,7 @@ describe('a block on a slow disk', () => {
     syncBuiltinESMExports();
   });
 
-  it('is waited for by who needs it on the disk, and by nobody else; blocks that come meanwhile share a sync', async () => {
+  it('delays only the callers that need it on disk, and blocks that arrive meanwhile share a sync', async () => {
     const store = openLedgerStore(scratchDirectory());
     const done: number[] = [];
     const synced = [1, 2, 3].map(async (height) => {
@@ -100,7 +100,7 @@ describe('a block on a slow disk', () => {
     store.close();
   });
 
-  it('and promises that come while the disk is busy are written together, and each is on the disk when it is given', async () => {
+  it('batches the promises that arrive while the disk is busy, and each is on disk when it is given', async () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     const file = new DatabaseSync(join(directory, 'ledger.sqlite'), { readOnly: true });

@@ -32,8 +32,8 @@ function codeOf(action: () => unknown): unknown {
   }
 }
 
-describe('rows that nobody waits for', () => {
-  it('are written before the same blocks at every node, whatever it has written in between', () => {
+describe('deferred rows', () => {
+  it('are written before the same blocks at every node, whatever else it has written', () => {
     for (const between of [18, 23, 29]) {
       const store = openLedgerStore(scratchDirectory());
       const heights: number[] = [];
@@ -49,7 +49,7 @@ describe('rows that nobody waits for', () => {
     }
   });
 
-  it('are read back at once, and reach the disk with what is written after them', () => {
+  it('can be read back at once, and reach the disk with the next write', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     for (let height = 1; height <= 16; height += 1) commit(store, height);
@@ -78,7 +78,7 @@ describe('rows that nobody waits for', () => {
     expect(inFile('three')).toBe(1);
   });
 
-  it('are lost in a crash, and where transactions are is not', () => {
+  it('are lost in a crash, but transaction locations are not', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     for (let height = 1; height <= 20; height += 1) {
@@ -93,7 +93,7 @@ describe('rows that nobody waits for', () => {
     store.close();
   });
 
-  it('do not wait for each other without end', () => {
+  it('are not deferred indefinitely', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     for (let i = 0; i < 20; i += 1) store.writeSoon([['one', key(i), new Uint8Array(100_000)]]);
@@ -113,7 +113,7 @@ describe('ledger store', () => {
     store.close();
   });
 
-  it('has block, certificate, state and transactions of every commit after it is opened again', () => {
+  it('has the block, certificate, state and transactions of every commit after reopening', () => {
     const directory = scratchDirectory();
     const first = openLedgerStore(directory);
     commit(first, 1, [
@@ -192,7 +192,7 @@ describe('ledger store', () => {
     store.close();
   });
 
-  it('keeps private rows apart by room', () => {
+  it('keeps private rows separate by namespace', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     store.put('submissions', key(2), bytes('b'));
@@ -212,7 +212,7 @@ describe('ledger store', () => {
     again.close();
   });
 
-  it('can be changed while its rows are walked', () => {
+  it('can be changed while its rows are being iterated', () => {
     const store = openLedgerStore(scratchDirectory());
     for (let number = 0; number < 20; number += 1) store.put('room', key(number), bytes('x'));
     for (const [each] of store.list('room')) store.delete('room', each);
@@ -229,7 +229,7 @@ describe('ledger store', () => {
     expect(codeOf(() => openLedgerStore(directory))).toBe('schema-unknown');
   });
 
-  it('has every height that a killed process had acknowledged, and a whole one', async () => {
+  it('has every height that a killed process had acknowledged, and a complete last one', async () => {
     const directory = scratchDirectory();
     const script = `
       import { openLedgerStore } from '#storage';
@@ -271,12 +271,12 @@ describe('ledger store', () => {
   });
 });
 
-describe('what was deleted', () => {
+describe('deleted data', () => {
   const secret = Buffer.from('the link of somebody who has left');
   const inFiles = (directory: string): string[] =>
     readdirSync(directory).filter((name) => readFileSync(join(directory, name)).includes(secret));
 
-  it('is off the disk after a scrub, and one that a reader hinders says so at once', () => {
+  it('is off the disk after a scrub, and a scrub that a reader blocks says so at once', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     store.put('one', key(1), secret);
@@ -321,20 +321,17 @@ it.each([
   ['the ledger', (directory: string) => openLedgerStore(directory)],
   ['accounts', (directory: string) => new WrapStore(join(directory, 'accounts.sqlite'), key(1))],
   ['the queue of a gateway', (directory: string) => new QueueDatabase(join(directory, 'queue.sqlite'))],
-])(
-  '%s: what is promised is out of the drive’s cache too, which macOS does only when asked',
-  (_name, open) => {
-    const connections = new Set<DatabaseSync>();
-    const exec = vi.spyOn(DatabaseSync.prototype, 'exec');
-    const store = open(scratchDirectory());
-    for (const connection of exec.mock.contexts) connections.add(connection as DatabaseSync);
-    exec.mockRestore();
-    expect(connections.size).toBe(1);
-    for (const connection of connections) {
-      for (const setting of ['fullfsync', 'checkpoint_fullfsync'])
-        expect(connection.prepare(`PRAGMA ${setting}`).get()).toEqual({ [setting]: 1 });
-      expect(connection.prepare('PRAGMA synchronous').get()).toEqual({ synchronous: 2 });
-    }
-    store.close();
-  },
-);
+])("%s: durable writes also flush the drive's cache, which macOS does only on request", (_name, open) => {
+  const connections = new Set<DatabaseSync>();
+  const exec = vi.spyOn(DatabaseSync.prototype, 'exec');
+  const store = open(scratchDirectory());
+  for (const connection of exec.mock.contexts) connections.add(connection as DatabaseSync);
+  exec.mockRestore();
+  expect(connections.size).toBe(1);
+  for (const connection of connections) {
+    for (const setting of ['fullfsync', 'checkpoint_fullfsync'])
+      expect(connection.prepare(`PRAGMA ${setting}`).get()).toEqual({ [setting]: 1 });
+    expect(connection.prepare('PRAGMA synchronous').get()).toEqual({ synchronous: 2 });
+  }
+  store.close();
+});

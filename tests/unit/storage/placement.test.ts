@@ -8,7 +8,7 @@ const key = (number: number): Uint8Array => new Uint8Array([number >> 8, number 
 const names = (list: Uint8Array[]): string[] => list.map(toHex);
 
 describe('rendezvous placement', () => {
-  it('is the same whatever the order of the list', () => {
+  it('does not depend on the order of the list', () => {
     for (let number = 0; number < 100; number += 1) {
       expect(names(placement(key(number), nodes.toReversed(), 3))).toEqual(
         names(placement(key(number), nodes, 3)),
@@ -16,7 +16,7 @@ describe('rendezvous placement', () => {
     }
   });
 
-  it('moves only what a node held when that node leaves', () => {
+  it("moves only a node's own keys when that node leaves", () => {
     const left = nodes.slice(1);
     for (let number = 0; number < 200; number += 1) {
       const before = names(placement(key(number), nodes, nodes.length));
@@ -40,7 +40,7 @@ describe('rendezvous placement', () => {
     }
   });
 
-  it('gives all nodes when more are asked for, and none when none are', () => {
+  it('returns all nodes if more are requested, and none for zero', () => {
     expect(placement(key(1), nodes, 99)).toHaveLength(7);
     expect(placement(key(1), nodes, 0)).toEqual([]);
     expect(placement(key(1), nodes, -1)).toEqual([]);

@@ -9,11 +9,11 @@ import { scratchDirectory } from './scratch-directory.ts';
 import { storedStateRows } from './state-rows.ts';
 import { until } from '../../until.ts';
 
-/** Small enough that rows go to their places all the time. */
+/** Small enough that rows are moved from the log to their tables all the time. */
 const ROW_LOG_BYTES_MAX = 200_000;
 const ROOMS = ['a', 'b', 'c'];
 
-/** Draws that follow from the seed. */
+/** Seeded random numbers. */
 function drawsOf(seed: string): (below: number) => number {
   let count = 0;
   return (below) => Buffer.from(sha256(utf8(`${seed} ${(count += 1)}`))).readUInt32BE(0) % below;
@@ -30,13 +30,13 @@ function rowsIn(directory: string, table: string): number {
   return count;
 }
 
-/** As who has to erase something does it: again until it is done. */
+/** Repeats the scrub until it succeeds, as an erasure does. */
 const scrub = (store: LedgerStore): Promise<void> => until(() => expect(store.scrub()).toBe(true));
 
 const briefly = (rows: Iterable<readonly [Uint8Array, Uint8Array]>): string[] =>
   Array.from(rows, ([key, value]) => `${toHex(key)} ${value.length} ${value[0]}`);
 
-/** Everything that a store shows, by the ways in which it is asked. */
+/** Checks a store's rows through every read method. */
 function expectRows(
   store: LedgerStore,
   state: ReadonlyMap<string, Uint8Array>,
@@ -53,7 +53,7 @@ function expectRows(
   }
 }
 
-it.each(['one', 'two'])('shows what was written last, wherever it lies: %s', async (seed) => {
+it.each(['one', 'two'])('returns the last written value, wherever it is stored: %s', async (seed) => {
   const draw = drawsOf(seed);
   const directory = scratchDirectory();
   let store = open(directory);
@@ -82,12 +82,12 @@ it.each(['one', 'two'])('shows what was written last, wherever it lies: %s', asy
       if (draw(2) === 0) store.write(rows);
       else store.writeSoon(rows);
     }
-    // What fails half-way has not happened, also to the rows that were on the way to their places.
+    // A write that fails midway has no effect, including on the rows that were being moved from the log.
     if (draw(10) === 0) {
       const bad = [['a', keyOf(1), utf8('x')] as const, ['a', new Uint8Array(70_000), utf8('x')] as const];
       expect(() => store.write(bad)).toThrow('the disk');
     }
-    // A process that ends here has closed nothing.
+    // Simulate a process that ends without closing anything.
     if (draw(60) === 0) {
       store.write([]);
       store = open(directory);
@@ -101,7 +101,7 @@ it.each(['one', 'two'])('shows what was written last, wherever it lies: %s', asy
   store.close();
 });
 
-it('keeps a bounded log, and brings the rest to its place while it goes on', () => {
+it('keeps its log bounded, and moves the rest to its tables as it goes', () => {
   const directory = scratchDirectory();
   const store = open(directory);
   for (let i = 0; i < 1_000; i += 1) store.writeSoon([['room', keyOf(i), new Uint8Array(2_000).fill(i)]]);
@@ -110,7 +110,7 @@ it('keeps a bounded log, and brings the rest to its place while it goes on', () 
   store.close();
 });
 
-it('has a log that is no longer after many turns than after the first: all of it is in memory', () => {
+it('has a log that does not grow over many rounds, since all of it is in memory', () => {
   const directory = scratchDirectory();
   const store = open(directory);
   const lengths = Array.from({ length: 30 }, (_, turn) => {
@@ -120,14 +120,14 @@ it('has a log that is no longer after many turns than after the first: all of it
       );
     return rowsIn(directory, 'recent');
   });
-  // So many writes fill it.
+  // This many writes fill it.
   const full = ROW_LOG_BYTES_MAX / (100 * 64);
   expect(Math.max(...lengths)).toBeLessThan(2 * full);
   expect([...store.list('room')]).toHaveLength(60_000);
   store.close();
 });
 
-it('leaves nothing of what was deleted, wherever it lay, and all the rest', async () => {
+it('leaves no trace of deleted rows, wherever they were stored, and keeps all the others', async () => {
   const directory = scratchDirectory();
   const store = open(directory);
   const secret = Buffer.from('a way into the account of somebody ').toString().repeat(100);
@@ -149,7 +149,7 @@ it('leaves nothing of what was deleted, wherever it lay, and all the rest', asyn
   store.close();
 });
 
-it('opens what the first release wrote, whole', () => {
+it('opens everything that the first release wrote', () => {
   const directory = scratchDirectory();
   const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
   old.exec(`${MIGRATIONS[0]} PRAGMA user_version = 1;
@@ -194,7 +194,7 @@ it('opens what the first release wrote, whole', () => {
   store.close();
 });
 
-it('finds a row that was absent when it was first asked for, after it has gone to its place', async () => {
+it('finds a row that was absent on the first look-up, after it has moved to its table', async () => {
   const store = open(scratchDirectory());
   expect(store.get('a', keyOf(1))).toBeUndefined();
   store.put('a', keyOf(1), Uint8Array.of(7));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach } from 'vitest';
 
-/** A directory of the running test, removed after it. */
+/** A directory for the running test, which is removed afterwards. */
 export function scratchDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'phr-storage-'));
   made.push(directory);

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest';
 import { sha256, toHex, uint32 } from '#crypto';
 import { SortedMap } from '../../../storage/ledger/sorted-map.ts';
 
-/** Keys in no order that can be told from the number. */
+/** Keys whose order is unrelated to the number. */
 const keyOf = (number: number): string => toHex(sha256(uint32(number))).slice(0, 8);
 
-it('gives its entries in the order of the keys, from any key on, while thousands come and go', () => {
+it('iterates in key order from any key, while thousands of entries are added and removed', () => {
   const map = new SortedMap<number>();
   const plain = new Map<string, number>();
   const check = (from: string): void =>
@@ -31,7 +31,7 @@ it('gives its entries in the order of the keys, from any key on, while thousands
   expect([...map.from('a')]).toEqual([['b', 1]]);
 });
 
-it('loses no other key with one that goes as soon as it has come', () => {
+it('loses no other key when one is removed right after being added', () => {
   const map = new SortedMap<number>();
   map.set('c', 1);
   expect([...map.from('')]).toEqual([['c', 1]]);

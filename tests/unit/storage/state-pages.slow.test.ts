@@ -9,7 +9,7 @@ import { scratchDirectory } from './scratch-directory.ts';
 const NOTHING = new Uint8Array(0);
 const pageOf = (byte: number): Uint8Array => new Uint8Array(3000).fill(byte);
 
-it('what was free is free after the next start, and no other page is', () => {
+it('keeps exactly the same pages free after a restart', () => {
   const directory = scratchDirectory();
   const first = openLedgerStore(directory);
   const numbers = Array.from({ length: 40 }, (_, i) => first.pages().add(pageOf(i), i));
@@ -29,7 +29,7 @@ it('what was free is free after the next start, and no other page is', () => {
 it('saves and reopens with more free pages than one page can list', () => {
   const directory = scratchDirectory();
   const first = openStatePages(directory);
-  // Numbers of one-slot pages behind the end of the file, which spares writing 9 GB.
+  // Use page numbers beyond the end of the file, which avoids writing 9 GB.
   const obsolete = Array.from({ length: 2_200_000 }, (_, i) => (2_210_000 - i) * 4096 + 1);
   first.saveNow({ height: 1, name: NOTHING, obsolete });
   first.close();

@@ -14,7 +14,7 @@ function found(file: string): Uint8Array[] {
   return log.takeFound();
 }
 
-test('cut off anywhere, it gives the whole entries before the cut, and goes on behind them', () => {
+test('when truncated anywhere, returns the complete entries before the cut and continues after them', () => {
   const file = fresh();
   const log = new SubmissionLog(file);
   for (const n of [1, 2]) log.add(wire(n));
@@ -29,7 +29,7 @@ test('cut off anywhere, it gives the whole entries before the cut, and goes on b
   }
 });
 
-test('what was withdrawn and submitted again is there', () => {
+test('keeps an entry that was withdrawn and submitted again', () => {
   const file = fresh();
   const log = new SubmissionLog(file);
   log.add(wire(1));
@@ -40,7 +40,7 @@ test('what was withdrawn and submitted again is there', () => {
   log.close();
 });
 
-test('it does not grow with age, and loses nothing when it can not be made anew', () => {
+test('does not grow over time, and loses nothing if it cannot be rewritten', () => {
   const file = fresh();
   const log = new SubmissionLog(file);
   for (let n = 0; n < 2_000; n++) {
@@ -56,7 +56,7 @@ test('it does not grow with age, and loses nothing when it can not be made anew'
   log.close();
 });
 
-test('any bytes open, and give no more than they are', () => {
+test('opens any bytes, and returns no more than they contain', () => {
   const file = fresh();
   const bytes = fc.array(fc.oneof(fc.constantFrom(0, 0, 0, 1, 3, 0x80), fc.nat(255)), { maxLength: 60 });
   fc.assert(

@@ -1,7 +1,9 @@
 /**
- * Records the chain of a node that is stopped: `node tests/vectors/chains/generate.ts <data directory> <genesis file> <name>`.
- * Made once for each release, from its devnet scenario "clinic", and never made anew: what a release wrote has to replay
- * for good.
+ * Records the chain of a stopped node:
+ * `node tests/vectors/chains/generate.ts <data directory> <genesis file> <name>`.
+ *
+ * It is run once per release, on its devnet scenario "clinic", and never repeated, because what a release
+ * wrote must always replay.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

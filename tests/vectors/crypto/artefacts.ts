@@ -1,7 +1,7 @@
 import { combine, convert, createGrant, decodeRecordHeader, deriveCompartment, deriveNodeKeys, derivePersonKeys, encode, keywordKey, laneIndexKey, linkOf, normaliseKeyword, openShares, openTerms, recoveryCodeOf, sealBox, sealRecord, searchTag, sha256, toHex, utf8, writerKit, type Backend } from '#crypto';
 import { bytesOf, CHAIN, deterministic } from '../../unit/crypto/fixtures.ts';
 
-/** A long artefact stands for itself by its SHA-256. */
+/** A long artefact is represented by its SHA-256. */
 const digest = (bytes: Uint8Array) => ({ bytes: bytes.length, sha256: toHex(sha256(bytes)) });
 
 type Artefacts = Readonly<Record<string, unknown>>;

@@ -13,7 +13,7 @@ const frozen = new Map(await Promise.all(files.map(async (name) => [name, await 
 const all = [...frozen.values()].flat();
 
 describe.each(backends)('frozen cases on $name', (backend) => {
-  // Stretching a passphrase takes a second and knows no backend: once is enough.
+  // Stretching a passphrase takes a second and does not depend on the backend, so once is enough.
   const stretching = ['keystore.json', 'account.json'];
   const here = files.filter((name) => backend.name === 'native' || !stretching.includes(name));
   it.each(here)('%s', async (name) => {
@@ -27,21 +27,21 @@ describe.each(backends)('frozen cases on $name', (backend) => {
 });
 
 describe('the frozen cases', () => {
-  it('are of the areas that the generator knows', () => {
+  it("cover the areas that the generator knows", () => {
     expect(AREAS.map((area) => `${area}.json`).toSorted()).toEqual(files);
   });
 
-  it.each(AREAS)('%s: are what the generator makes, byte for byte', async (area) => {
+  it.each(AREAS)("%s: match the generator's output byte for byte", async (area) => {
     expect(await buildCases(area)).toEqual(frozen.get(`${area}.json`));
   });
 
-  it('are many, named once, and say either a result or a refusal', () => {
+  it("are numerous, uniquely named, and have either a result or a refusal", () => {
     expect(all.length).toBeGreaterThan(1050);
     expect(new Set(all.map(({ id }) => id)).size).toBe(all.length);
     for (const { out, error } of all) expect((out === undefined) !== (error === undefined)).toBe(true);
   });
 
-  it('have every operation succeed, and every refusal code occur', () => {
+  it("include a success for every operation, and every refusal code", () => {
     const succeeding = new Set(all.flatMap(({ op, error }) => (error === undefined ? [op] : [])));
     expect([...succeeding].toSorted()).toEqual([...OPERATION_NAMES].toSorted());
     const codes = new Set(all.flatMap(({ error }) => error ?? []));
@@ -53,7 +53,7 @@ describe('the frozen cases', () => {
     expect(OPERATION_NAMES.filter((name) => !readme.includes(`\`${name}\``))).toEqual([]);
   });
 
-  it('would show a change: a case with another result fails', async () => {
+  it("would detect a change, since a case with a different result fails", async () => {
     const [one] = frozen.get('group.json')!;
     const result = await runCase(backends[0]!, one!);
     expect(result).toEqual({ out: true });

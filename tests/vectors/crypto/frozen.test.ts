@@ -7,10 +7,10 @@ const FILES = ['keys', 'compartments', 'tags', 'box', 'record', 'grant'];
 
 describe.each(backends)('frozen artefacts on $name', async (backend) => {
   const artefacts = await artefactsOf(backend);
-  it('are exactly the files', () => {
+  it("correspond exactly to the files", () => {
     expect(Object.keys(artefacts).toSorted()).toEqual(FILES.toSorted());
   });
-  it.each(FILES)('%s.json is what the code makes', async (name) => {
+  it.each(FILES)("%s.json matches the code's output", async (name) => {
     const frozen: unknown = JSON.parse(await readFile(new URL(`${name}.json`, import.meta.url), 'utf8'));
     expect(artefacts[name]).toEqual(frozen);
   });

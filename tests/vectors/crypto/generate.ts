@@ -4,8 +4,8 @@ import { artefactsOf } from './artefacts.ts';
 import { AREAS, buildCases } from './build/all.ts';
 
 /**
- * Writes the frozen vectors anew, the same bytes every time. A change in a case that was there is a change of the
- * format: a new suite, not a refresh.
+ * Regenerates the frozen vectors deterministically. A change to an existing case is a format change, which
+ * needs a new suite.
  */
 const write = (path: string, text: string) => writeFile(new URL(path, import.meta.url), `${text}\n`);
 for (const [name, artefact] of Object.entries(await artefactsOf(nobleBackend))) {
@@ -16,7 +16,7 @@ let count = 0;
 for (const name of AREAS) {
   const cases = await buildCases(name);
   count += cases.length;
-  // One case a line: a reader finds a case with grep, and a change shows which one it was.
+  // One case per line, so that grep finds a case and a diff shows which one changed.
   const lines = cases.map((one) => JSON.stringify(one));
   await write(`cases/${name}.json`, `[\n${lines.join(',\n')}\n]`);
 }

@@ -10,7 +10,7 @@ const base64url = (bytes: Uint8Array): string => Buffer.from(bytes).toString('ba
 const wide = (label: string): Uint8Array =>
   Uint8Array.from([...bytesOf(`${label}/1`), ...bytesOf(`${label}/2`)]);
 
-/** OpenSSL's key pair out of the same 64-byte seed (d | z of FIPS 203). */
+/** OpenSSL's key pair from the same 64-byte seed (d | z of FIPS 203). */
 function openssl(seed: Uint8Array, publicKey: Uint8Array) {
   const key = { kty: 'AKP', alg: 'ML-KEM-768', pub: base64url(publicKey) };
   return {
@@ -20,7 +20,7 @@ function openssl(seed: Uint8Array, publicKey: Uint8Array) {
 }
 
 describe('FIPS 203: ML-KEM-768', () => {
-  it('comes to the accumulated digest of C2SP/CCTV over 100 keys, encapsulations and implicit rejections', () => {
+  it("matches the accumulated digest of C2SP/CCTV over 100 keys, encapsulations and implicit rejections", () => {
     const [source, digest] = [shake128.create(), shake128.create()];
     for (let i = 0; i < 100; i++) {
       const { publicKey, secretKey } = ml_kem768.keygen(source.xof(64));
@@ -32,7 +32,7 @@ describe('FIPS 203: ML-KEM-768', () => {
     expect(toHex(digest.xof(32))).toBe('1114b1b6699ed191734fa339376afa7e285c9e6acf6ff0177d346696ce564415');
   });
 
-  it("agrees with OpenSSL's on keys, both directions, and the secret of a spoilt ciphertext", () => {
+  it("agrees with OpenSSL on keys, both directions, and the secret for a corrupted ciphertext", () => {
     for (let i = 0; i < 8; i++) {
       const seed = wide(`kem ${i}`);
       const { publicKey, secretKey } = ml_kem768.keygen(seed);
@@ -54,7 +54,7 @@ describe('FIPS 203: ML-KEM-768', () => {
 });
 
 describe('draft-connolly-cfrg-xwing-kem, C: X-Wing', () => {
-  it('comes to the shared secret of the first vector, from both sides', () => {
+  it("derives the shared secret of the first vector, on both sides", () => {
     const seed = fromHex('7f9c2ba4e88f827d616045507605853ed73b8093f6efbc88eb1a6eacfa66ef26');
     const randomness = fromHex(
       '3cb1eea988004b93103cfb0aeefd2a686e01fa4a58e8a3639ca8a1e3f9ae57e235b8cc873c23dc62b8d260169afa2f75ab916a58d974918835d25e6a435085b2',

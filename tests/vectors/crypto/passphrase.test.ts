@@ -39,7 +39,7 @@ describe('RFC 9106, 5.3: Argon2id', () => {
   const [password, salt] = [new Uint8Array(32).fill(1), new Uint8Array(16).fill(2)];
   const bound = { key: new Uint8Array(8).fill(3), personalization: new Uint8Array(12).fill(4) };
 
-  it('makes the tag of the memo from password, salt, secret and associated data', () => {
+  it("produces the RFC's tag from password, salt, secret and associated data", () => {
     expect(toHex(argon2id(password, salt, { ...cost, ...bound }))).toBe(
       '0d640df58d78766c08c037a34a8b53c9d01ef0452d75b65eb52520e96b01e659',
     );

@@ -9,19 +9,19 @@ import { fromHex, isSealPublicKey, nobleBackend, toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { Fields } from './operations/fields.ts';
 
-/** True: done as the vector says; false: another result. What throws is a refusal. */
+/** Returns whether the result matches the vector. An exception counts as a refusal. */
 type Check = (test: Fields, group: Fields) => boolean | Promise<boolean>;
 
 export interface Suite {
   readonly file: string;
   readonly check: Check;
-  /** Fewer vectors than this that concern us are no suite. */
+  /** The minimum number of relevant vectors that the suite must have. */
   readonly least: number;
-  /** Vectors of parameters that the scheme does not have are counted apart. */
+  /** Vectors with parameters that the scheme does not use are counted separately. */
   readonly concerns?: (group: Fields) => boolean;
 }
 
-/** What came of a suite; `faults` names every vector whose verdict differs. */
+/** The result of a suite; `faults` names every vector whose outcome differs. */
 export interface SuiteResult {
   readonly right: number;
   readonly acceptable: number;
@@ -41,7 +41,7 @@ const aead =
     return toHex(box.encrypt(test.bytes('msg'))) === sealed;
   };
 
-/** The body cipher's own kind: 256-bit key, 96-bit nonce, 128-bit tag; by Web Crypto and by OpenSSL. */
+/** The body cipher's parameters (256-bit key, 96-bit nonce, 128-bit tag), in both Web Crypto and OpenSSL. */
 const gcm: Check = async (test) => {
   const [iv, additionalData] = [Uint8Array.from(test.bytes('iv')), Uint8Array.from(test.bytes('aad'))];
   const key = await subtle.importKey('raw', Uint8Array.from(test.bytes('key')), 'AES-GCM', false, ['decrypt']);
@@ -62,7 +62,7 @@ const eddsa: Check = (test, group) => {
   return ours === true;
 };
 
-/** Every suite of a primitive that the scheme stands on. */
+/** The suites of all primitives that the scheme relies on. */
 export const SUITES: Readonly<Record<string, Suite>> = {
   Ed25519: { file: 'ed25519_test.json', least: 140, check: eddsa },
   X25519: {
@@ -116,7 +116,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     least: 100,
     check: (test) => {
       const key = test.bytes('ek');
-      // The registration check must say the same of the ML-KEM half as the encapsulation does.
+      // The registration check must agree with encapsulation about the ML-KEM half.
       const isRegistrable = isSealPublicKey(Uint8Array.from([...key, 9, ...new Uint8Array(31)]));
       const { cipherText, sharedSecret } = ml_kem768.encapsulate(key, test.bytes('m'));
       return isRegistrable && toHex(cipherText) === test.text('c') && toHex(sharedSecret) === test.text('K');
@@ -128,15 +128,15 @@ async function verdictOf(check: Check, test: Fields, group: Fields): Promise<'do
   try {
     return (await check(test, group)) ? 'done' : 'differs';
   } catch (error) {
-    // A vector without a field that the check reads: the shape of the suite changed, which is no refusal.
+    // A missing field means that the suite's format has changed, which must not count as a refusal.
     if (error instanceof TypeError && /^\w+: expected/.test(error.message)) throw error;
     return 'refused';
   }
 }
 
 /**
- * Runs every vector of a file. A valid one must be done, an invalid one must not; an acceptable one may be refused,
- * but never come to another result.
+ * Runs every vector of a file. A valid one must succeed and an invalid one must not. An acceptable one may be
+ * refused, but must never give a different result.
  */
 export async function runSuite(suite: Suite, path: string): Promise<SuiteResult> {
   const file = new Fields(JSON.parse(readFileSync(path, 'utf8')));

@@ -6,7 +6,7 @@ import { findWycheproof } from '../../../scripts/wycheproof.ts';
 import { runSuite, SUITES } from './wycheproof-suites.ts';
 
 describe('Wycheproof', () => {
-  it.each(Object.entries(SUITES))('%s: no verdict differs', async (_, suite) => {
+  it.each(Object.entries(SUITES))("%s: every outcome matches", async (_, suite) => {
     expect((await runSuite(suite, join(findWycheproof(), suite.file))).faults).toEqual([]);
   });
 });
@@ -40,7 +40,7 @@ describe('the runner of the suites', () => {
     expect(await planted([invalid ?? {}, acceptable ?? {}], refuse)).toEqual([]);
   });
 
-  it('takes an empty suite and one of another shape for a fault', async () => {
+  it("reports an empty suite, or one in another format, as a fault", async () => {
     expect(await planted([], () => true)).toEqual(['fewer than 1 vectors']);
     await expect(planted([{ tcId: 1 }], () => true)).rejects.toThrow('result: expected text');
   });

@@ -26,13 +26,13 @@ function smallOrderEncodings(): Uint8Array[] {
   return [...all.values()];
 }
 
-/** Both halves of small order and S = 0: what ZIP 215 accepts by multiplying with the cofactor. */
+/** A and R of small order with S = 0, which ZIP 215 accepts because it multiplies by the cofactor. */
 const CASES = smallOrderEncodings().flatMap((A) =>
   smallOrderEncodings().map((R) => ({ A, signature: concatBytes(R, new Uint8Array(32)) })),
 );
 
 describe('ZIP 215: the edge cases of Ed25519', () => {
-  it('are 196, from 14 encodings of which 6 are not canonical, and all valid by its rules (positive control)', () => {
+  it("number 196, from 14 encodings of which 6 are non-canonical, and are all valid under its rules (positive control)", () => {
     const encodings = smallOrderEncodings();
     const canonical = new Set(ED25519_TORSION_SUBGROUP);
     expect(encodings).toHaveLength(14);
@@ -44,7 +44,7 @@ describe('ZIP 215: the edge cases of Ed25519', () => {
     }
   });
 
-  it('are all refused by the platform too, which finds a good signature good', async () => {
+  it("are all refused by the platform too, which accepts a valid signature", async () => {
     const [{ signatures }] = backends as [(typeof backends)[number]];
     const { publicKey, secretKey } = signatures.keyPair(new Uint8Array(32).fill(7));
     const good = { signature: signatures.sign(MESSAGE, secretKey), message: MESSAGE, publicKey };

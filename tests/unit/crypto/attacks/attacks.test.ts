@@ -41,7 +41,7 @@ import {
 const laboratory = compartmentOf();
 const plaintext = utf8('a record');
 
-/** What colluding proxies can do with their shares: interpolate at zero. */
+/** The colluding proxies' attack: interpolate their shares at zero. */
 function interpolate(shares: { index: number; share: Uint8Array }[]): bigint {
   const { numerators, denominator } = lagrangeAtZero(shares.map(({ index }) => index));
   const sum = shares.reduce((total, { share }, i) => total + numerators[i]! * scalarFromBytes(share), 0n);
@@ -63,7 +63,7 @@ describe('collusion drill', () => {
     expect(scalarToBytes(d * interpolate(pool(4)))).toEqual(laboratory.a);
   });
 
-  it('what they recovered opens nothing else: sibling period, category, next generation, other patient', async () => {
+  it('the recovered scalar opens nothing else: no other period, category, generation or patient', async () => {
     const stolen: Compartment = { ...laboratory, a: scalarToBytes(d * interpolate(pool(3))) };
     const granted = headerOf(await sealFor([laboratory], plaintext));
     expect(canOpen(nativeBackend, granted, { kind: 'owner', compartment: stolen })).toBe(true);
@@ -76,14 +76,14 @@ describe('collusion drill', () => {
     for (const other of others) {
       const header = headerOf(await sealFor([other], plaintext));
       expect(canOpen(nativeBackend, header, { kind: 'owner', compartment: other })).toBe(true);
-      // Even with kappa and ix of the other compartment leaked on top, only its own scalar opens it.
+      // Even if kappa and ix of the other compartment leak too, only its own scalar opens it.
       for (const claimed of [stolen, { ...other, a: stolen.a }]) {
         expect(canOpen(nativeBackend, header, { kind: 'owner', compartment: claimed })).toBe(false);
       }
     }
   });
 
-  it('what they recovered is no seed: nothing derived from it is a compartment of the patient', () => {
+  it('the recovered scalar is not a seed: no compartment of the patient can be derived from it', () => {
     const held = [laboratory.a, laboratory.kappa, laboratory.ix, scalarToBytes(d), ...grant.shares.flat()];
     for (const secret of held) {
       for (const name of [laboratory.name, { ...laboratory.name, period: '2026-10' }]) {
@@ -93,7 +93,7 @@ describe('collusion drill', () => {
     }
   });
 
-  it('t - 1 proxies and the delegate get nothing: their shares fit every opening scalar', async () => {
+  it('t - 1 proxies and the delegate learn nothing: their shares are consistent with every scalar', async () => {
     expect(scalarToBytes(d * interpolate(pool(2)))).not.toEqual(laboratory.a);
     const header = headerOf(await sealFor([laboratory], plaintext));
     const E = header.slots[0]!.E;
@@ -110,7 +110,7 @@ describe('collusion drill', () => {
     expect(
       canOpen(nativeBackend, header, { kind: 'converted', compartment: delegateCompartment(laboratory), Y }),
     ).toBe(false);
-    // For any candidate there is a third share that makes it come out: two shares say nothing about f(0).
+    // For any candidate there is a third share that yields it, so two shares reveal nothing about f(0).
     for (const candidate of [1n, 2n, scalarFromBytes(laboratory.a)]) {
       const constant = reduceScalar(candidate * invertScalar(d));
       const { numerators, denominator } = lagrangeAtZero([1, 2, 3]);
@@ -143,7 +143,7 @@ function signed(statement: object, proof: Uint8Array) {
   return decodeRecordHeader(encode({ ...statement, proof, signature }));
 }
 
-describe('a junk record on the capsule of another', () => {
+describe("a junk record that reuses another record's capsule", () => {
   const k = bytesOfScalar('k');
 
   async function junkOn(transform: 'add' | 'multiply') {
@@ -157,7 +157,7 @@ describe('a junk record on the capsule of another', () => {
             { coefficient: scalarFromBytes(k), point: group.generator },
           ])
         : group.multiply(k, E);
-    // Eve signs a header of her own, well formed in every field, with the attacker's capsule in its slot.
+    // Eve signs her own well-formed header, with the attack capsule in its slot.
     const own = decode((await sealFor([laboratory], utf8('junk'), { writer: eve })).header, 4096) as Record<
       string,
       unknown
@@ -243,7 +243,7 @@ describe('a junk record on the capsule of another', () => {
   });
 });
 
-describe.each(backends)('bad elements and scalars on $name', ({ group }) => {
+describe.each(backends)('invalid elements and scalars on $name', ({ group }) => {
   const good = group.generator;
   const p = new Uint8Array(32).fill(0xff);
   p[0] = 0xed;
@@ -294,7 +294,8 @@ describe('a proxy that picks its answer after the challenge', () => {
         conversion: { index: 1, point, proof },
         context,
       });
-    // Announcements first, any second one; then z from the true share; then the answer that makes the equation hold.
+    // Send the announcements first, with an arbitrary second one. Then compute z from the true share, and
+    // choose the answer that satisfies the equation.
     const nonce = bytesOfScalar('nonce');
     const second = group.multiplyBase(bytesOfScalar('anything'));
     const image = group.multiplyBase(grant.shares[0]![j]!);

@@ -52,15 +52,19 @@ import {
   watch,
 } from '../fixtures.ts';
 
-/** The long run (`PHR_LONG=1`) flips every bit; the usual one takes one a byte, of every n-th where a try costs milliseconds. */
+/**
+ * The long run (`PHR_LONG=1`) flips every bit. The normal run flips one bit per byte, and only in every nth
+ * byte where an attempt takes milliseconds.
+ */
 const long = process.env['PHR_LONG'] === '1';
 const laboratory = compartmentOf();
 const emergency = compartmentOf({ category: 'emergency', period: 'all' });
 const issuer = { id: alice.id, signPublicKey: alice.sign.publicKey };
 
 /**
- * Every byte of an artefact (or every `stride`-th from `after` on) with one bit flipped, the bit turning with the
- * byte, or in the long run each of its bits. Gives the positions where the reader took it; a throw must be a CryptoError.
+ * Flips one bit in every byte of an artefact (or every `stride`-th from `after` on), rotating the bit
+ * position; the long run flips every bit. Returns the positions that the reader accepted. Any exception must
+ * be a CryptoError.
  */
 async function accepted(
   artefact: Uint8Array,
@@ -85,7 +89,7 @@ async function accepted(
 }
 
 describe('a flipped bit is never accepted', () => {
-  it('in a header: it does not verify, and what decodes opens nothing else', async () => {
+  it('in a header, which fails verification and opens nothing else if it decodes', async () => {
     const { header } = await sealFor([laboratory, emergency], utf8('a record'));
     const takes = (bytes: Uint8Array) =>
       verifyRecordHeader(nativeBackend, decodeRecordHeader(bytes), watch.sign.publicKey);
@@ -228,7 +232,8 @@ describe('a flipped bit is never accepted', () => {
       openPart(nativeBackend, { ...first, sharing: { ...known, lock: bytes } });
     const first = { holder, index: 1, issuer: from, box };
     expect(await accepted(lock, locked)).toEqual([]);
-    // Nor do holders share again under commitments, of the ledger or of a deal, of which a bit is another.
+    // Holders also refuse to reshare if a bit differs in the commitments, whether those are the ledger's or a
+    // deal's.
     const dealer = { id: holder.id, index: 1, secretKey: holder.validator.secretKey };
     const holders = nodes.map(({ id, seal }, i) => ({ id, index: i + 1, seal: seal.publicKey }));
     const deal = dealSubShares(nativeBackend, {
@@ -263,11 +268,11 @@ describe('a flipped bit is never accepted', () => {
   it('in a wrapped root', async () => {
     const wrapped = await wrapRoot({ root: bytesOf('root'), passphrase: 'passphrase' });
     const takes = (bytes: Uint8Array) => unwrapRoot({ wrapped: bytes, passphrase: 'passphrase' });
-    // Every try stretches the passphrase anew, so the long run too takes one bit a byte here.
+    // Every attempt stretches the passphrase again, so even the long run flips only one bit per byte here.
     expect(await accepted(wrapped, takes, { stride: 11, after: 12, everyBit: false })).toEqual([]);
   });
 
-  it('in a recovery code: any other letter at any place', () => {
+  it('in a recovery code, for any other character at any position', () => {
     const code = recoveryCodeOf(bytesOf('root'));
     for (let at = 0; at < code.length; at++) {
       if (code[at] === '-') continue;
@@ -279,7 +284,7 @@ describe('a flipped bit is never accepted', () => {
   });
 });
 
-describe('a part of an artefact is never taken for the whole', () => {
+describe('a truncated artefact is never accepted', () => {
   it('at any length of a header, and at sampled lengths of a box', async () => {
     const sealed = await sealFor([laboratory], utf8('a record'));
     for (let length = 0; length < sealed.header.length; length++) {
@@ -298,7 +303,7 @@ describe('a part of an artefact is never taken for the whole', () => {
 });
 
 describe('a downgrade', () => {
-  it('to another suite is refused wherever a suite or version is written, though all else fits', async () => {
+  it('to another suite is refused wherever a suite or version is encoded, even if everything else is valid', async () => {
     const sealed = await sealFor([laboratory], utf8('a record'));
     const text = (bytes: Uint8Array) => String.fromCharCode(...bytes);
     const at = text(sealed.header).indexOf('phr-mesh/v1') + 'phr-mesh/v'.length;

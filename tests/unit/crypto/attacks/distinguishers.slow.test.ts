@@ -32,10 +32,13 @@ import {
 
 const CODES = Array.from({ length: 24 }, (_, i) => `loinc:${4500 + 7 * i}-${i % 10}`);
 
-/** What a curious node has of a keyword scheme: a trapdoor that it was sent, and its own try at a ciphertext. */
+/**
+ * A curious node's view of a keyword scheme: a trapdoor that it received, and its own guesses at a
+ * ciphertext.
+ */
 interface KeywordScheme<Trapdoor> {
   trapdoor(keyword: string): Trapdoor;
-  /** What somebody without any secret can compute and compare. */
+  /** The test that somebody without any secret can compute. */
   matches(trapdoor: Trapdoor, guess: string): boolean;
 }
 
@@ -54,7 +57,7 @@ function peks(): KeywordScheme<ReturnType<typeof bls12_381.G1.Point.BASE.multipl
   return {
     trapdoor: (keyword) => point(keyword).multiply(secret),
     matches: (trapdoor, word) =>
-      // e(T, r*G2) = e(H(w), r*pk), the test of the server on a ciphertext that the attacker made with r = 5.
+      // The server's test e(T, r*G2) = e(H(w), r*pk), on a ciphertext that the attacker made with r = 5.
       bls12_381.fields.Fp12.eql(
         bls12_381.pairing(trapdoor, bls12_381.G2.Point.BASE.multiply(5n)),
         bls12_381.pairing(point(word), publicKey.multiply(5n)),
@@ -62,7 +65,7 @@ function peks(): KeywordScheme<ReturnType<typeof bls12_381.G1.Point.BASE.multipl
   };
 }
 
-/** Ours: the node sees tags; it may use everything that is public, and what `leaked` gives it, as a key. */
+/** Our scheme: the node sees tags, and may try anything public, or in `leaked`, as a key. */
 function ours(leaked: readonly Uint8Array[] = []): KeywordScheme<Uint8Array> {
   const compartment = compartmentOf();
   const lane = laneIndexKey(compartment.ix, watch.id);
@@ -75,7 +78,7 @@ function ours(leaked: readonly Uint8Array[] = []): KeywordScheme<Uint8Array> {
 }
 
 describe('the keyword-guessing attack', () => {
-  it('finds the keyword of a PEKS trapdoor, and of our tag only with the lane key leaked', () => {
+  it('recovers the keyword from a PEKS trapdoor, but from our tag only if the lane key leaks', () => {
     const word = CODES[17]!;
     expect(guess(peks(), word)).toBe(word);
     const lane = laneIndexKey(compartmentOf().ix, watch.id);
@@ -135,7 +138,10 @@ function named(seed: Uint8Array, condition: 0 | 1): Compartment {
   });
 }
 
-/** Tries keys on everything in the view; without a hit, the parity of all bytes, which is a coin. */
+/**
+ * Tries the keys on everything in the view. Without a match it guesses by the parity of all bytes, which is a
+ * coin toss.
+ */
 function distinguish(view: View, seeds: readonly Uint8Array[]): 0 | 1 {
   for (const seed of seeds) {
     for (const condition of [0, 1] as const) {
@@ -155,7 +161,7 @@ function distinguish(view: View, seeds: readonly Uint8Array[]): 0 | 1 {
 }
 
 describe('the hidden-condition game', () => {
-  it('is won by chance only from what nodes see, and always with the seed leaked', async () => {
+  it("is won only by chance from a node's view, and always if the seed leaks", async () => {
     const wins = { public: 0, leaked: 0, lengths: new Set<number>() };
     for (let round = 0; round < ROUNDS; round++) {
       const { view, truth, seed } = await viewOf(round);

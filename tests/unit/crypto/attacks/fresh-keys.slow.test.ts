@@ -3,15 +3,18 @@ import { decodeRecordHeader, sealBox, sealRecord, toHex, utf8, writerKit, type B
 import { alice, bob, bytesOf, CHAIN, compartmentOf, maria, nativeBackend, watch } from '../fixtures.ts';
 import { byTier } from '../../../tier.ts';
 
-/** A million with `npm run long:crypto seals` (tests/bench/crypto/nonce-uniqueness.ts). */
+/** `npm run long:crypto seals` tests a million (tests/bench/crypto/nonce-uniqueness.ts). */
 const SEALS = byTier(1_000, 10_000);
 
-/** Bodies through Web Crypto, where keys and nonces can be seen; tests/vectors show that both ciphers give the same. */
+/**
+ * Use Web Crypto for bodies, where keys and nonces can be observed. tests/vectors shows that both ciphers
+ * agree.
+ */
 const { bodies: _bodies, ...webBackend } = nativeBackend;
 const laboratory = compartmentOf();
 const kit = writerKit(nativeBackend, laboratory, watch.id, 1);
 
-/** Notes every key and nonce that the body cipher gets; the sealing itself is untouched. */
+/** Records every key and nonce passed to the body cipher, without changing its behaviour. */
 function watchCipher() {
   const { subtle } = globalThis.crypto;
   const keys = new WeakMap<CryptoKey, string>();

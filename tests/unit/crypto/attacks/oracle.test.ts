@@ -24,8 +24,9 @@ import {
 } from '../fixtures.ts';
 
 /**
- * A proxy answers everybody who may ask, on capsules that askers made. Section 5: it answers for anchored capsules with
- * a proof of knowledge of r only, and these tests say what an asker can get out of it all the same.
+ * A proxy answers every authorised requester, on capsules that requesters may have made. By section 5 it
+ * answers only for anchored capsules with a proof of knowledge of r. These tests show what a requester can
+ * still learn.
  */
 const laboratory = compartmentOf();
 const imaging = compartmentOf({ category: 'imaging' });
@@ -52,7 +53,7 @@ function combined(conversions: ReturnType<typeof ask>, at = j): Uint8Array {
 }
 
 describe('a proxy used as an oracle', () => {
-  it('tells an asker nothing about capsules of her own that she could not compute without asking', () => {
+  it('tells a requester nothing about her own capsules that she could not compute herself', () => {
     for (const label of ['one', 'two', 'three']) {
       const r = hashToScalar(proofContext(context, 1).tag, bytesOf(label));
       const E = group.multiplyBase(r);
@@ -62,7 +63,7 @@ describe('a proxy used as an oracle', () => {
     }
   });
 
-  it('does tell about a capsule of somebody else, so that the proof of r is what keeps it shut', async () => {
+  it("does reveal information about somebody else's capsule, so the proof of r is essential", async () => {
     const target = headerOf(await sealFor([laboratory], utf8('a record')));
     const E = target.slots[0]!.E;
     const [answer] = ask(E);
@@ -92,7 +93,7 @@ describe('a proxy used as an oracle', () => {
     for (let at = 0; at < grant.rekeys.length; at++) expect(opens(at)).toBe(at === k);
   });
 
-  it('gives answers that add up, and no proof for the sum', async () => {
+  it('gives answers that can be added, but no proof for their sum', async () => {
     const headers = await Promise.all(['a', 'b'].map((text) => sealFor([laboratory], utf8(text))));
     const [E1, E2] = headers.map((sealed) => headerOf(sealed).slots[0]!.E) as [Uint8Array, Uint8Array];
     const E = group.sum([E1, E2].map((point) => ({ coefficient: 1n, point })));
@@ -115,20 +116,20 @@ describe('a proxy whose generator repeats itself', () => {
   const E = group.multiplyBase(bytesOf('r').map((byte, i) => (i === 31 ? byte & 15 : byte)));
   const share = grant.shares[0]![j]!;
   const asked = [1, 2].map((height) => ({ ...context, height }));
-  /** Two responses to two challenges over one nonce: the share is their slope. */
+  /** With two responses to different challenges under one nonce, the share is their slope. */
   const slope = (proofs: readonly Uint8Array[]) => {
     const [c1, c2] = proofs.map((proof) => scalarFromBytes(proof.subarray(0, 32))) as [bigint, bigint];
     const [z1, z2] = proofs.map((proof) => scalarFromBytes(proof.subarray(32))) as [bigint, bigint];
     return scalarToBytes((z1 - z2) * invertScalar(reduceScalar(c1 - c2)));
   };
 
-  it('gives its share to nobody, since every request has a nonce of its own', () => {
+  it('does not leak its share, since every request has its own nonce', () => {
     const proofs = asked.map((one) => convert(stuck, { share, E, index: 1, context: one }).proof);
     expect(proofs[0]).not.toEqual(proofs[1]);
     expect(slope(proofs)).not.toEqual(share);
   });
 
-  it('would give it away with a nonce of randomness alone (positive control)', () => {
+  it('would leak it if the nonce were only random (positive control)', () => {
     const point = group.multiply(share, E);
     const image = group.multiplyBase(share);
     const proofs = asked.map((one) => {

@@ -13,7 +13,7 @@ import {
   sealFor,
 } from '../fixtures.ts';
 
-/** One compartment, granted to two organisations; one of them loses every key that it has. */
+/** One compartment is granted to two organisations, and one of them has all its keys disclosed. */
 const laboratory = compartmentOf();
 const compartment = delegateCompartment(laboratory);
 const toBob = grantTo([laboratory]);
@@ -29,15 +29,15 @@ const dOf = (delegate: typeof bob, grant: typeof toBob, rekeyIndex: number) =>
 const { group } = nativeBackend;
 
 describe('the disclosed key of one organisation', () => {
-  it('is another than that of any other organisation, for the same document', () => {
+  it("differs from every other organisation's key for the same document", () => {
     expect(dOf(bob, toBob, j)).not.toEqual(dOf(eve, toEve, k));
     expect(toBob.rekeys[j]!.commitments[0]).not.toEqual(toEve.rekeys[k]!.commitments[0]);
-    // A second grant to the same organisation has another key as well.
+    // A second grant to the same organisation also has a different key.
     const again = grantTo([laboratory]);
     expect(dOf(bob, again, again.rekeyOf[0]!)).not.toEqual(dOf(bob, toBob, j));
   });
 
-  it('opens nothing by itself: not with kappa, not with everything that is public', async () => {
+  it('opens nothing by itself, even with kappa and all public data', async () => {
     const header = headerOf(await sealFor([laboratory], utf8('a record')));
     const E = header.slots[0]!.E;
     const [d, b] = [dOf(bob, toBob, j), bob.delegate.secret];
@@ -57,7 +57,7 @@ describe('the disclosed key of one organisation', () => {
     expect(canOpen(nativeBackend, header, { kind: 'converted', compartment, Y })).toBe(true);
   });
 
-  it('does not turn conversions that were made for another organisation', async () => {
+  it('cannot use conversions that were made for another organisation', async () => {
     const header = headerOf(await sealFor([laboratory], utf8('a record')));
     const E = header.slots[0]!.E;
     const context = contextOf(toEve, k, header.recordId);

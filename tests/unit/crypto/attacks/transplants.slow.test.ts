@@ -46,7 +46,7 @@ interface Place {
   open(box: Uint8Array): unknown;
 }
 
-/** Every kind of box, twice, from the same sender to the same two recipients: only their places differ. */
+/** Every kind of box, twice, from the same sender to the same two recipients, differing only in context. */
 function places(): Readonly<Record<string, Place>> {
   const found: Record<string, Place> = {};
   for (const round of ['first', 'second']) {
@@ -149,8 +149,8 @@ function places(): Readonly<Record<string, Place>> {
   return found;
 }
 
-describe('what was sealed for one place', () => {
-  it('opens there and at no other, for every kind of box and every pair of places', () => {
+describe('a box sealed for one context', () => {
+  it('opens there and nowhere else, for every kind of box and every pair of contexts', () => {
     const all = Object.entries(places());
     expect(all).toHaveLength(18);
     for (const [from, { box }] of all) {
@@ -167,7 +167,9 @@ describe('what was sealed for one place', () => {
 });
 
 describe('parts of two records of one writer', () => {
-  /** The writer herself, or who has her signing key, puts parts of an old record into a new one and signs. */
+  /**
+   * The writer, or somebody with her signing key, puts parts of an old record into a new one and signs it.
+   */
   async function twoRecords() {
     const sealed = [
       await sealFor([laboratory], utf8('first')),
@@ -177,7 +179,7 @@ describe('parts of two records of one writer', () => {
     return { first, other, fetch: storeOf(sealed.flatMap(({ blocks }) => blocks)) };
   }
 
-  it('do not fit together: no slot, commitment, body or proof of the one is taken in the other', async () => {
+  it('cannot be mixed: no slot, commitment, body or proof of one is accepted in the other', async () => {
     const { first, other, fetch } = await twoRecords();
     const key = { kind: 'owner', compartment: laboratory } as const;
     const opens = (header: typeof first) =>
@@ -202,14 +204,14 @@ describe('parts of two records of one writer', () => {
       const signed = decodeRecordHeader(bytes);
       expect(verifyRecordHeader(nativeBackend, signed, watch.sign.publicKey), what).toBe(false);
     }
-    // Signed anew in the same way, the record as it was still holds: what fails above is the mixture.
+    // Control: the unmixed record is still valid when it is signed again in the same way.
     const again = signHeader(nativeBackend, first, first.proof, watch.sign.secretKey);
     expect(verifyRecordHeader(nativeBackend, decodeRecordHeader(again), watch.sign.publicKey)).toBe(true);
     expect(proofContext(first).statement).not.toEqual(proofContext(other).statement);
     expect(encodeRecordHeader(first)).not.toEqual(encodeRecordHeader(other));
   });
 
-  it('keep their order: slots or versions exchanged are another header, and refused', async () => {
+  it('keep their order: swapping slots or versions gives a different header, which is refused', async () => {
     const two = headerOf(await sealFor([laboratory, compartmentOf({ category: 'imaging' })], plaintext));
     expect(verifyRecordHeader(nativeBackend, two, watch.sign.publicKey)).toBe(true);
     const reordered = { ...two, slots: [...two.slots].toReversed() };
@@ -220,12 +222,12 @@ describe('parts of two records of one writer', () => {
       ...two.proof.subarray(32, 64),
     ]);
     expect(verifyRecordHeader(nativeBackend, { ...reordered, proof }, watch.sign.publicKey)).toBe(false);
-    // The slots themselves do not depend on their order: the reader finds hers by its hint.
+    // The slots themselves do not depend on their order, since the reader finds hers by its hint.
     expect(canOpen(nativeBackend, reordered, { kind: 'owner', compartment: laboratory })).toBe(true);
   });
 });
 
-describe('the place of a holder', () => {
+describe("a holder's index", () => {
   const { sharingId, commitments, lock, sealed, boxes } = createSharing(nativeBackend, {
     issuer: alice,
     patient: maria.id,
@@ -244,7 +246,10 @@ describe('the place of a holder', () => {
     });
   const context = { chainId: CHAIN, sharingId, requester: bob.id, accessId: bytesOf('request'), height: 1 };
 
-  /** The holder at `by` releases the part of the holder at `of` and signs herself, at her index or at that one's. */
+  /**
+   * The holder at `by` releases the part of the holder at `of` and signs it herself, under her own index or
+   * his.
+   */
   const released = (by: number, of: number, at: number) => {
     const { id, validator } = nodes[by]!;
     const box = sealRelease(nativeBackend, {
@@ -255,12 +260,12 @@ describe('the place of a holder', () => {
       requesterSeal: bob.seal.publicKey,
       capsules: [],
     });
-    // Id and index of a holder belong together on the ledger.
+    // The ledger binds a holder's id to its index.
     const holder = { id, index: by + 1, signPublicKey: validator.publicKey };
     return () => openRelease(nativeBackend, { requester: bob, holder, context, sharing, capsules: [], box });
   };
 
-  it('cannot be taken by another holder, though she was given his part and signs for it', () => {
+  it('cannot be used by another holder, even if she has his part and signs for it', () => {
     expect(released(0, 0, 0)().index).toBe(1);
     for (const [by, of] of [
       [0, 1],

@@ -98,7 +98,7 @@ function cases(): Case[] {
 }
 
 describe('strict Ed25519', () => {
-  it('gives the expected verdict on every edge, in both backends', () => {
+  it('gives the expected result for every edge case, in both backends', () => {
     for (const { what, signature, message, publicKey, valid } of cases()) {
       for (const { name, signatures } of backends) {
         expect(signatures.verify(signature, message, publicKey), `${name}: ${what}`).toBe(valid);
@@ -106,7 +106,7 @@ describe('strict Ed25519', () => {
     }
   });
 
-  it('is what sodium-native says by itself', () => {
+  it('matches the behaviour of sodium-native', () => {
     for (const { what, signature, message, publicKey, valid } of cases()) {
       if (signature.length !== 64 || publicKey.length !== 32) continue;
       const raw = sodium.crypto_sign_verify_detached(
@@ -141,7 +141,7 @@ describe('strict Ed25519', () => {
     }
   });
 
-  it('takes no encoding for a key that is not below the field prime or is of small order', () => {
+  it('rejects a key that is not below the field prime or has small order', () => {
     expect(isAcceptablePublicKey(Point.BASE.toBytes())).toBe(true);
     // Every y from the prime to 2^255 - 1, with both signs: the first is the y of a point of small order, not reduced.
     for (let y = P; y < 2n ** 255n; y++) {
@@ -151,7 +151,7 @@ describe('strict Ed25519', () => {
     for (const point of torsion) expect(isAcceptablePublicKey(point.toBytes())).toBe(false);
   });
 
-  it('asks for S below the group order before anything else', () => {
+  it('first requires S to be below the group order', () => {
     const key = Point.BASE.toBytes();
     const encoded = (S: bigint) => hasStrictEncoding(concatBytes(key, numberToBytesLE(S, 32)), key);
     expect(encoded(L - 1n)).toBe(true);

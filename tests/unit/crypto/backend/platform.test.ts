@@ -3,7 +3,7 @@ import { capsuleIn, nobleBackend, sealBox, unsealBox, utf8 } from '#crypto';
 import { goodSignatures, openedCapsule } from '#crypto/words';
 import { alice, bob, eve } from '../fixtures.ts';
 
-/** Runs it on a platform that takes no keys. */
+/** Runs a function on a platform that cannot import keys. */
 async function withoutKeys(run: () => Promise<void>): Promise<void> {
   const { subtle } = crypto;
   const own = Object.getOwnPropertyDescriptor(subtle, 'importKey');
@@ -19,7 +19,7 @@ async function withoutKeys(run: () => Promise<void>): Promise<void> {
   }
 }
 
-it('a box opens with what the platform finds in its capsule, which is nothing without X25519', async () => {
+it("a box opens with the platform's result for its capsule, and there is none without X25519", async () => {
   const context = utf8('context');
   const box = sealBox(nobleBackend, {
     sender: { id: alice.id, secretKey: alice.sign.secretKey },
@@ -35,12 +35,12 @@ it('a box opens with what the platform finds in its capsule, which is nothing wi
   expect(twice).toEqual([shared, shared]);
   const others = await openedCapsule(capsuleIn(box), eve.seal);
   expect(() => unsealBox({ ...init, shared: others })).toThrow('open-failed');
-  // A point of small order: refused, as JavaScript does.
+  // A point of small order is refused, as in the JavaScript implementation.
   expect(await openedCapsule(capsuleIn(box).slice().fill(0, -32), bob.seal)).toBeUndefined();
   await withoutKeys(async () => expect(await openedCapsule(capsuleIn(box), bob.seal)).toBeUndefined());
 });
 
-it('where the platform has no Ed25519, none is good, and nothing is thrown', async () => {
+it('without platform Ed25519, no signature is reported as valid and nothing is thrown', async () => {
   const { signatures } = nobleBackend;
   const { publicKey, secretKey } = signatures.keyPair(new Uint8Array(32).fill(1));
   const message = new Uint8Array([1, 2, 3]);

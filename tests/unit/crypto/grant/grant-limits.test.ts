@@ -46,12 +46,12 @@ describe('a grant', () => {
     }
   });
 
-  it('refuses keys of a length that no compartment has, when they would show in the length of the terms', () => {
+  it('refuses keys of a non-standard length, which the length of the terms would reveal', () => {
     const swollen = { ...laboratory, kappa: new Uint8Array(7000) };
     expect(() => grantWith({ compartments: [swollen] })).toThrow(refusal('too-large'));
   });
 
-  it('has terms of one length for one number of rekeys, whatever is in them', () => {
+  it('has terms whose length depends only on the number of rekeys', () => {
     const full = { purpose: 'p'.repeat(512), keywords: Array.from({ length: 16 }, () => 'w'.repeat(256)) };
     for (const padTo of [4, 8, 64]) {
       const lengths = [{}, { keywords: ['w'] }, full].map(
@@ -61,7 +61,7 @@ describe('a grant', () => {
     }
   });
 
-  it('has room for 64 compartments with the longest names, and none for 65', () => {
+  it('has room for 64 compartments with the longest names, but not for 65', () => {
     const compartments = Array.from({ length: GRANT_REKEYS_MAX + 1 }, (_, i) =>
       compartmentOf({ category: `${'c'.repeat(62)}${String(i).padStart(2, '0')}`, generation: 0xffff_ffff }),
     );
@@ -106,7 +106,7 @@ describe('a grant', () => {
     }
   });
 
-  it('without commitments is no rekey of anything', () => {
+  it('has no valid rekey without commitments', () => {
     const grant = grantWith();
     const init = { delegate: bob, grantId: grant.grantId, rekeyIndex: 0, A: laboratory.A };
     expect(checkRekey(nativeBackend, { ...init, rekey: { X: grant.rekeys[0]!.X, commitments: [] } })).toBe(

@@ -40,7 +40,7 @@ const plaintext = utf8('a record');
 const issuer = { id: alice.id, signPublicKey: alice.sign.publicKey };
 
 describe.each(backends)('threshold re-encryption on $name', (backend) => {
-  it('lets the delegate open through any three of four proxies, with one and the same element', async () => {
+  it('lets the delegate open through any three of four proxies, always with the same element', async () => {
     const sealed = await sealFor([laboratory], plaintext, { backend });
     const header = headerOf(sealed);
     const grant = grantTo([laboratory], { backend });
@@ -93,7 +93,7 @@ describe('wrong delegates, rekeys and conversions', () => {
     canOpen(nativeBackend, header, { kind: 'converted', compartment: delegateCompartment(compartment), Y });
   const init = { delegate: bob, grantId: grant.grantId, rekeyIndex: j, rekey };
 
-  it('stays shut for another delegate, another grant id, another rekey index', async () => {
+  it('does not open for another delegate, grant id or rekey index', async () => {
     const { header, conversions } = await setting();
     expect(opensWith(header, combine(nativeBackend, { ...init, conversions }))).toBe(true);
     const wrong = [
@@ -109,7 +109,7 @@ describe('wrong delegates, rekeys and conversions', () => {
     expect(checkRekey(nativeBackend, { ...init, A: october.A })).toBe(false);
   });
 
-  it('stays shut through the rekey of another period of the same grant', async () => {
+  it('does not open with the rekey of another period of the same grant', async () => {
     const { header, E, context } = await setting();
     const conversions = grant.shares
       .slice(0, 3)
@@ -129,7 +129,7 @@ describe('wrong delegates, rekeys and conversions', () => {
     }
   });
 
-  it('names the proxy that lies, whatever it lies with', async () => {
+  it('identifies a lying proxy, whatever it falsifies', async () => {
     const { header, E, context, conversions } = await setting();
     const honest = conversions[1]!;
     const other = convert(nativeBackend, { share: grant.shares[1]![k]!, E, index: 2, context });
@@ -255,7 +255,7 @@ describe('what nodes and delegates receive', () => {
     expect(() => openTerms(nativeBackend, { ...init, issuer: { ...issuer, id: eve.id } })).toThrow(failed);
   });
 
-  it('never hands over the opening scalar', () => {
+  it('never reveals the opening scalar', () => {
     const opened = openTerms(nativeBackend, {
       delegate: bob,
       issuer,
@@ -328,7 +328,7 @@ describe('hidden conditions', () => {
     expect(windows(partsOf(again)).filter((window) => seen.has(window))).toEqual([]);
   });
 
-  it('leaves a dictionary of compartments useless without the seed, and finds it with the seed leaked', () => {
+  it('resists a dictionary attack on compartments unless the seed leaks', () => {
     const grant = grantTo([laboratory]);
     const rekey = grant.rekeys[grant.rekeyOf[0]!]!;
     const dictionary = ['laboratory', 'imaging', 'medication'].map((category) => ({

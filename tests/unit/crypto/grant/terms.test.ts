@@ -14,13 +14,13 @@ const honest = {
   compartments: [granted],
 };
 
-/** Of as many bytes as terms of this many rekeys have. */
+/** Pads to the length of terms with this many rekeys. */
 function padded(fields: object, rekeys: number): Uint8Array {
   const empty = encode({ ...fields, padding: new Uint8Array(0) });
   return encode({ padding: new Uint8Array(6144 + 320 * rekeys - empty.length - 2), ...fields });
 }
 
-/** Terms that Alice herself signed and sealed, whatever is in them. */
+/** Opens terms with arbitrary content that Alice herself signed and sealed. */
 function openedBytes(plaintext: Uint8Array) {
   const box = sealBox(nativeBackend, {
     sender: { id: alice.id, secretKey: alice.sign.secretKey },
@@ -42,7 +42,7 @@ describe('terms that the issuer signed', () => {
     expect(terms.commitment).toHaveLength(32);
   });
 
-  it('are taken up to their limits', () => {
+  it('are accepted up to their limits', () => {
     const all = Array.from({ length: 64 }, (_, rekey) => ({
       ...granted,
       rekey,
@@ -82,17 +82,17 @@ describe('terms that the issuer signed', () => {
     ['a short A', withThe({ A: new Uint8Array(31) })],
     ['a long kappa', withThe({ kappa: new Uint8Array(33) })],
     ['no ix', withThe({ ix: new Uint8Array(0) })],
-  ])('stay shut with %s, by the one error of a wrong key', (_, content) => {
+  ])('do not open with %s, giving the same error as a wrong key', (_, content) => {
     expect(() => opened(content)).toThrow(expect.objectContaining({ code: 'open-failed' }));
   });
 
-  it('stay shut around something else', () => {
+  it('do not open if they contain something else', () => {
     for (const outer of [{ content: 'text' }, { more: 1 }, { content: encode([]) }]) {
       expect(() => opened(honest, outer)).toThrow(expect.objectContaining({ code: 'open-failed' }));
     }
   });
 
-  it('have one padding: zeros, and as many as the number of rekeys says', () => {
+  it('have a single valid padding: zeros, up to the length for their number of rekeys', () => {
     const refused = expect.objectContaining({ code: 'open-failed' });
     const plaintext = padded({ content: encode(honest) }, 1);
     expect(openedBytes(plaintext).purpose).toBe(honest.purpose);

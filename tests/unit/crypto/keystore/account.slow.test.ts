@@ -34,8 +34,8 @@ it('a saved view has its own secrets for each root and name, even a name of anot
   expect(new Set(values).size).toBe(12);
 });
 
-describe('the secrets of a way into an account', () => {
-  it('take the name as people write it, and nothing else twice', async () => {
+describe('the secrets of a credential', () => {
+  it('accept the name however it is typed, and differ for any other input', async () => {
     const init = { ...place, name: 'Maria', passphrase: 'correct horse' };
     const { lookup, key } = await secretsFromPassphrase(init);
     expect(await secretsFromPassphrase({ ...init, name: ' maria ' })).toEqual({ lookup, key });
@@ -52,7 +52,7 @@ describe('the secrets of a way into an account', () => {
     }
   });
 
-  it('keep the ways apart: one secret used in two of them gives nothing in common', () => {
+  it('are unrelated when one secret is used for two kinds of credential', () => {
     const secret = bytes('secret');
     const [passkey, root] = [secretsFromPasskey(secret), secretsFromRoot(secret)];
     const all = [passkey.lookup, passkey.key, root.lookup, root.key].map(toHex);
@@ -70,7 +70,7 @@ describe('the secrets of a way into an account', () => {
 describe('a wrapped account', () => {
   const secrets = secretsFromPasskey(bytes('passkey'));
 
-  it('opens with its secrets and is another one each time', () => {
+  it('opens with its secrets, and is different each time', () => {
     const [one, two] = [wrapAccount(secrets, account), wrapAccount(secrets, account)];
     expect(unwrapAccount(secrets, one)).toEqual(account);
     expect(toHex(one)).not.toBe(toHex(two));
@@ -89,7 +89,7 @@ describe('a wrapped account', () => {
     }
   });
 
-  it('is not taken for a label, nor a label for it', () => {
+  it('cannot be confused with a label, in either direction', () => {
     expect(() => unwrapAccount(secrets, sealAccountBox(secrets, utf8('my laptop')))).toThrow(refused);
   });
 

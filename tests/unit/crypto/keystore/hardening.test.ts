@@ -3,7 +3,7 @@ import { DOMAIN, kdf, nobleBackend, utf8 } from '#crypto';
 import { blindSecrets, deriveHardeningKeys, hardenedSecrets, maskHardening } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
 
-it('a passphrase opens with one institution’s part alone, always the same and under any blind', () => {
+it("a passphrase opens with one institution's part alone, with the same result under any blinding", () => {
   const keys = deriveHardeningKeys(new Uint8Array(32).fill(1));
   const secretsOf = (byte: number, by = keys) => {
     const item = blindSecrets(nobleBackend, { lookup: new Uint8Array(32).fill(byte) });

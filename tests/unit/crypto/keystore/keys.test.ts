@@ -16,7 +16,7 @@ import { prove } from '../../../../crypto/schnorr.ts';
 import { alice, backends, bob, bytesOf, eve, flipBit } from '../fixtures.ts';
 
 describe.each(backends)('keys on $name', (backend) => {
-  it('derives different keys for every use, and the same ones again', () => {
+  it('derives a different key for every use, deterministically', () => {
     const keys = derivePersonKeys(backend, bytesOf('maria'));
     const again = derivePersonKeys(backend, bytesOf('maria'));
     expect(again.id).toEqual(keys.id);
@@ -35,7 +35,7 @@ describe.each(backends)('keys on $name', (backend) => {
     expect(personIdOf(keys.publicKeys)).toEqual(keys.id);
   });
 
-  it('refuses keys without a true proof of possession, and keys that nobody can use', () => {
+  it('refuses keys without a valid proof of possession, and unusable keys', () => {
     const keys = alice.publicKeys;
     const lowOrder = Uint8Array.from(keys.seal);
     lowOrder.fill(0, 1184);
@@ -59,7 +59,7 @@ describe.each(backends)('keys on $name', (backend) => {
     expect([lowOrder, unreduced].map(isSealPublicKey)).toEqual([false, false]);
   });
 
-  it('refuses keys that nobody can use although their owner proved them properly', () => {
+  it('refuses unusable keys even if their owner proved possession', () => {
     const { sign, seal, delegate } = alice.publicKeys;
     const proven = (keys: { sign: Uint8Array; seal: Uint8Array }) => {
       const context = { tag: DOMAIN.possession, statement: frame(keys.sign, keys.seal) };
@@ -83,7 +83,7 @@ describe.each(backends)('keys on $name', (backend) => {
     }
   });
 
-  it('takes a signature for one purpose only', () => {
+  it('accepts a signature for only one purpose', () => {
     const signature = signTagged(backend, DOMAIN.vote, utf8('m'), alice.sign.secretKey);
     expect(verifyTagged(backend, DOMAIN.vote, utf8('m'), signature, alice.sign.publicKey)).toBe(true);
     expect(verifyTagged(backend, DOMAIN.receipt, utf8('m'), signature, alice.sign.publicKey)).toBe(false);

@@ -14,7 +14,7 @@ const ciphers: [string, Bodies][] = [
   ['OpenSSL', nativeBackend.bodies ?? webBodies],
 ];
 
-/** No two chunks of it are alike. */
+/** A plaintext in which no two chunks are equal. */
 function plaintextOf(length: number): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let i = 0; i < length; i++) bytes[i] = (i ^ (i >>> 8) ^ (i >>> 16)) & 0xff;
@@ -46,7 +46,7 @@ const namesOf = ({ body, blocks }: Awaited<ReturnType<typeof blocksOf>>) => ({
 async function blocksOf(source: AsyncIterable<Uint8Array>, bodies: Bodies, reuse: boolean) {
   const blocks: BodyBlock[] = [];
   const put = async ({ cid, bytes }: BodyBlock): Promise<void> => {
-    // A slow taker: what is not copied before this is over is gone.
+    // A slow consumer: anything that was not copied by now has been overwritten.
     await new Promise((resolve) => setImmediate(resolve));
     const link = linkOf(cid.code === 0x55 ? 'raw' : 'dag-cbor', bytes);
     expect(link.toString()).toBe(cid.toString());
@@ -59,7 +59,7 @@ async function blocksOf(source: AsyncIterable<Uint8Array>, bodies: Bodies, reuse
 describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
   const lengths = [0, 1, 511, 512, CHUNK_BYTES - 1, CHUNK_BYTES, BLOCK - 1, BLOCK, 2 * BLOCK + 77];
 
-  it('are the same bytes whatever the pieces, the taker and the memory', async () => {
+  it('give the same bytes for any chunking, consumer and memory reuse', async () => {
     for (const length of lengths) {
       const plaintext = plaintextOf(length);
       const expected = namesOf(await blocksOf(piecesOf(plaintext, length || 1), bodies, false));
@@ -72,7 +72,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     }
   });
 
-  it('open to the plaintext, with the memory of a piece given back when the next is asked for', async () => {
+  it("open to the plaintext, releasing each piece's memory when the next is requested", async () => {
     const plaintext = plaintextOf(2 * BLOCK + 77);
     const { body, blocks } = await blocksOf(piecesOf(plaintext, 1 << 20), bodies, false);
     for (const reuse of [true, false]) {
@@ -83,26 +83,26 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
         pieces.push(piece);
       }
       expect(equalBytes(concatBytes(...copies), plaintext)).toBe(true);
-      // A mark or zeros held back as possible padding come as small pieces of their own.
+      // A marker or zeros that were held back as possible padding arrive as small separate pieces.
       const whole = pieces.filter((_piece, i) => (copies[i]?.length ?? 0) > 1000);
       expect(whole.length).toBeGreaterThan(2 * CHUNKS_PER_BLOCK - 1);
       expect(whole.filter(({ length }) => length > 0)).toHaveLength(reuse ? 0 : whole.length);
     }
   });
 
-  it('keep two blocks of memory in all when it is used again, and one for every block when not', async () => {
+  it('use two buffers in total when memory is reused, and otherwise one per block', async () => {
     const buffers = async (reuse: boolean): Promise<number> => {
       const seen = new Set<unknown>();
       const put = ({ bytes }: BodyBlock) => Promise.resolve(void seen.add(bytes.buffer));
       await sealBody(dek, piecesOf(plaintextOf(6 * BLOCK), 1 << 20), put, bodies, { reuse });
       return seen.size;
     };
-    // The list of links is one of its own, and so is a last block of a single chunk.
+    // The list of links has its own buffer, as does a last block with a single chunk.
     expect(await buffers(true)).toBeLessThanOrEqual(4);
     expect(await buffers(false)).toBeGreaterThanOrEqual(7);
   });
 
-  it('hand over blocks that hold no memory but their own, unless it is used again', async () => {
+  it('yield blocks that retain only their own memory, unless memory is reused', async () => {
     const put = ({ bytes }: BodyBlock): Promise<void> => {
       expect(bytes.buffer.byteLength).toBe(bytes.length);
       return Promise.resolve();
@@ -110,7 +110,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     await sealBody(dek, piecesOf(plaintextOf(BLOCK + CHUNK_BYTES + 77), 1 << 20), put, bodies);
   });
 
-  it('hand one block after the other, and none after a taker failed', async () => {
+  it('yield blocks in order, and none after the consumer has failed', async () => {
     let [taking, taken] = [0, 0];
     const put = async (): Promise<void> => {
       taking++;
@@ -126,7 +126,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
   });
 
   it.each([1, 2 * BLOCK])(
-    'of %i bytes are not sealed when the taker of the last block fails',
+    'of %i bytes are not sealed if the consumer fails on the last block',
     async (length) => {
       const { blocks } = await blocksOf(piecesOf(plaintextOf(length), 1 << 20), bodies, false);
       // The list of links comes after it, when there are several.
@@ -143,7 +143,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     },
   );
 
-  it('are done with their taker when the source failed', async () => {
+  it('stop calling their consumer when the source fails', async () => {
     let taking = 0;
     const put = async (): Promise<void> => {
       taking++;
@@ -158,7 +158,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     expect(taking).toBe(0);
   });
 
-  it('open from a source that has one memory for all its blocks', async () => {
+  it('open from a source that reuses one buffer for all its blocks', async () => {
     const plaintext = plaintextOf(3 * BLOCK + 77);
     const { body, blocks } = await blocksOf(piecesOf(plaintext, 1 << 20), bodies, false);
     const memory = new Uint8Array(BLOCK + 1024);
@@ -173,11 +173,11 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     expect(equalBytes(concatBytes(...pieces), plaintext)).toBe(true);
   });
 
-  it('ask for no more than one block ahead of what is used, and for none once nobody wants more', async () => {
+  it('request at most one block ahead, and none after the reader stops', async () => {
     const { body, blocks } = await blocksOf(piecesOf(plaintextOf(6 * BLOCK), 1 << 20), bodies, false);
     let [asked, used] = [0, 0];
     const fetch = async (cid: CID): Promise<Uint8Array> => {
-      // The root is asked for first.
+      // The root is requested first.
       expect(asked - 1).toBeLessThanOrEqual(Math.ceil(used / BLOCK) + 1);
       asked++;
       return storeOf(blocks)(cid);
@@ -191,7 +191,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     expect(asked).toBeLessThanOrEqual(5);
   });
 
-  it('fail when a block is not to be had', async () => {
+  it('fail if a block is unavailable', async () => {
     const { body, blocks } = await blocksOf(piecesOf(plaintextOf(2 * BLOCK), 1 << 20), bodies, false);
     const gone = blocks[1]?.cid;
     const fetch = async (cid: CID): Promise<Uint8Array> => {
@@ -205,8 +205,8 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
   });
 });
 
-describe('memory given back', () => {
-  it('is gone at once when it was an array of its own, and left alone when others may hold it', () => {
+describe('released memory', () => {
+  it('is freed at once if the array owns its buffer, and left alone if it may be shared', () => {
     const own = new Uint8Array(100).fill(1);
     release(own);
     expect(own).toHaveLength(0);

@@ -11,7 +11,7 @@ import { bytesOf, storeOf } from '../fixtures.ts';
 
 const dek = bytesOf('dek');
 
-/** A body made chunk by chunk: what a writer with the right key could anchor. */
+/** A body built chunk by chunk, as a writer with the right key could anchor it. */
 async function bodyOf(pieces: readonly { bytes: Uint8Array; index: number; isLast: boolean }[]) {
   const cipher = await createChunkCipher(dek);
   const sealed: Uint8Array[] = [];
@@ -39,12 +39,12 @@ function padded(length: number, text: readonly number[]): Uint8Array {
 }
 
 const full = new Uint8Array(CHUNK_BYTES).fill(7);
-/** The last of two chunks: this long a plaintext is padded to two chunks. */
+/** A plaintext of this length is padded to two chunks. */
 const text = new Uint8Array(CHUNK_BYTES - 3).fill(9);
 const end = padded(CHUNK_BYTES, [...text, 0x80]);
 
 describe('bodies made by hand', () => {
-  it('open when everything is at its place (positive control)', async () => {
+  it('open when everything is in place (positive control)', async () => {
     const one = await bodyOf([{ bytes: padded(512, [1, 2, 0x80]), index: 0, isLast: true }]);
     expect(await one()).toEqual(Uint8Array.of(1, 2));
     const two = await bodyOf([
@@ -54,14 +54,14 @@ describe('bodies made by hand', () => {
     expect(await two()).toEqual(concatBytes(full, text));
   });
 
-  it('are refused without an end mark: nobody can tell where the plaintext ends', async () => {
+  it('are refused without an end marker, since the end of the plaintext would be unknown', async () => {
     for (const bytes of [new Uint8Array(512), new Uint8Array(512).fill(1), padded(512, [0x80, 1])]) {
       const open = await bodyOf([{ bytes, index: 0, isLast: true }]);
       await expect(open()).rejects.toMatchObject({ code: 'open-failed' });
     }
   });
 
-  it('are refused with more padding than their plaintext has, or less', async () => {
+  it('are refused with too much or too little padding', async () => {
     const none: number[] = [];
     for (const [length, plaintext] of [
       [544, none],

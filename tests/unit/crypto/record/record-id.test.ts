@@ -6,7 +6,7 @@ import { bytesOf } from '../fixtures.ts';
 const [patient, writer, nonce] = [bytesOf('patient'), bytesOf('writer'), bytesOf('nonce')];
 
 describe('the id of a record', () => {
-  it('is the hash of its tag, patient, writer and nonce, each after its length (oracle: made by hand)', () => {
+  it('is the hash of its length-prefixed tag, patient, writer and nonce (oracle: computed by hand)', () => {
     const parts = [utf8('phr-mesh/v1/record-id'), patient, writer, nonce];
     const message = concatBytes(...parts.flatMap((part) => [uint32(part.length), part]));
     expect(toHex(recordIdOf(patient, writer, nonce))).toBe(
@@ -15,7 +15,7 @@ describe('the id of a record', () => {
     expect(nonce).toHaveLength(RECORD_NONCE_BYTES);
   });
 
-  it('is another one for another patient, writer or nonce: who saw a nonce cannot take the id', () => {
+  it('differs for another patient, writer or nonce, so seeing a nonce does not let anybody claim the id', () => {
     const eve = bytesOf('eve');
     const ids = [
       recordIdOf(patient, writer, nonce),

@@ -52,7 +52,7 @@ const plaintext = utf8('{"resourceType":"Observation","valueQuantity":{"value":7
 const refused = { name: 'CryptoError', code: 'open-failed' };
 
 describe.each(backends)('records on $name', (backend) => {
-  it('gives the owner back what the writer sealed, through either slot', async () => {
+  it("returns the writer's plaintext to the owner, through either slot", async () => {
     const study = compartmentOf({ category: 'study-heart', period: 'all' });
     const sealed = await sealFor([laboratory, study], plaintext, { backend });
     const header = headerOf(sealed);
@@ -69,7 +69,7 @@ describe.each(backends)('records on $name', (backend) => {
     }
   });
 
-  it('has a proof that who opened a slot judges as everybody does', async () => {
+  it('has a proof that gives the same result whether or not a slot was opened', async () => {
     const compartments = [laboratory, compartmentOf({ category: 'study-heart', period: 'all' })];
     const sealed = await sealFor(compartments, plaintext, { backend });
     const header = headerOf(sealed);
@@ -108,18 +108,21 @@ describe('wrong keys', () => {
     generation: compartmentOf({ generation: 1 }),
     patient: compartmentOf({}, bytesOf('seed of another patient')),
   };
-  it.each(Object.entries(others))('stays shut for another %s, even with the right hint', async (_, other) => {
-    const sealed = await sealFor([laboratory], plaintext);
-    const init = { header: headerOf(sealed), fetch: sealed.fetch };
-    expect(slotFor(init.header, other)).toBe(-1);
-    await expect(
-      openRecord(nativeBackend, { ...init, key: { kind: 'owner', compartment: other } }),
-    ).rejects.toMatchObject(refused);
-    const forced = { ...other, ix: laboratory.ix };
-    await expect(
-      openRecord(nativeBackend, { ...init, key: { kind: 'owner', compartment: forced } }),
-    ).rejects.toMatchObject(refused);
-  });
+  it.each(Object.entries(others))(
+    'does not open for another %s, even with the right hint',
+    async (_, other) => {
+      const sealed = await sealFor([laboratory], plaintext);
+      const init = { header: headerOf(sealed), fetch: sealed.fetch };
+      expect(slotFor(init.header, other)).toBe(-1);
+      await expect(
+        openRecord(nativeBackend, { ...init, key: { kind: 'owner', compartment: other } }),
+      ).rejects.toMatchObject(refused);
+      const forced = { ...other, ix: laboratory.ix };
+      await expect(
+        openRecord(nativeBackend, { ...init, key: { kind: 'owner', compartment: forced } }),
+      ).rejects.toMatchObject(refused);
+    },
+  );
 
   it('needs both locks: neither kappa nor Y alone is enough', async () => {
     const sealed = await sealFor([laboratory], plaintext);
@@ -133,7 +136,7 @@ describe('wrong keys', () => {
     expect(canOpen(nativeBackend, header, { kind: 'converted', compartment, Y: otherY })).toBe(false);
   });
 
-  it('passes on what fetch threw, and nothing else', async () => {
+  it('rethrows only what fetch threw', async () => {
     const sealed = await sealFor([laboratory], plaintext);
     const key = { kind: 'owner', compartment: laboratory } as const;
     const header = headerOf(sealed);
@@ -165,7 +168,7 @@ describe('bit flips', () => {
     }
   });
 
-  it('refuses a flipped header field even when its signature is made anew by the writer', async () => {
+  it('refuses a flipped header field even if the writer signs it again', async () => {
     const sealed = await sealFor([laboratory], plaintext);
     const header = headerOf(sealed);
     const key = { kind: 'owner', compartment: laboratory } as const;
@@ -290,7 +293,7 @@ describe('bodies', () => {
     expect(() => bodyLeaves(header.bodyCid, reordered, header.bodyLength)).toThrow(CryptoError);
   });
 
-  it('takes a block only under the link that the signed body names', async () => {
+  it('accepts a block only under the link that the signed body names', async () => {
     const sealed = await sealFor([laboratory], new Uint8Array(1_500_000));
     const header = headerOf(sealed);
     const key = { kind: 'owner', compartment: laboratory } as const;
@@ -310,7 +313,7 @@ describe('bodies', () => {
     await expect(open(misnamed)).rejects.toMatchObject(refused);
   });
 
-  it('refuses a capsule that was not made from its sigma, although every key fits', async () => {
+  it('refuses a capsule that was not derived from its sigma, even if every key is right', async () => {
     const sealed = await sealFor([laboratory], plaintext);
     const header = headerOf(sealed);
     const { group } = nativeBackend;

@@ -52,7 +52,7 @@ describe('one institution under two indices', () => {
   it.each([
     ['twice', twice],
     ['with a short id', short],
-  ])('is refused by whoever shares something: %s', (_how, wrong) => {
+  ])('is refused by every sharing operation: %s', (_how, wrong) => {
     const secret = emergencySecret(emergency);
     const grant = {
       issuer: maria,
@@ -75,11 +75,11 @@ describe('one institution under two indices', () => {
   });
 });
 
-describe('a deposit that is shared again', () => {
+describe('a reshared deposit', () => {
   const many = (count: number) =>
     Array.from({ length: count }, (_, i) => ({ ...holders[0]!, id: bytesOf(`holder ${i}`), index: i + 1 }));
 
-  it('has no holder who opens alone, at most 64, and the scalars of a deposit', () => {
+  it("needs a threshold above one, at most 64 holders, and a deposit's scalars", () => {
     const [share1] = deposit.parts[0]!.shares;
     const wrong: object[] = [
       { threshold: 1 },
@@ -104,7 +104,7 @@ describe('a deposit that is shared again', () => {
       expect(() => dealing({ ...change, lock: new Uint8Array(0) })).not.toThrow();
   });
 
-  it('is no deal of a threshold of one to who receives it, although everything fits', () => {
+  it('is refused by its receiver if the deal has a threshold of one, even if everything else is valid', () => {
     const shares = [5n, 6n].map(scalarToBytes);
     const { lock } = deposit.parts[0]!;
     const [dealer, holder] = [nodes[0]!, nodes[1]!];
@@ -136,7 +136,7 @@ describe('a deposit that is shared again', () => {
       });
     expect(open(undefined).shares).toEqual(shares);
     expect(() => open([[point(5n)], [point(6n)]])).toThrow(refused);
-    // f = 3 + k gives 5 at 2, of the same share and of another degree.
+    // f = 3 + k gives 5 at 2: the same share, but with a different degree.
     expect(() => open([[point(3n), point(1n)], [point(6n)]])).toThrow(refused);
     const fitting = [
       [point(3n), point(1n)],
@@ -167,7 +167,7 @@ describe('commitments of a deposit', () => {
   const line = [point(2n), point(3n)];
   const shares = [scalarToBytes(5n), scalarToBytes(5n)];
 
-  it('are one or two lists of one length, at least two: a box that fits anything else is refused', () => {
+  it('are one or two lists of equal length, at least two; a box that matches anything else is refused', () => {
     expect(partUnder([line, line], shares).shares).toEqual(shares);
     expect(partUnder([line], shares.slice(1)).shares).toHaveLength(1);
     const wrong: [Uint8Array[][], Uint8Array[]][] = [
@@ -184,7 +184,7 @@ describe('commitments of a deposit', () => {
     for (const [lists, held] of wrong) expect(() => partUnder(lists, held)).toThrow(refused);
   });
 
-  it('are those of a release as well', () => {
+  it('apply to a release as well', () => {
     const [, b] = deposit.commitments;
     const box = release(nativeBackend, deposit, 0, []);
     for (const wrong of [[], [[]], [deposit.commitments[0]!, b!.slice(1)], [...deposit.commitments, b!]]) {
@@ -203,7 +203,7 @@ describe('releases', () => {
   const combine = (...all: ReturnType<typeof at>[]) =>
     combineReleases(nativeBackend, all, emergency.name).elements;
 
-  it('join when they answer one request, and are refused when each is right for another', () => {
+  it('combine if they answer one request, and are refused if they are valid for different ones', () => {
     const elements = capsules.map(({ E }) => group.multiply(emergency.a, E));
     expect(combine(at(0), at(2))).toEqual(elements);
     const others = [
@@ -224,7 +224,7 @@ describe('releases', () => {
     }
   });
 
-  it('refuse another lock, link or generation of commitments among them', () => {
+  it('are refused if their lock, link or generation of commitments differs', () => {
     const one = at(0);
     const { parts } = recovery;
     const mine = [0, 1].map((i) =>
@@ -238,13 +238,13 @@ describe('releases', () => {
     expect(() => receive(nativeBackend, recovery, 1, [], box)).toThrow(refused);
   });
 
-  it('of an emergency give bytes by no other way than with a compartment', () => {
+  it('of an emergency yield bytes only together with a compartment', () => {
     expect(() => joinReleases([at(0, []), at(1, [])])).toThrow('not a recovery');
     expect(() => joinReleases([])).toThrow(refused);
     expect(() => combine()).toThrow(refused);
   });
 
-  it('take at most 256 capsules, and a holder gives out its own part only', () => {
+  it('take at most 256 capsules, and a holder releases only its own part', () => {
     const many = Array.from({ length: 257 }, () => capsules[0]!);
     const box = release(nativeBackend, deposit, 0, []);
     expect(() => receive(nativeBackend, deposit, 0, many, box)).toThrow(refused);
@@ -261,7 +261,7 @@ describe('releases', () => {
       expect(() => release(nativeBackend, deposit, 0, [], change)).toThrow(code);
   });
 
-  it('open a sealed block of 1 to 1024 bytes, and none that an issuer made empty or longer', () => {
+  it('open a sealed block of 1 to 1024 bytes, and refuse an empty or longer one from the issuer', () => {
     const opening = openingOf(recovery.parts.slice(0, 2));
     const of = (length: number) =>
       unseal(recovery.sharingId, opening, sealedOf(recovery.sharingId, opening, new Uint8Array(length)));
@@ -270,14 +270,14 @@ describe('releases', () => {
   });
 });
 
-describe('joining what was dealt', () => {
+describe('combining deals', () => {
   const a = [
     [point(1n), point(2n)],
     [point(3n), point(4n)],
   ];
   const sub = (from: number, commitments: Uint8Array[][]) => ({ from, commitments });
 
-  it('wants lists of one number and one length from every dealer, none empty', () => {
+  it('requires non-empty lists of the same number and length from every dealer', () => {
     expect(joinCommitments(nativeBackend, [sub(1, a), sub(2, a)])).toHaveLength(2);
     const wrong = [[...a, a[0]!], a.slice(0, 1), [a[0]!, a[1]!.slice(1)], [a[0]!, [...a[1]!, point(5n)]]];
     for (const list of wrong)
@@ -291,9 +291,9 @@ describe('joining what was dealt', () => {
     expect(isSubDealingOf(nativeBackend, [], { from: 1, threshold: 2, commitments: [] })).toBe(false);
   });
 
-  it('wants one sub-share a scalar from every dealer', () => {
+  it('requires one sub-share per scalar from every dealer', () => {
     const commitments = joinCommitments(nativeBackend, [sub(1, a), sub(2, a)]);
-    // Both dealers share by 1 + 2x and 3 + 4x: at 5 they give 11 and 23, and so does what they join to.
+    // Both dealers use 1 + 2x and 3 + 4x, which give 11 and 23 at 5, as does their combination.
     const dealt = (...more: Uint8Array[]) => [
       { from: 1, shares: [11n, 23n].map(scalarToBytes) },
       { from: 2, shares: [...[11n, 23n].map(scalarToBytes), ...more] },

@@ -17,8 +17,8 @@ import {
   share,
 } from './sharing-fixture.ts';
 
-describe('what the ledger has of a deposit', () => {
-  it('names no compartment: every commitment is of something else, and fits any of them', () => {
+describe("a deposit's data on the ledger", () => {
+  it('reveals no compartment, since its commitments are consistent with any of them', () => {
     const [one, two] = [
       share(nativeBackend, emergencySecret(emergency)),
       share(nativeBackend, emergencySecret(other)),
@@ -33,7 +33,7 @@ describe('what the ledger has of a deposit', () => {
     expect(new Set(seen).size).toBe(seen.length);
     expect(one.sealed.length).toBe(two.sealed.length);
     expect(one.boxes.map(({ box }) => box.length)).toEqual(two.boxes.map(({ box }) => box.length));
-    // For each compartment there is a mask that makes it out of this B: without r nothing prefers one.
+    // For each compartment there is a mask that yields it from this B, so without r none is more likely.
     const b = interpolateShares(
       one.parts.slice(0, 3).map(({ shares: [, scalar] }, i) => ({ index: i + 1, share: scalar! })),
     );
@@ -41,7 +41,7 @@ describe('what the ledger has of a deposit', () => {
       const mask = scalarToBytes(reduceScalar(scalarFromBytes(a) * invertScalar(scalarFromBytes(b))));
       expect(nativeBackend.group.multiply(mask, one.commitments[1]![0]!)).toEqual(A);
     }
-    // With r the same check tells: the harness can fail.
+    // Control: with r, the same check identifies the compartment.
     const r = interpolateShares(
       one.parts.slice(0, 3).map(({ shares: [opening] }, i) => ({ index: i + 1, share: opening! })),
     );
@@ -52,7 +52,7 @@ describe('what the ledger has of a deposit', () => {
     expect([toHex(emergency.A) === toHex(told), toHex(other.A) === toHex(told)]).toEqual([true, false]);
   });
 
-  it('has nothing in common with another deposit of the same secret, also with a weak generator', () => {
+  it('has nothing in common with another deposit of the same secret, even with a weak random generator', () => {
     const [one, two] = [1, 2].map(() => share(nativeBackend, emergencySecret(emergency)));
     const seen = [one!, two!].flatMap(({ commitments, sealed }) =>
       [...commitments.flat(), sealed].map(toHex),
@@ -73,8 +73,8 @@ describe('what the ledger has of a deposit', () => {
   });
 });
 
-describe('who takes every logarithm of the ledger', () => {
-  it('has r and b of a deposit, and opens nothing of it without the box of a holder', () => {
+describe('an attacker who can compute discrete logarithms on the ledger', () => {
+  it("learns a deposit's r and b, but opens nothing without a holder's box", () => {
     const { sharingId, sealed, commitments, lock, parts } = share(nativeBackend, emergencySecret(emergency));
     const scalar = (at: number) =>
       interpolateShares(parts.slice(0, 3).map(({ shares }, i) => ({ index: i + 1, share: shares[at]! })));
@@ -87,7 +87,7 @@ describe('who takes every logarithm of the ledger', () => {
       expect(() => unseal(sharingId, { r, z }, sealed)).toThrow(refused);
       expect(a(z)).not.toEqual(emergency.a);
     }
-    // With what every holder has besides its shares, all of it opens: the drill can fail.
+    // Control: with what every holder has in addition to its shares, everything opens.
     const z = parts[3]!.lock;
     expect(unseal(sharingId, { r, z }, sealed)).toHaveLength(64);
     expect(a(z)).toEqual(emergency.a);
@@ -102,7 +102,7 @@ describe('fewer holders than the threshold', () => {
   it.each([
     ['r', 0],
     ['b', 1],
-  ] as const)('hold shares of %s that fit every scalar', (_what, at) => {
+  ] as const)('hold shares of %s that are consistent with every scalar', (_what, at) => {
     const { numerators, denominator } = lagrangeAtZero([1, 2, 3]);
     for (const candidate of [1n, 77n, scalarFromBytes(emergency.a)]) {
       const known = two.reduce((sum, part, i) => sum + numerators[i]! * scalarFromBytes(part[at]!), 0n);
@@ -127,7 +127,7 @@ describe('fewer holders than the threshold', () => {
     expect(canOpen(nativeBackend, header, key)).toBe(false);
   });
 
-  it('with the doctor of an ended emergency, who has r, mask, kappa and ix, open nothing he did not open then', async () => {
+  it('learn nothing new by colluding with the doctor of an ended emergency, who has r, mask, kappa and ix', async () => {
     const [seen, later] = [
       await recordIn(nativeBackend, 'seen'),
       await recordIn(nativeBackend, 'written later'),
@@ -149,7 +149,7 @@ describe('fewer holders than the threshold', () => {
       ...points.map(({ point }) => group.multiply(mask, point)),
       group.multiply(r, later.capsule.E),
       group.multiply(mask, later.capsule.E),
-      // t - 1 shares with every element that the doctor has in the place of the missing one.
+      // Try t - 1 shares with each of the doctor's elements in place of the missing one.
       ...[elements[0]!, releases[2]!.conversions[0]!.point, compartment.A].map((missing) => {
         const { numerators, denominator } = lagrangeAtZero([1, 2, 3]);
         const all = [...points.map(({ point }) => point), missing];

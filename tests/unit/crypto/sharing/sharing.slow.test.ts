@@ -33,7 +33,7 @@ import {
 } from './sharing-fixture.ts';
 
 describe.each(backends)('emergency access on $name', (backend) => {
-  it('opens for the doctor through any three of four institutions, with the element of the owner', async () => {
+  it("opens for the doctor through any three of four institutions, with the same element as the owner's", async () => {
     const [first, second] = [await recordIn(backend, 'allergy'), await recordIn(backend, 'blood group')];
     const capsules = [first.capsule, second.capsule];
     const sharing = share(backend, emergencySecret(emergency));
@@ -52,12 +52,12 @@ describe.each(backends)('emergency access on $name', (backend) => {
       const key = { kind: 'converted', compartment, Y: elements[1]! } as const;
       const { header, sealed } = second;
       expect(await openRecord(backend, { header, fetch: sealed.fetch, key })).toEqual(utf8('blood group'));
-      // The element of one record opens no other: the scalar never came out.
+      // One record's element opens no other, because the scalar was never revealed.
       expect(canOpen(backend, first.header, key)).toBe(false);
     }
   });
 
-  it('recovers bytes without a scalar: a root among institutions', () => {
+  it('recovers bytes without a scalar, such as a root key shared among institutions', () => {
     const root = bytesOf('root to recover');
     const sharing = share(backend, { bytes: root }, 2);
     const releases = [3, 1].map((i) => receive(backend, sharing, i, [], release(backend, sharing, i, [])));
@@ -68,20 +68,20 @@ describe.each(backends)('emergency access on $name', (backend) => {
     expect(() => joinReleases([])).toThrow(refused);
   });
 
-  it('recovers as much as can be shared, with everybody needed', () => {
+  it('recovers the largest secret that can be shared, with a threshold of all holders', () => {
     const bytes = backend.random(1024);
     const sharing = share(backend, { bytes }, nodes.length);
     expect(sharing.sealed).toHaveLength(1024 + 48);
     expect(SEALED_OVERHEAD_BYTES).toBe(48);
     const releases = nodes.map((_, i) => receive(backend, sharing, i, [], release(backend, sharing, i, [])));
     expect(joinReleases(releases)).toEqual(bytes);
-    // Sealed under something else than what the shares give.
+    // The block is sealed under a different key from the one that the shares give.
     const [first, ...others] = releases;
     const torn = { ...first!, sealed: flipBit(sharing.sealed, 0) };
     expect(() => joinReleases([torn, ...others])).toThrow(refused);
   });
 
-  it('goes on with other holders and another threshold, without the issuer: the code of grants moves it', async () => {
+  it('can be reshared to other holders and another threshold without the issuer, using the code for grants', async () => {
     const { capsule, header } = await recordIn(backend, 'after the move');
     const before = share(backend, emergencySecret(emergency));
     const next = nodes.map(({ id, seal }, i) => ({ id, index: 9 - i, seal: seal.publicKey }));
@@ -127,7 +127,7 @@ describe.each(backends)('emergency access on $name', (backend) => {
         part: parts[i]!,
       });
       const change = { holder: { ...holder, signPublicKey: validator.publicKey }, sharing: after };
-      // What was shared before fits nothing now.
+      // The old shares are no longer valid.
       const old = release(backend, before, i, [capsule], {
         holder: { ...holder, secretKey: validator.secretKey },
       });
@@ -160,7 +160,7 @@ describe('a part', () => {
     expect(sharing.open(0).shares).toHaveLength(2);
   });
 
-  it('is refused when the issuer dealt what contradicts the commitments, or too little', () => {
+  it("is refused if the issuer's shares contradict the commitments or are too few", () => {
     const [{ shares: mine, lock }, { shares: theirs }] = [sharing.open(0), sharing.open(1)];
     const publicParts = sharing.commitments.map((list) => frame(...list));
     const box = (shares: readonly Uint8Array[], z = lock) =>
@@ -243,7 +243,7 @@ describe('a release', () => {
     expect(receive(nativeBackend, sharing, 0, [capsule], honest).index).toBe(1);
   });
 
-  it('holds for one doctor, request, record, slot, chain, height and holder only', async () => {
+  it('is valid only for one doctor, request, record, slot, chain, height and holder', async () => {
     const { capsule } = await recordIn(nativeBackend, 'a record');
     const another = await recordIn(nativeBackend, 'another record');
     const box = release(nativeBackend, sharing, 0, [capsule]);
@@ -267,7 +267,7 @@ describe('a release', () => {
     for (const change of changes) {
       expect(() => receive(nativeBackend, sharing, 0, [capsule], box, change)).toThrow(refused);
     }
-    // Of a request for one sharing, holding what is of another.
+    // A release for a request about one sharing that contains another sharing's data.
     const elsewhere = { context: { ...context, sharingId: bytesOf('another sharing') } };
     const strayed = release(nativeBackend, sharing, 0, [], elsewhere);
     expect(() => receive(nativeBackend, sharing, 0, [], strayed, elsewhere)).toThrow(refused);
@@ -282,7 +282,7 @@ describe('a release', () => {
     }
   });
 
-  it('takes as many capsules as it may', () => {
+  it('accepts the maximum number of capsules', () => {
     const capsules = Array.from({ length: 256 }, (_, slot) => {
       return { E: nativeBackend.group.generator, recordId: bytesOf('r'), slot };
     });

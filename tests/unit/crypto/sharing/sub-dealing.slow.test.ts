@@ -42,7 +42,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
       holders: NEW.map((to) => ({ id: node(to).id, index: to, seal: node(to).seal.publicKey })),
       ...changed,
     });
-  it('has a threshold of one to as many as there are holders', () => {
+  it('has a threshold between one and the number of holders', () => {
     for (const wrong of [0, NEW.length + 1, 1.5, Number.NaN]) {
       expect(() => deal(1, held(1), { threshold: wrong })).toThrow('threshold');
     }
@@ -69,7 +69,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     for (const dealers of [
       [1, 2, 3],
       [4, 1, 3],
-      // Coefficients that are no integers: 3/8, 15/8, -5/4.
+      // The coefficients are not integers: 3/8, 15/8, -5/4.
       [5, 1, 3],
     ]) {
       const deals = dealers.map((from) => ({ from, ...deal(from) }));
@@ -91,7 +91,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     }
   });
 
-  it('shows everybody a dealer that shares something else, or too little', () => {
+  it('lets anybody detect a dealer that shares a different value, or too few', () => {
     const judge = (from: number, commitments: readonly (readonly Uint8Array[])[]) =>
       isSubDealingOf(backend, old, { from, threshold, commitments });
     const { commitments } = deal(1);
@@ -102,7 +102,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     expect(judge(1, commitments.slice(1))).toBe(false);
     expect(judge(1, commitments.slice(0, 1))).toBe(false);
     expect(judge(1, [])).toBe(false);
-    // One that is right and one that is not.
+    // One valid deal and one invalid one.
     expect(judge(1, [commitments[0]!, deal(1, held(2)).commitments[1]!])).toBe(false);
     expect(
       judge(
@@ -120,7 +120,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     expect(isSubDealingOf(backend, [[], []], { from: 1, threshold, commitments })).toBe(false);
   });
 
-  it('shows a receiver a box that does not fit, and opens none elsewhere', () => {
+  it('lets a receiver detect a mismatched box, which opens nowhere else', () => {
     const [one, other] = [deal(1), deal(1)];
     expect(open(1, 2, one)).toHaveLength(2);
     const places = {
@@ -138,7 +138,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     };
     for (const [label, changed] of Object.entries(places))
       expect(() => open(1, 2, one, changed), label).toThrow(refused);
-    // Without the commitments a false box opens, and what joins does not fit.
+    // Without the commitments a false box opens, and the combined share is wrong.
     const shares = open(1, 2, one, { box: other.boxes[0]!.box, commitments: undefined });
     const rest = [2, 3].map((from) => ({ from, ...deal(from) }));
     const commitments = joinCommitments(backend, [{ from: 1, ...one }, ...rest]);
@@ -179,7 +179,7 @@ function rankOf(rows: readonly (readonly bigint[])[]): number {
   return rank;
 }
 
-describe('who colludes', () => {
+describe('colluding holders', () => {
   const [t, u] = [3, 4];
   const DEALERS = [1, 2, 3];
   const row = (entries: readonly (readonly [number, bigint])[]): bigint[] => {
@@ -193,7 +193,10 @@ describe('who colludes', () => {
   const higher = (dealer: number, k: number): number => t + (dealer - 1) * (u - 1) + (k - 1);
   const subShare = (dealer: number, j: number): bigint[] =>
     row([...shareOf(dealer), ...[1, 2, 3].map((k) => [higher(dealer, k), BigInt(j) ** BigInt(k)] as const)]);
-  /** All that they have seen: old shares, every coefficient of their own dealings, every box that came to them. */
+  /**
+   * Everything that they have seen: old shares, all coefficients of their own deals, and every box that they
+   * received.
+   */
   const seenBy = (before: readonly number[], after: readonly number[]): bigint[][] => [
     ...before.map((i) => row(shareOf(i))),
     ...before
@@ -207,7 +210,7 @@ describe('who colludes', () => {
     return rankOf([...seen, secret]) === rankOf(seen);
   };
 
-  it('with t - 1 old holders and t - 1 new ones learns nothing: every secret fits what they saw', () => {
+  it('learn nothing with t - 1 old and t - 1 new holders, since every secret is consistent with their view', () => {
     expect(GROUP_ORDER > 2n ** 252n).toBe(true);
     for (const before of [
       [1, 2],
@@ -222,7 +225,7 @@ describe('who colludes', () => {
         expect(learns(before, after)).toBe(false);
   });
 
-  it('with t old holders, or t new ones, learns the secret: the drill can fail', () => {
+  it('learn the secret with t old or t new holders (positive control)', () => {
     expect(learns([1, 2, 4], [])).toBe(true);
     expect(learns([], [1, 2, 3, 5])).toBe(true);
   });

@@ -28,7 +28,7 @@ function treeWith(files: Record<string, string>): string {
 }
 
 describe('the build', () => {
-  it('is stale after any change of what the app is made of, and of nothing else', () => {
+  it("is stale after a change to any of the app's inputs, and to nothing else", () => {
     const plain = inputsHash(treeWith({}));
     expect(inputsHash(treeWith({}))).toBe(plain);
     const changes = [
@@ -40,13 +40,13 @@ describe('the build', () => {
     const hashes = changes.map((files) => inputsHash(treeWith(files)));
     expect(new Set([plain, ...hashes]).size).toBe(changes.length + 1);
     expect(inputsHash(treeWith({ 'crypto/SCHEME.md': 'a' }))).toBe(plain);
-    // The same bytes under another name, or cut elsewhere, are another input.
+    // The same bytes under another name, or split differently, are a different input.
     expect(inputsHash(treeWith({ 'crypto/a.ts': 'b' }))).not.toBe(
       inputsHash(treeWith({ 'crypto/b.ts': 'a' })),
     );
   });
 
-  it('is not made again while nothing has changed, whoever asks', async () => {
+  it('is not repeated while nothing has changed, whoever requests it', async () => {
     await ensureBuilt();
     expect(isBuildFresh()).toBe(true);
     const command = fileURLToPath(new URL('../../../../dashboard/build.ts', import.meta.url));

@@ -23,7 +23,7 @@ export const HOME_SOURCES = [
 /** The health cards of the home page, which load after its first paint. */
 export const HOME_CARDS_SOURCE = 'dashboard/app/pages/patient/home-cards.tsx';
 
-/** The scripts and styles of the built app, and what a browser fetches of them. */
+/** The scripts and styles of the built app, and which of them a browser fetches. */
 export class BundleGraph {
   readonly #chunks: Chunks;
   readonly #assets = loadAssets().files;
@@ -32,7 +32,7 @@ export class BundleGraph {
     this.#chunks = JSON.parse(readFileSync(new URL('chunks.json', DIST), 'utf8')) as Chunks;
   }
 
-  /** Names of everything that is fetched when these sources are asked for, as `assets/...`. */
+  /** The names, as `assets/...`, of all files that are fetched for these sources. */
   filesFor(sources: readonly string[]): Set<string> {
     const found = new Set<string>();
     const waiting = sources.flatMap((source) => this.#chunksWith(source));

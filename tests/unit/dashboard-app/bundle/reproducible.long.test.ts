@@ -25,13 +25,13 @@ async function build(): Promise<Map<string, string>> {
 }
 
 describe('two builds of the same sources', () => {
-  it('are equal to the byte, so that anybody can tell what a node should serve', async () => {
+  it('are identical byte for byte, so anybody can check what a node should serve', async () => {
     const [one, other] = [await build(), await build()];
     expect([...one.keys()].toSorted()).toEqual([...other.keys()].toSorted());
     const differing = [...one].filter(([path, bytes]) => other.get(path) !== bytes).map(([path]) => path);
     expect(differing).toEqual([]);
     expect(one.size).toBeGreaterThan(100);
-    // Nothing of this machine is in them: neither where it was built, nor by whom.
+    // They contain nothing about this machine, such as the build's path or user.
     const where = [...one].filter(([, bytes]) => Buffer.from(bytes, 'base64').includes(process.cwd()));
     expect(where.map(([path]) => path)).toEqual([]);
   });

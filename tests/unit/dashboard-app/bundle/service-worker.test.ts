@@ -20,7 +20,7 @@ const asked = (path: string, more: { method?: string; mode?: string; origin?: st
   method: more.method ?? 'GET',
   mode: more.mode ?? 'cors',
 });
-/** As a browser marks an answer of one's own origin. */
+/** A response marked as same-origin, as a browser would mark it. */
 const answered = (text: string, status = 200, type = 'basic'): Response =>
   Object.defineProperty(new Response(text, { status }), 'type', { value: type });
 const pause = (): Promise<void> => Promise.resolve();
@@ -28,7 +28,7 @@ const away = { ask: (): Promise<Response> => Promise.reject(new TypeError('no ne
 const giving = (response: Response) => ({ ask: () => Promise.resolve(response), pause });
 
 describe('the service worker', () => {
-  it('leaves the API, changes, other origins and names without a hash to the network', () => {
+  it('leaves the API, writes, other origins and unhashed names to the network', () => {
     const requests = [
       asked('/api/v1/status'),
       asked('/api/v1/state', { method: 'POST' }),
@@ -46,7 +46,7 @@ describe('the service worker', () => {
     expect(cache.held.size).toBe(0);
   });
 
-  it('asks once for what is named by its content', async () => {
+  it('fetches a hashed file only once', async () => {
     const cache = new Cache();
     const first = await respondToFetch(asked(ASSET), ORIGIN, cache, giving(answered('code')));
     expect(await first?.text()).toBe('code');
@@ -54,7 +54,7 @@ describe('the service worker', () => {
     expect(await again?.text()).toBe('code');
   });
 
-  it('lets no script fail while the node is away, which the browser would remember', async () => {
+  it('retries a script while the node is down, since the browser would remember a failure', async () => {
     let tries = 0;
     const ask = (): Promise<Response> => {
       tries += 1;
@@ -62,13 +62,13 @@ describe('the service worker', () => {
     };
     const answer = await respondToFetch(asked(ASSET), ORIGIN, new Cache(), { ask, pause });
     expect([await answer?.text(), tries]).toEqual(['code', 30]);
-    // Nobody waits for it any more, or for too long.
+    // It gives up when the request is aborted or takes too long.
     const left = { ...asked(ASSET), signal: AbortSignal.abort() };
     await expect(respondToFetch(left, ORIGIN, new Cache(), away)).rejects.toThrow('no network');
     await expect(respondToFetch(asked(ASSET), ORIGIN, new Cache(), away)).rejects.toThrow('no network');
   });
 
-  it('keeps no refusal and nothing that came from elsewhere', async () => {
+  it('caches no error response and nothing from another origin', async () => {
     const cache = new Cache();
     for (const response of [answered('no', 404), answered('no', 500), answered('', 200, 'opaqueredirect')]) {
       await respondToFetch(asked(ASSET), ORIGIN, cache, giving(response));
@@ -76,7 +76,7 @@ describe('the service worker', () => {
     expect(cache.held.size).toBe(0);
   });
 
-  it('takes a page from the node while there is one, and the kept one when there is not', async () => {
+  it('serves the page from the node while it is up, and from the cache otherwise', async () => {
     const cache = new Cache();
     const visit = asked('/patient/records', { mode: 'navigate' });
     await expect(respondToFetch(visit, ORIGIN, cache, away)).rejects.toThrow('no network');
@@ -84,7 +84,7 @@ describe('the service worker', () => {
     const live = await respondToFetch(visit, ORIGIN, cache, giving(answered('new')));
     expect(await live?.text()).toBe('new');
     expect(await (await respondToFetch(visit, ORIGIN, cache, away))?.text()).toBe('kept');
-    // What came from the node is one page for everybody, and is not written down by a visit.
+    // The cached page is the same for everybody, and a visit adds nothing to the cache.
     expect([...cache.held.keys()]).toEqual(['/']);
   });
 });

@@ -31,7 +31,7 @@ it.each([
   ['a buffer', (bytes: Uint8Array) => bytes.buffer],
   ['a view', (bytes: Uint8Array) => bytes],
   ['a plain array', (bytes: Uint8Array) => [...bytes]],
-])('takes the secret of a passkey that gives it as %s', async (_, shape) => {
+])("accepts a passkey's secret given as %s", async (_, shape) => {
   const secret = Uint8Array.from({ length: 32 }, (_value, i) => i + 1);
   class Credential {
     getClientExtensionResults = () => ({ prf: { enabled: true, results: { first: shape(secret.slice()) } } });
@@ -61,17 +61,17 @@ describe('an application that was not sent', () => {
     await until(() => expect(kept.size).toBe(1), 1);
   };
 
-  it('comes back after a reload, without the passphrase', async () => {
+  it('is restored after a reload, without the passphrase', async () => {
     await keep();
     expect(document.cookie).toMatch(/Path=\/register; Secure; SameSite=Strict$/);
     const initial = { ...answers, passphrase: '' };
     expect(await loadRegistrationDraft('patient')).toEqual({ initial, startAt: 1 });
-    // Nobody gets past a question that has no answer.
+    // An unanswered question cannot be skipped.
     vi.stubGlobal('history', { state: { step: 4 } });
     expect(await loadRegistrationDraft('patient')).toEqual({ initial, startAt: 1 });
   });
 
-  it('is gone for another form, in a browser that was closed, for who comes anew, and after a quarter of an hour', async () => {
+  it('is discarded for another form, after the browser was closed, on a fresh visit, and after 15 minutes', async () => {
     const quarterMs = 15 * 60_000;
     const ends: ['patient' | 'professional', () => void][] = [
       ['professional', () => undefined],
@@ -92,7 +92,7 @@ describe('a new passphrase', () => {
   it.each([
     ['eleven char', 'short'],
     ['', 'short'],
-    // Letters are counted, not the halves of which some are made.
+    // Length is counted in code points, not UTF-16 units.
     ['🐎🐎🐎🐎🐎🐎', 'short'],
     ['maria.keller', 'name'],
     ['maria.keller1', 'name'],
@@ -114,7 +114,7 @@ describe('a new passphrase', () => {
     expect(passphraseProblem(passphrase, 'Maria.Keller')).toBe(problem);
   });
 
-  it('is refused when it is made of the names of the place', () => {
+  it("is refused if it consists of the institution's names", () => {
     const place = ['Hôpital Saint-Louis', 'lakeside'];
     expect(passphraseProblem('Lakeside2026!', 'maria', place)).toBe('common');
     expect(passphraseProblem('saint-louis 1234', 'maria', place)).toBe('common');
@@ -128,12 +128,12 @@ describe('a new passphrase', () => {
     'مفتاح البيت تحت الشجرة',
     '我的猫喜欢在窗边睡觉看下雨',
     '7319 82 goldfinch 55',
-  ])('%j is taken, whatever letters it is made of', (passphrase) => {
+  ])('%j is accepted, whatever characters it contains', (passphrase) => {
     expect(passphraseProblem(passphrase, 'maria.keller')).toBeUndefined();
   });
 });
 
-describe('the way on after the sign-in', () => {
+describe('the redirect after sign-in', () => {
   it.each(['/patient', '/doctor/patients/ab?x=1', '/account#top'])('%s is a page of this app', (path) => {
     expect(safeNextPath(`?next=${encodeURIComponent(path)}`)).toBe(path);
   });
@@ -146,13 +146,13 @@ describe('the way on after the sign-in', () => {
     'patient',
     '/',
     '',
-  ])('%s leads nowhere', (path) => {
+  ])('%s is ignored', (path) => {
     expect(safeNextPath(`?next=${encodeURIComponent(path)}`)).toBeUndefined();
     expect(safeNextPath('')).toBeUndefined();
   });
 });
 
-describe('what the worker holds', () => {
+describe('the keys in the worker', () => {
   const network = new FakeNetwork(nobleBackend);
   const enter = () => {
     const views: SessionView[] = [];
@@ -163,7 +163,7 @@ describe('what the worker holds', () => {
     return { state, views, client };
   };
 
-  it.each(['lock', 'leave'] as const)('is overwritten by %s, and nothing answers for it any more', (act) => {
+  it.each(['lock', 'leave'] as const)('are overwritten by %s, and can no longer be used', (act) => {
     const { state, client } = enter();
     const { keys } = client;
     client.vault.keyrings.push({
@@ -182,7 +182,7 @@ describe('what the worker holds', () => {
     expect(() => state.signedIn).toThrow(expect.objectContaining({ code: 'no-keys' }));
   });
 
-  it('says why it is locked, and to whom it belonged', () => {
+  it('leave a record of why the account is locked, and whose it was', () => {
     const { state, views } = enter();
     state.lock('ended');
     expect(state.view).toEqual({ kind: 'locked', name: 'Maria', reason: 'ended' });
@@ -192,7 +192,7 @@ describe('what the worker holds', () => {
     expect(views.map(({ kind }) => kind)).toEqual(['signed-in', 'locked', 'signed-out']);
   });
 
-  it('locks when another person signs in in another tab of the browser, not when she does herself', async () => {
+  it('are locked when another person signs in in another tab, but not when the same person does', async () => {
     const { state } = enter();
     const other = new BroadcastChannel('phr-session');
     other.postMessage('ab'.repeat(32));

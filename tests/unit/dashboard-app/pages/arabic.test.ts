@@ -22,7 +22,10 @@ afterAll(() => {
 
 const hasLatin = (text: string): boolean => /[a-z]/i.test(text);
 
-/** With what nobody sees: `«` begins a line from the right, `[` a piece with a direction of its own, `]` ends either. */
+/**
+ * Makes direction marks visible: `«` starts a right-to-left line, `[` starts an isolated piece, and `]` ends
+ * either.
+ */
 const marked = (text: string): string =>
   text.replaceAll('\u2067', '«').replaceAll('\u2068', '[').replaceAll('\u2069', ']');
 const read = (phrase: Phrase): string => marked(formatPhrase(phrase));
@@ -35,7 +38,7 @@ function inEnglish(text: () => string): string {
 }
 
 describe('no Latin letter is left in Arabic', () => {
-  it('of a sign that is measured, or of its unit however it is written', () => {
+  it("in a vital sign's name, or in any spelling of its unit", () => {
     const texts = MEASURED.flatMap(({ code, unit, ucum }) => [
       formatPhrase({ word: `sign.${code}` } as Phrase),
       formatPhrase(quantityText({ value: 5, unit })),
@@ -45,7 +48,7 @@ describe('no Latin letter is left in Arabic', () => {
     expect(texts.filter(hasLatin)).toEqual([]);
   });
 
-  it('of a unit that can be typed, that an import asks about, or of a size', () => {
+  it('in a unit that can be typed or that an import asks about, or in a file size', () => {
     const asked = [
       'Cel',
       '[degF]',
@@ -65,7 +68,7 @@ describe('no Latin letter is left in Arabic', () => {
     expect([...units, ...[1, 1e3, 1e6, 1e9].map(fileSizeText)].filter(hasLatin)).toEqual([]);
   });
 
-  it('of the tests and specialities of the clinic', () => {
+  it("in the clinic's tests and specialities", () => {
     const tests = Object.values(LABORATORY_TESTS).flatMap(([, display, unit]) => [
       formatPhrase(display),
       formatPhrase(quantityText({ value: 5, unit })),
@@ -75,7 +78,7 @@ describe('no Latin letter is left in Arabic', () => {
     expect([...tests, ...specialities].filter(hasLatin)).toEqual([]);
   });
 
-  it('of the name of a zone', () => {
+  it('in the name of a time zone', () => {
     const zones = ['UTC', 'Asia/Dubai', 'Europe/Berlin', 'America/New_York'];
     expect(zones.map((zone) => timeText(0, zone)).filter(hasLatin)).toEqual([]);
     expect(timeText(0, 'UTC')).toBe('01-يناير-1970 00:00:00 غرينتش');
@@ -84,7 +87,7 @@ describe('no Latin letter is left in Arabic', () => {
 });
 
 describe('an Arabic line', () => {
-  it('keeps as it was written what is not known as a whole', () => {
+  it('leaves text unchanged unless all of it is recognised', () => {
     const written = [
       'Metformin 500 mg',
       '5 mg twice a day',
@@ -99,7 +102,7 @@ describe('an Arabic line', () => {
     expect(formatPhrase('')).toBe('');
   });
 
-  it('keeps the numbers of a value together, so that no pressure is read upside down', () => {
+  it("keeps a value's numbers together, so that a blood pressure is not reversed", () => {
     const readings = [{ value: 120 }, { value: 80 }];
     const pressure = latestValuePhrase({ ucum: 'mm[Hg]', readings } as unknown as Parameters<
       typeof latestValuePhrase
@@ -112,19 +115,19 @@ describe('an Arabic line', () => {
     expect(read(['5 mg', '/', '10 mL'])).toBe('«[5] [ملغ/10 مل]]');
   });
 
-  it('keeps the sign of a blood group behind its letter', () => {
+  it("keeps a blood group's sign after its letter", () => {
     expect(read(['A+', ', ', { date: '2026' }])).toBe('«[A+]، 2026]');
     expect(read(['AB', '-'])).toBe('[AB-]');
   });
 
-  it('leaves a dash between a number and a word of ours between them', () => {
+  it('keeps a dash in place between a number and a translated word', () => {
     expect(read(['3', '–', { word: 'length.d', facts: { count: 5 } }])).toBe('«[3]–5 أيام]');
     expect(read([{ word: 'below-limit', facts: { limit: '2.2' } }, ' mmol/L'])).toBe(
       '«أقل من [2.2] [مليمول/لتر]]',
     );
   });
 
-  it('runs from the right piece by piece, with the commas of Arabic', () => {
+  it('runs from right to left piece by piece, with Arabic commas', () => {
     expect(read(['Dr Berg', ', ', ['Room 2', '; ', 'a, b']])).toBe('«[Dr Berg]، [Room 2]؛ [a, b]]');
     expect(marked(listText(['BERG, Alice', 'north']))).toBe('«[BERG, Alice]، [north]]');
     expect(marked(listText(['a', 'b'], '; '))).toBe('«[a]؛ [b]]');
@@ -132,7 +135,7 @@ describe('an Arabic line', () => {
     expect(inEnglish(() => listText(['BERG, Alice', 'north']))).toBe('BERG, Alice, north');
   });
 
-  it('tells what somebody did by a noun behind the name: a verb before it would say a sex', () => {
+  it('describes an act with a noun after the name, since a verb would imply a gender', () => {
     const acts = Object.entries(arabic)
       .filter(([key]) => /^patient\.(act\.|accesses\.refused\.line)/.test(key))
       .flatMap(([, message]) => (typeof message === 'string' ? [message] : Object.values(message)));

@@ -13,7 +13,7 @@ import { t } from '../../../../dashboard/app/i18n/translate.ts';
 describe('what a share covers', () => {
   const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };
 
-  it('names the months, and what goes along from before them', () => {
+  it('names the months, and the earlier entries that are included', () => {
     const text = sharePeriodText({ ...share, includeCurrent: true });
     expect(text).toContain(t('sharing.months', { first: 'November 2026', last: 'December 2026' }));
     expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
@@ -45,7 +45,7 @@ describe('what a share covers', () => {
 });
 
 describe('the key information', () => {
-  it('has days without an hour and an offset', () => {
+  it('shows dates without a time or an offset', () => {
     const time = { start: '2009-11-12T11:18:02-05:00', end: '2009-11-12T11:40:00-05:00', text: null };
     expect(timePhrase(time, 10)).toEqual({ date: '2009-11-12', instant: time.start });
     expect(timePhrase({ ...time, end: null })).toEqual({ date: time.start });
@@ -57,7 +57,7 @@ describe('the page of a result', () => {
   const usual = (...referenceRange: object[]): string =>
     referenceRangeText(JSON.stringify({ referenceRange }));
 
-  it('says what is usual, as far as the laboratory wrote it for everybody', () => {
+  it('shows the reference range if the laboratory gave one for everybody', () => {
     expect(usual({ low: quantity(0.5), high: quantity(1.1) })).toBe('0.5–1.1 mg/dL');
     expect(usual({ high: quantity(130) })).toBe('≤ 130 mg/dL');
     expect(usual({ text: 'negative' })).toBe('negative');
@@ -66,7 +66,7 @@ describe('the page of a result', () => {
     expect(referenceRangeText(null)).toBe('');
   });
 
-  it('is headed by a name without the kind of quantity, which the unit says', () => {
+  it('is titled without the kind of quantity, which the unit already gives', () => {
     const head = 'Potassium [Moles/volume] in Serum or Plasma';
     const read = { type: 'Observation', head } as ResourceDisplayView;
     expect(resourceTitleText(read)).toBe('Potassium in Serum or Plasma');

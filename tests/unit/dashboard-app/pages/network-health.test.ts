@@ -56,7 +56,7 @@ describe('the condition in words', () => {
     expect(detail).not.toMatch(/more institution|lost/);
   });
 
-  it('of a node that catches up names its height', () => {
+  it('of a node that is catching up gives its height', () => {
     const syncing = networkHealth(services.statusWith(4, { condition: 'syncing', height: 12 }));
     expect(syncing).toMatchObject({ tone: 'syncing', headline: 'This node is catching up' });
     expect(syncing.detail).toContain('block 12');
@@ -73,7 +73,7 @@ describe('the condition in words', () => {
     expect(detailOf('blocks')).toContain('already voting');
   });
 
-  it('of a fork is an alarm, however many institutions are in reach', () => {
+  it('of a fork is an alarm, however many institutions are reachable', () => {
     const fork = { height: 77, evidence: 'AA' };
     const alarm = networkHealth(services.statusWith(4, { fork }));
     expect(alarm).toMatchObject({
@@ -84,7 +84,7 @@ describe('the condition in words', () => {
     expect(networkHealth(services.statusWith(4)).headline).not.toContain('Alert');
   });
 
-  it('of a silent node does not claim what it can not know', () => {
+  it('of a silent node claims nothing that it cannot know', () => {
     expect(healthWhenDisconnected(services.statusWith(4))).toMatchObject({
       tone: 'waiting',
       headline: 'This node isn’t responding',
@@ -95,7 +95,7 @@ describe('the condition in words', () => {
     expect(healthWhenDisconnected(undefined).detail).not.toContain('working');
   });
 
-  it('of an institution says where it stands', () => {
+  it('of an institution gives its status', () => {
     const one = { id: '', name: '', self: false, connected: true, height: 10 };
     expect(institutionStatus({ ...one, self: true, height: null }, 12)).toBe('at block 12');
     expect(institutionStatus(one, 10)).toBe('at block 10');
@@ -129,7 +129,7 @@ describe('times and numbers', () => {
     expect(relativeTimeText(elapsedMs)).toBe(text);
   });
 
-  it('of phases are words, and a phase without words is named', () => {
+  it('describe a known phase in words, and an unknown one by its name', () => {
     expect(phaseText('preparing')).toBe('institutions are checking the proposal');
     expect(phaseText('another')).toBe('another');
     expect(shortHash('0123456789abcdef')).toBe('0123 4567 89ab');

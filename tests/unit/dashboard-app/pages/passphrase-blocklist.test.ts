@@ -8,7 +8,7 @@ import {
 
 const PLACE = ['maria.keller', 'Lakeside Hospital'];
 
-describe('a passphrase that others chose before', () => {
+describe('a commonly used passphrase', () => {
   it.each([
     'manchesterunited',
     '1q2w3e4r5t6y',
@@ -28,14 +28,14 @@ describe('a passphrase that others chose before', () => {
     'مفتاح البيت تحت الشجرة',
     '我的猫喜欢在窗边睡觉看下雨',
     '7319 82 goldfinch 55',
-    // As a manager makes them; longer than what is looked at.
+    // Passphrases from a password manager, one of them longer than the part that is checked.
     'k9#Vb2!qLz7Pw',
     Array.from({ length: 64 }, (_, i) => ((i * 7919 + 104_729) ** 2).toString(36)).join(' '),
-  ])('%j is taken', (passphrase) => {
+  ])('%j is accepted', (passphrase) => {
     expect(isKnownPassphrase(passphrase, PLACE)).toBe(false);
   });
 
-  it('knows every passphrase of its list that is long enough', () => {
+  it('is recognised for every list entry that is long enough', () => {
     const long = Object.values(dictionary['passwords-common']).filter(
       ({ length }) => length >= PASSPHRASE_LENGTH_MIN,
     );
@@ -43,7 +43,7 @@ describe('a passphrase that others chose before', () => {
     expect(long.filter((one) => !isKnownPassphrase(one))).toEqual([]);
   });
 
-  it('sees more than the rules that need no list', () => {
+  it('is detected in cases that the list-free rules miss', () => {
     expect(passphraseProblem('manchesterunited', 'maria')).toBeUndefined();
     expect(isKnownPassphrase('manchesterunited')).toBe(true);
   });

@@ -31,13 +31,13 @@ describe('a reading that is typed in', () => {
   const fields = (part: object): string[] =>
     validateObservations({ ...EMPTY_OBSERVATIONS, ...part }).map(({ field }) => field);
 
-  it('is a number in the ways that people write one, and nothing else', () => {
+  it('is parsed from the usual number formats, and nothing else', () => {
     expect(['36,6', ' 36.6 ', '٣٦٫٦', '0.5'].map(parseTypedNumber)).toEqual([36.6, 36.6, 36.6, 0.5]);
     for (const text of ['', '1e3', '-5', '1,2,3', '0x10', '12345678', 'NaN', '1.23456'])
       expect(parseTypedNumber(text), text).toBeNaN();
   });
 
-  it('must lie within what a body can have, and a blood pressure needs both parts', () => {
+  it('must be physiologically possible, and a blood pressure needs both values', () => {
     expect(fields({ temperature: '36,6' })).toEqual([]);
     expect(fields({ temperature: '366', pulse: '70' })).toEqual(['temperature']);
     expect(fields({ systolic: '120' })).toEqual(['diastolic']);
@@ -54,7 +54,7 @@ describe('a reading that is typed in', () => {
     ]);
   });
 
-  it('keeps the zone of the place where it was taken', () => {
+  it('keeps the time zone in which it was taken', () => {
     expect(withLocalOffset('2026-11-22T10:30')).toMatch(/^2026-11-22T10:30:00[+-]\d{2}:\d{2}$/);
     expect(new Date(withLocalOffset('2026-11-22T10:30')).getTime()).toBe(
       new Date('2026-11-22T10:30').getTime(),
@@ -100,7 +100,7 @@ describe('the share form', () => {
     });
   });
 
-  it('counts what a grant needs, over the turn of a year and with what has no month', () => {
+  it("counts a grant's compartments across a year's end, including undated records", () => {
     const values = {
       ...defaultShare(nowMs),
       withUndated: false,
@@ -116,7 +116,7 @@ describe('the share form', () => {
 });
 
 describe('a plot', () => {
-  it('shares one time axis with the others: what was asked for, and every value', () => {
+  it('shares a time axis with the others, covering the requested period and every value', () => {
     const spanMs = [1000, 9000] as const;
     expect(sharedSpan([{ timesMs: [5000], spanMs }])).toEqual([1000, 9000]);
     expect(sharedSpan([{ timesMs: [5000], spanMs }, { timesMs: [2000, 9500] }])).toEqual([1000, 9500]);
@@ -143,7 +143,7 @@ describe('a plot', () => {
     ]);
   });
 
-  it('draws no line over a gap, and none to a value that is not there', () => {
+  it('draws no line across a gap or to a missing value', () => {
     const minute = 60_000;
     const { times, columns } = withGaps({
       timesMs: [0, minute, 2 * minute, 30 * minute, 31 * minute],
@@ -156,7 +156,7 @@ describe('a plot', () => {
     expect(times[3]).toBeLessThan(1800);
   });
 
-  it('shows a long row as bands from the lowest to the highest value, and each value when somebody looks closer', () => {
+  it('shows a long series as bands from minimum to maximum, and individual values when zoomed in', () => {
     const [hour, days] = [3_600_000, 40];
     const startMs = new Date(2026, 2, 1).getTime();
     const timesMs = Array.from({ length: days * 24 }, (_, i) => startMs + i * hour);
@@ -168,7 +168,7 @@ describe('a plot', () => {
       label: '',
     };
     const { lines, timesMs: middles } = aggregateIntoBands(whole);
-    // One more or less where the clock is put forward in that time.
+    // The count may differ by one if the clocks change in that period.
     expect(Math.abs(middles.length - days)).toBeLessThanOrEqual(1);
     expect(lines[0]).toMatchObject({ label: '', values: expect.arrayContaining([72]) });
     expect([lines[0]?.lows?.[0], lines[0]?.highs?.[0]]).toEqual([60, 83]);
@@ -177,7 +177,7 @@ describe('a plot', () => {
     expect(close.timesMs).toHaveLength(49);
   });
 
-  it('puts both pressures of a moment side by side, and leaves out neither', () => {
+  it('aligns both pressures of one time, and drops neither', () => {
     const reading = (timeMs: number, value: number): SeriesReading => ({
       timeMs,
       value,
@@ -205,7 +205,7 @@ describe('a plot', () => {
     ]);
   });
 
-  it('knows its extremes without believing a missing value', () => {
+  it('ignores missing values when finding its extremes', () => {
     expect(minMax([3, Number.NaN, -1])).toEqual({ low: -1, high: 3 });
     expect(minMax([Number.NaN])).toBeUndefined();
   });

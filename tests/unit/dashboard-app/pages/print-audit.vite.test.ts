@@ -5,8 +5,8 @@ import { printedRecord } from '../../../../dashboard/app/shell/print-audit.ts';
 
 const [PATIENT, RECORD] = ['ab'.repeat(32), 'cd'.repeat(32)];
 
-describe('a page that is printed', () => {
-  it('is said to be of the patient whose record it shows, on every page of a doctor or a guardian that shows one', () => {
+describe('printing a page', () => {
+  it("is reported for the record's patient, on every doctor's or guardian's page that shows a record", () => {
     const shown = [...doctorRoutes, ...patientRoutes]
       .map(({ path }) => path)
       .filter((path) => /\/(patients|wards)\/:patient/.test(path));
@@ -26,7 +26,7 @@ describe('a page that is printed', () => {
     ['a longer id', `/doctor/patients/${PATIENT}00`],
     ['one’s own record', `/patient/records/${RECORD}`],
     ['the network', '/network'],
-  ])('is said of nobody when it shows %s', (_, path) => {
+  ])('is not reported when it shows %s', (_, path) => {
     expect(printedRecord(path)).toBeUndefined();
   });
 });

@@ -69,7 +69,7 @@ describe('the routes', () => {
     }
   });
 
-  it('give their parameters decoded, and take no path that is none', () => {
+  it('decode their parameters, and match no invalid path', () => {
     const routes = ALL_ROUTES;
     expect(matchRoute('/patient/records/a%20b', routes)?.parameters).toEqual({ id: 'a b' });
     for (const path of ['/patient/records/', '/patient/records/%E0', '//', '/patient/', '', '/Patient']) {

@@ -29,14 +29,14 @@ const factsIn = (message: TranslationText): Set<string> => {
 const english: Catalogue = { ...englishPages, ...ENGLISH_DISPLAY_MESSAGES };
 const arabic: Catalogue = { ...arabicCatalogue, ...recordDisplayAr };
 
-/** In English the node says it itself. */
+/** The node supplies the English texts for these itself. */
 const NODE_KEYS = new Set(
   API_ERROR_CODES.flatMap((code) => ['message', 'safe', 'action'].map((part) => `error.${code}.${part}`)),
 );
 const isOfTheNode = (key: string): boolean => NODE_KEYS.has(key);
 
-describe('the words', () => {
-  it('of both languages name the same facts', () => {
+describe('the translations', () => {
+  it('use the same placeholders in both languages', () => {
     for (const [key, message] of Object.entries(english)) {
       const unknown = [...factsIn(arabic[key] ?? '')].filter((fact) => !factsIn(message).has(fact));
       expect(unknown, key).toEqual([]);
@@ -58,23 +58,23 @@ describe('the words', () => {
     expect(Object.keys(english).filter((key) => promise.test(JSON.stringify(english[key])))).toEqual([]);
   });
 
-  it('are all there in Arabic', () => {
+  it('are complete in Arabic', () => {
     expect(Object.keys(english).filter((key) => arabic[key] === undefined)).toEqual([]);
   });
 
-  it('say of every refusal of the ledger why, and of every error of the node what, in both languages', () => {
+  it('explain every ledger refusal and every node error, in both languages', () => {
     for (const tag of ['en', 'ar'] as const) {
       const words = tag === 'en' ? english : arabic;
       const unsaid = REFUSAL_CODES.filter((code) => words[`refusal.${code}`] === undefined);
       expect(unsaid, `words/errors/${tag}.ts`).toEqual([]);
-      // No rule of a machine, no file of ours: these are read by patients.
+      // Patients read these, so they must not name internal rules or files.
       for (const [key, text] of Object.entries(words).filter(([key]) => key.startsWith('refusal.')))
         expect(text, key).not.toMatch(/\.md|`|nonce|transaction/i);
     }
     expect([...NODE_KEYS].filter((key) => arabic[key] === undefined)).toEqual([]);
   });
 
-  it('of patients and doctors are not those of the machinery, but where a proof is asked for', () => {
+  it('for patients and doctors avoid technical terms, except where a proof is requested', () => {
     const machinery = /\b(blocks?|ledger|nodes?|seal(s|ed|ing)?|grant(s|ed)?|voices?|converts?|anchor)\b/i;
     const proofs =
       /^(record\.node\.|public\.(verify|about)\.|patient\.line\.block|doctor\.opened\.block|design\.proof\.details)/;
@@ -87,12 +87,12 @@ describe('the words', () => {
     expect(found.filter((key) => !proofs.test(key))).toEqual(['refusal.height-wrong']);
   });
 
-  it('say of every kind of transaction what it did', () => {
+  it('describe every kind of transaction', () => {
     expect(TRANSACTION_KINDS.filter((kind) => transactionKindText(kind) === kind)).toEqual([]);
     expect(transactionKindText('no.such-kind')).toBe('no.such-kind');
   });
 
-  it('are there in the moment in which the language changes', async () => {
+  it('are available as soon as the language changes', async () => {
     const seen: string[] = [];
     const stop = language.subscribe(() =>
       seen.push(t('account.title'), t('patient.home.title'), t('shell.menu')),
@@ -104,7 +104,7 @@ describe('the words', () => {
     await chooseLanguage('en');
   });
 
-  it('show what is to be typed from left to right in Arabic as well', () => {
+  it('show text that must be typed from left to right, even in Arabic', () => {
     const texts = Object.values(arabic).filter((message) => typeof message === 'string');
     const isTyped = /[\d-]\d(?:>?=|\.\.)/;
     expect(texts.filter((text) => isTyped.test(text)).length).toBeGreaterThan(1);
@@ -112,7 +112,7 @@ describe('the words', () => {
     expect(plain.filter((text) => isTyped.test(text))).toEqual([]);
   });
 
-  it('choose the plural of the language, and put facts in with their own direction', async () => {
+  it("choose the language's plural form, and isolate the direction of inserted values", async () => {
     expect(t('patient.home.waiting.requests', { count: 1 })).toBe('1 request to see your data');
     expect(t('patient.home.waiting.requests', { count: 3 })).toBe('3 requests to see your data');
     await chooseLanguage('ar');
@@ -120,13 +120,13 @@ describe('the words', () => {
     expect(t('patient.home.waiting.requests', { count: 4 })).toContain('\u20684\u2069 طلبات');
   });
 
-  it('never show a hole: a fact that is missing keeps its name, an unknown key is known to be one', () => {
+  it('never leave a blank: a missing value keeps its placeholder, and an unknown key can be detected', () => {
     expect(t('shell.footer.node')).toContain('{name}');
     expect(hasTranslation('error.no-such-code.message')).toBe(false);
     expect(hasTranslation('error.no-keys.message')).toBe(true);
   });
 
-  it('of the pseudo language are told from what was never given to translators', async () => {
+  it('in the pseudo-locale can be told apart from untranslated text', async () => {
     await chooseLanguage('pseudo');
     const text = t('shell.footer.node', { name: 'North' });
     expect(text).toMatch(/^⟦.*⟧$/);
@@ -135,7 +135,7 @@ describe('the words', () => {
   });
 });
 
-it('a name is found by its parts in any order, whatever the case, the accents and the apostrophes', () => {
+it('a name is found by its parts in any order, ignoring case, accents and apostrophes', () => {
   const found = (typed: string): boolean => matchesName("O'BRIEN, Siobhán Mary", typed);
   expect(['mary o’brien', 'siobhan', 'OBRIEN', ''].map(found)).toEqual([true, true, true, true]);
   expect(['mary keller', 'siobhan x'].map(found)).toEqual([false, false]);

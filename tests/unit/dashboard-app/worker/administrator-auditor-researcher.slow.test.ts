@@ -24,7 +24,7 @@ import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
 const EVERYTHING: EventFilter = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 const STUDY = { protocol: 'PHR-2026-014', title: 'Heart rate' };
 
-/** What the worker gives its handlers, without a worker. */
+/** The context that the worker gives its handlers, without a worker. */
 function contextOf(client: PhrClient, role: 'administrator' | 'patient' = 'administrator'): WorkerContext {
   const person = { id: toHex(client.keys.id), role, state: 'active', name: '' } as const;
   return {
@@ -40,7 +40,7 @@ let first: WorkerContext;
 let second: WorkerContext;
 
 beforeAll(async () => {
-  // The pages ask the machine what day it is: that of the network and of its records.
+  // The pages read the date from the system clock, so set it to the network's.
   vi.setSystemTime(NETWORK_START_MS);
   clinic = await openClinic();
   const { network, maria, administrators } = clinic;
@@ -50,7 +50,7 @@ beforeAll(async () => {
 });
 
 describe("an administrator's calls", () => {
-  it('show who waits with what she said of herself, and whose voice is missing', async () => {
+  it('show pending applicants with their details, and whose vote is missing', async () => {
     const { network } = clinic;
     const applicant = network.client(network.person('dora'));
     const profile = {
@@ -92,7 +92,7 @@ describe("an administrator's calls", () => {
       'person.approve',
       'person.register',
     ]);
-    // First administrators never applied, so they have no name: role and institution describe them.
+    // Founding administrators never applied and have no name, so their role and institution describe them.
     expect(detail.history.map(({ by }) => by)).toMatchObject([
       { name: '', role: 'administrator', home: 'institution 0' },
       { name: '', role: 'administrator', home: 'institution 0' },
@@ -100,7 +100,7 @@ describe("an administrator's calls", () => {
     ]);
   });
 
-  it('list the people of the own institution, not of others, and doctors of all', async () => {
+  it('list the people of their own institution only, and the doctors of all', async () => {
     const { people } = await administratorCalls['administrator.people'](first, { role: '', limit: 50 });
     const roles = people.map(({ role }) => role).toSorted();
     expect(roles).toEqual(['administrator', 'administrator', 'doctor', 'doctor', 'patient']);
@@ -108,7 +108,7 @@ describe("an administrator's calls", () => {
     expect(new Set(doctors.map(({ home }) => home)).size).toBe(2);
   });
 
-  it('refuse an id that is none before anything is asked', async () => {
+  it('refuse an invalid id before making any request', async () => {
     clinic.network.requests.length = 0;
     for (const id of ['', 'x'.repeat(64), 'AB'.repeat(32)])
       expect(await failureCode(administratorCalls['administrator.person'](first, { id }))).toBe(
@@ -121,7 +121,7 @@ describe("an administrator's calls", () => {
     const { network, maria, bob } = clinic;
     const patient = maria.keys.id;
     await maria.emergencies.optIn({ patient });
-    // Without the list of who else may judge it: a doctor does not wait for that.
+    // A doctor does not wait for the list of other reviewers.
     vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort());
     await doctorCalls['doctor.request-emergency'](contextOf(bob), {
       patient: toHex(patient),
@@ -184,7 +184,7 @@ describe("an auditor's calls", () => {
     expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);
   });
 
-  it('write a table with a row for each event, and nothing in it that a spreadsheet would run', async () => {
+  it('write a table with a row for each event, and no spreadsheet formulas', async () => {
     const input = { format: 'csv', filter: EVERYTHING } as const;
     const { bytes, count } = await auditorCalls['auditor.export'](contextOf(clinic.alice), input);
     const rows = new TextDecoder().decode(bytes).trimEnd().split('\r\n');
@@ -193,7 +193,7 @@ describe("an auditor's calls", () => {
     expect(rows.flatMap((row) => row.split(',')).filter((cell) => /^[=+@\t]/.test(cell))).toEqual([]);
   });
 
-  it('give the list of a patient for as much of her number as the events show', async () => {
+  it("export a patient's list given the prefix of her number that the events show", async () => {
     const proof = (patient: string) =>
       auditorCalls['auditor.export'](contextOf(clinic.alice), { format: 'proof', patient });
     const maria = toHex(clinic.maria.keys.id);
@@ -202,7 +202,7 @@ describe("an auditor's calls", () => {
     expect(await failureCode(proof(maria.slice(0, 7)))).toBe('input-invalid');
   });
 
-  it('say of a chain that is too long for a browser how much of it was checked', async () => {
+  it('report how much was checked of a chain that is too long for a browser', async () => {
     const verify = () => auditorCalls['auditor.verify'](contextOf(clinic.alice), undefined);
     const { isWhole, transactions } = await verify();
     expect(isWhole).toBe(true);
@@ -215,7 +215,7 @@ describe("an auditor's calls", () => {
     expect([part.isWhole, part.blocks, part.transactions < transactions]).toEqual([false, 3, true]);
   });
 
-  it('say that the chain does not hold when a node shows another one', async () => {
+  it('report that verification failed when a node shows a different chain', async () => {
     clinic.network.tampering.ledger = ({ block, certificate }) => ({
       block: block.map((byte, i) => (i === block.length - 5 ? byte ^ 1 : byte)),
       certificate,
@@ -283,7 +283,7 @@ describe("a researcher's calls", () => {
     expect(made).toMatchObject({ patients: 1, opened: 8, written: 8 });
   });
 
-  it('ask with the study in front, and read the reason of a refusal', async () => {
+  it('put the study at the start of a request, and read the reason for a refusal', async () => {
     const { maria } = clinic;
     const context = contextOf(rita);
     const asked = { patient: toHex(maria.keys.id), to: '', ...STUDY, message: 'Please share.' };
@@ -300,7 +300,7 @@ describe("a researcher's calls", () => {
 });
 
 describe('the study of a request', () => {
-  it('is shown to the patient, and the share that answers stands under it for both', async () => {
+  it('is shown to the patient, and the resulting share is listed under it for both', async () => {
     const [researcher, patient] = [contextOf(rita), contextOf(clinic.maria, 'patient')];
     const study = { protocol: 'PHR-2026-015', title: 'Sleep' };
     const asked = {
@@ -337,12 +337,12 @@ describe('the study of a request', () => {
   });
 
   it.each(['Please: share.', 'HRESCH none: share.', `HRESCH PHR-1 ${'long '.repeat(20)}title: share.`])(
-    'is none in "%s", which stays whole',
+    'is absent from "%s", which is kept whole',
     (message) => expect(splitStudyMessage(message)).toEqual({ study: null, message }),
   );
 });
 
-it('a list of cards gives each account once, however it is written, and names the lines that hold none', () => {
+it('a list of cards gives each account once in any format, and reports the lines without one', () => {
   const [a = '', b = '', c = '', d = ''] = ['a1', 'b2', 'c3', 'd4'].map((pair) => pair.repeat(32));
   const lines = [
     `https://north.example/doctor/requests/new?patient=${a}\r`,
@@ -356,7 +356,7 @@ it('a list of cards gives each account once, however it is written, and names th
   expect(parseScannedCards(lines.join('\n'))).toEqual({ patients: [a, b, c, d], wrongLines: [6, 7] });
 });
 
-describe('who has read how much', () => {
+describe('reading activity', () => {
   it('counts patients and records of each reader, and marks who reads far more than others', async () => {
     const { network, alice, administrators } = await openClinic();
     const [office] = administrators;

@@ -29,7 +29,7 @@ vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', async (ori
 const dropKeyrings = ({ root, id }: PersonKeys) =>
   draftCalls['draft.drop-all']({} as WorkerContext, { owner: toHex(draftKeys(root, id).owner) });
 
-/** What the node keeps for the next device: of one person here, whose session says who asks. */
+/** The views that the node stores for the user's next device. There is only one user here. */
 const atNode = new Map<string, string>();
 const withViews =
   (network: FakeNetwork): typeof fetch =>
@@ -43,7 +43,7 @@ const withViews =
     return new Response(null, { status: 204 });
   };
 
-/** A client that keeps what a browser would. */
+/** A client with the caches that a browser has. */
 const browser = (network: FakeNetwork, keys: PersonKeys): PhrClient =>
   createClient({
     baseUrl: 'http://node.test',
@@ -56,7 +56,7 @@ const browser = (network: FakeNetwork, keys: PersonKeys): PhrClient =>
     keptKeyrings: () => Promise.resolve(browserKeyringCache(keys)),
   });
 
-it('a doctor’s second visit opens no keyring again, and what the browser keeps opens for her alone', async () => {
+it("a doctor's second visit reopens no keyring, and only she can open the browser's cache", async () => {
   const { network, maria, alice, bob } = await openClinic();
   const patient = maria.keys.id;
   await maria.records.upload({ patient, records: wearableReadings(3, NETWORK_START_MS) });
@@ -78,7 +78,7 @@ it('a doctor’s second visit opens no keyring again, and what the browser keeps
   const [[slot, kept]] = [...rows] as [[string, SealedRow]];
   const { seed } = first.vault.keyrings[0]!.seeds[0]!;
   expect(toHex(kept.box)).not.toContain(toHex(seed));
-  // Under another account, and in the place of another box, it is none.
+  // It is useless under another account, or in another box's slot.
   rows.set(slot, { ...kept, box: kept.box.with(40, (kept.box[40] ?? 0) ^ 1) });
   expect((await visit()).slice(1)).toEqual([3, 1]);
   await dropKeyrings(bob.keys);
@@ -86,7 +86,7 @@ it('a doctor’s second visit opens no keyring again, and what the browser keeps
   await dropKeyrings(alice.keys);
   expect(rows.size).toBe(0);
 
-  // What was made of a record is kept as well: the patient's list says when it was opened for that.
+  // Views computed from a record are cached too; the patient's audit list shows when it was opened for that.
   const read = vi.fn(([one]: readonly OpenedRecord[]) => Promise.resolve(one!.resource.slice(0, 9)));
   const look = async (): Promise<Uint8Array> => {
     const [client] = await visit();
@@ -102,7 +102,7 @@ it('a doctor’s second visit opens no keyring again, and what the browser keeps
   await dropKeyrings(alice.keys);
   expect(rows.size).toBe(0);
 
-  // What a lock has overwritten seals nothing.
+  // Keys that a lock has wiped encrypt nothing.
   const keys = network.person('alice');
   const keeper = browserKeyringCache(keys);
   wipe(keys.root);
@@ -128,7 +128,7 @@ it('overwrites the digest of an erased record', async () => {
   await until(async () => expect(await stored()).toMatch(/none$/));
 });
 
-/** All that a doctor's home says, from the first word on. */
+/** Every partial and final result of a doctor's home page. */
 async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
   const client = browser(network, network.person('alice'));
   const views: DoctorHome[] = [];
@@ -142,7 +142,7 @@ async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
   return views;
 }
 
-it('a doctor’s home says first who waits, and on the next visit shows her list as it was', async () => {
+it("a doctor's home shows pending tasks first, and her cached list on the next visit", async () => {
   rows.clear();
   const { network } = await openClinic();
   const visit = async (): Promise<[patients: number | undefined, isLooking: boolean][]> =>
@@ -151,23 +151,23 @@ it('a doctor’s home says first who waits, and on the next visit shows her list
     [undefined, true],
     [1, false],
   ]);
-  // Before what waits is counted, and with it.
+  // Before and after the tasks are counted.
   const whole = [
     [1, true],
     [1, true],
     [1, false],
   ];
   await until(async () => expect(await visit()).toEqual(whole));
-  // A new device has it from the node, which can not read it.
+  // A new device gets it from the node, which cannot read it.
   rows.clear();
   await until(async () => expect(await visit()).toEqual(whole));
-  // What is damaged there is as if there were none.
+  // A damaged view is treated as missing.
   rows.clear();
   for (const [view, box] of atNode) atNode.set(view, `A${box.slice(1)}`.replace(/^AA/, 'BA'));
   expect((await visit())[0]).toEqual([undefined, true]);
 });
 
-it('a patient’s key information is there at once while nothing has changed, and is read again when something has', async () => {
+it("a patient's key information appears at once if nothing has changed, and is read again otherwise", async () => {
   rows.clear();
   atNode.clear();
   const { network } = await openClinic();
@@ -180,7 +180,7 @@ it('a patient’s key information is there at once while nothing has changed, an
     const record = { resource, category: 'allergy', month: 'all', keywords };
     await browser(network, keys).records.upload({ patient: keys.id, records: [record] });
   };
-  /** What the page says from the first word on, and whether the log was read for it. */
+  /** Every result that the page gets, and whether the log was read for it. */
   const visit = async (): Promise<[said: string[], isRead: boolean]> => {
     const client = browser(network, keys);
     const views: KeyInformationView[] = [];
@@ -211,7 +211,7 @@ it('a patient’s key information is there at once while nothing has changed, an
   expect(said[0]).toBe('Penicillin');
 });
 
-it('a doctor’s home looks only at records in which something has changed, or is new no more', async () => {
+it("a doctor's home reads only records that have changed or are no longer new", async () => {
   rows.clear();
   const { network, maria } = await openClinic();
   vi.setSystemTime(network.timeMs);
@@ -226,7 +226,7 @@ it('a doctor’s home looks only at records in which something has changed, or i
     return [line?.person.name, line?.fresh, looks];
   };
   expect(await visit()).toEqual(['KELLER', 4, expect.any(Number)]);
-  // Her own look at the name stands in the list of the patient.
+  // Her own reading of the name appears in the patient's audit list.
   await until(async () => expect(await visit()).toEqual(['KELLER', 4, 0]));
 
   await maria.records.upload({ patient, records: wearableReadings(2, network.timeMs, 2) });

@@ -9,7 +9,7 @@ import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { NOVEMBER, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { until } from '../../../until.ts';
 
-it('a request that went to her doctor is in her list, and does not wait for her', async () => {
+it("a request to her doctor is in the patient's list, but not among her tasks", async () => {
   const { maria, alice, bob } = await openClinic();
   const patient = maria.keys.id;
   await bob.sharing.requestAccess({ patient, to: alice.keys.id, message: 'Allergies, please.' });
@@ -17,14 +17,14 @@ it('a request that went to her doctor is in her list, and does not wait for her'
   const { rows } = await patientCalls['patient.requests'](her, { limit: 10 });
   expect(rows).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
   expect((await patientCalls['patient.home'](her)).requests).toBe(0);
-  // Her doctor has it in sight while she answers.
+  // Her doctor sees it while answering.
   const asked = await patientCalls['patient.request'](benchWorkerContext(alice, 'doctor'), {
     id: rows[0]!.id,
   });
   expect(asked.message).toBe('Allergies, please.');
 });
 
-it('after the patient has taken a share back, her doctor’s entries still reach the emergency summary', async () => {
+it("after the patient revokes a share, her doctor's entries still reach the emergency summary", async () => {
   const { network, maria, alice, bob } = await openClinic();
   vi.setSystemTime(network.timeMs);
   const [her, patient] = [benchWorkerContext(maria, 'patient'), maria.keys.id];
@@ -55,7 +55,7 @@ async function twoDevices() {
   return { maria, next, atNode };
 }
 
-it('a page that was kept is the same on the next device, curves and open ranges too', async () => {
+it('a cached page is the same on the next device, including plots and open ranges', async () => {
   const { maria, next } = await twoDevices();
   const course = { values: Float64Array.of(4.2, Number.NaN), isEntered: Uint8Array.of(0, 1) };
   const page = {
@@ -66,7 +66,7 @@ it('a page that was kept is the same on the next device, curves and open ranges 
   expect(await loadCachedView(next, 'page')).toStrictEqual(page);
 });
 
-it('a view of a megabyte is kept in pages, which count only together and are blanked when it shrinks', async () => {
+it('a one-megabyte view is stored in pages, which are valid only together and are blanked when it shrinks', async () => {
   const { maria, next, atNode } = await twoDevices();
   const rows = Array.from({ length: 16_000 }, (_, i) => toHex(sha256(utf8(`${i}`))));
   saveCachedView(maria, 'list', rows);
@@ -80,14 +80,14 @@ it('a view of a megabyte is kept in pages, which count only together and are bla
   await until(() => expect([0, 1, 2].map((i) => atNode.get(`list/${i}`)?.length)).toEqual([0, 0, 0]));
 });
 
-it('what was read on one device is read on the next', async () => {
+it('messages read on one device count as read on the next', async () => {
   const { maria, next } = await twoDevices();
   const mark = { records: 3, unread: 0, newestMs: 1 };
   await saveReadMarks(
     maria,
     new Map(Object.entries({ a: { ...mark, height: 7 }, b: { ...mark, height: 0 } })),
   );
-  // What came since is counted anew.
+  // Later messages are counted again.
   expect([...(await loadReadMarks(next))]).toEqual([
     ['a', { height: 7, records: -1, unread: 0, newestMs: null }],
   ]);

@@ -2,7 +2,9 @@ import { expect, it } from 'vitest';
 import type { RecordListRow } from '../../../../dashboard/app/worker/record/record-list.ts';
 import { dropPartialDay, takeWholeDays } from '../../../../dashboard/app/worker/record/day-paging.ts';
 
-/** `5w 4`: of the fifth by the device `w`, of the fourth by a person. */
+/**
+ * In `5w 4`, the first row is from the fifth by the device `w`, and the second from the fourth by a person.
+ */
 const linesOf = (text: string): RecordListRow[] =>
   text.split(' ').map(
     (id) =>
@@ -19,7 +21,7 @@ it.each([
   ['5 5 4 4', '5 5'],
   ['5 4 4 4w 3', '5 4 4 4w'],
   ['5 4 4 4w 4 4w 3w', '5 4 4w 4w'],
-])('a list of two rows ends with its day, and never within what a device measured: %s', (all, shown) => {
+])("a list of two rows ends at the end of a day, never within a device's readings: %s", (all, shown) => {
   expect(textOf(takeWholeDays(linesOf(all), 2))).toBe(shown);
 });
 
@@ -29,7 +31,7 @@ it.each([
   ['5w 5w 4w', [], '5w 5w 4w'],
   ['5w 5w 4', ['w'], '5w 5w 4'],
 ])(
-  'a day of which a device may have more waits, unless it is the only one: %s of %j',
+  'a day for which a device may have more readings is held back, unless it is the only one: %s of %j',
   (all, devices, shown) => {
     expect(textOf(dropPartialDay(linesOf(all), new Set(devices)))).toBe(shown);
   },

@@ -6,15 +6,15 @@ import {
 
 const TEXT = 'Fell (2026-11-02): found today.\nNobody can be asked.';
 
-describe('whom an emergency is about', () => {
+describe("the patient named in an emergency's reason", () => {
   it.each([
     { name: 'KELLER, Pia', born: '1990-07-23' },
     { name: 'Pia (the tall one)', born: '' },
-  ])('comes back apart from the reason: $name', (about) => {
+  ])('is decoded separately from the reason: $name', (about) => {
     expect(decodeEmergencyReason(encodeEmergencyReason(about, TEXT))).toEqual({ about, text: TEXT });
   });
 
-  it.each(['Stroke (2019): again.', TEXT])('is nobody when the doctor named nobody: %s', (text) => {
+  it.each(['Stroke (2019): again.', TEXT])('is null if the doctor named nobody: %s', (text) => {
     expect(decodeEmergencyReason(encodeEmergencyReason({ name: ' ', born: '' }, text))).toEqual({
       about: null,
       text,

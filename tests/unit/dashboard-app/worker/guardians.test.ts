@@ -52,7 +52,7 @@ const open = async () => await recordCalls['record.list'](of(gwen), { patient, c
 const newest = async () => await recordCalls['record.newest'](of(gwen), { patient, count: 60 });
 
 beforeAll(async () => {
-  // The pages ask the machine what day it is: that of the network and of its records.
+  // The pages read the date from the system clock, so set it to the network's.
   vi.setSystemTime(NETWORK_START_MS);
   clinic = await openClinic();
   const { network, maria: owner, administrators } = clinic;
@@ -79,7 +79,7 @@ describe('a guardian on the pages', () => {
     expect(await failureCode(open())).toBe('no-access');
   });
 
-  it('opens nothing before the keys are sealed to him, and then what is in the record, with a line in her list', async () => {
+  it('opens nothing until he has the keys, and then opens the record with an entry in her audit list', async () => {
     await act(second, 'confirm');
     const waiting = {
       state: 'waiting',
@@ -103,17 +103,17 @@ describe('a guardian on the pages', () => {
     expect(seen.some(({ actor, kind }) => toHex(actor) === guardian && kind === 'access.report')).toBe(true);
   });
 
-  it('opens nothing on the pages once it is ended, and nothing that is written after new keys', async () => {
+  it('opens nothing on the pages after it ends, and nothing written after a key renewal', async () => {
     await patientCalls['patient.end-ward'](of(gwen), { patient });
     expect(await failureCode(open())).toBe('no-access');
     expect(await failureCode(newest())).toBe('no-access');
-    // He still has what was sealed to him: the page says so, until there are new keys.
+    // He still has the keys that he was given, and the page says so until they are renewed.
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'newest' }]);
     await patientCalls['patient.renew-keys'](of(maria));
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'older' }]);
   });
 
-  it('is over by time alone, and a guardian whom nobody knows is not proposed', async () => {
+  it('expires by itself, and an unknown person cannot be proposed', async () => {
     await propose();
     await act(second, 'confirm');
     // The keys from the earlier guardianship do not count.
@@ -121,7 +121,7 @@ describe('a guardian on the pages', () => {
     await decide(maria, 'accept-guardian');
     expect((await open()).rows.length).toBeGreaterThan(0);
     clinic.network.timeMs += 91 * DAY_MS;
-    // A block of now.
+    // Commit a block at the current time.
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(1) });
     expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'over' }]);
     expect((await office()).rows).toMatchObject([{ state: 'over' }]);

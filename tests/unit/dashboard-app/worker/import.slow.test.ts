@@ -19,7 +19,7 @@ const contextOf = (client: PhrClient) =>
     progress: () => undefined,
   }) as unknown as WorkerContext;
 
-it('the page stores what stands before a break, says where it is, and takes the rest from the whole file', async () => {
+it('the page stores the records before a break, says where it is, and imports the rest from the complete file', async () => {
   const { maria: client } = await openClinic();
   const context = contextOf(client);
   const condition = (id: number) => ({
@@ -42,14 +42,14 @@ it('the page stores what stands before a break, says where it is, and takes the 
   expect(rest).toMatchObject({ stored: 5, alreadyPresent: 35, isDone: true });
   expect(rest.failure).toBeUndefined();
 
-  // Taken back, it is in no list, and the others are.
+  // Once undone, it is in no list, but the others still are.
   const rows = async () =>
     (await recordCalls['record.list'](context, { patient: '', count: 60 })).rows.length;
   expect(await rows()).toBe(40);
   await patientCalls['patient.undo-import'](context, broken);
   expect(await rows()).toBe(5);
 
-  // One that its source deleted is withdrawn, counted, and comes back with the way back.
+  // A record that its source deleted is withdrawn and counted, and undoing the import restores it.
   const deletion = { request: { method: 'DELETE', url: 'Condition/c39' } };
   const gone = JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry: [deletion] });
   const report = await patientCalls['patient.import'](context, { file: new File([gone], 'later.json') });
@@ -85,7 +85,7 @@ it('a document that was imported with its file beside it shows the file', async 
   expect(attachments.map(({ bytes }) => new TextDecoder().decode(bytes))).toEqual(['Discharged.']);
 });
 
-it('the page says before it stores anything which records are about somebody else', async () => {
+it('the page says which records are about somebody else before it stores anything', async () => {
   const { maria: client } = await openClinic();
   const context = contextOf(client);
   const profile = { family: 'Keller', given: 'Maria', number: '', birthDate: '1971-03-14', sex: 'female' };
@@ -103,7 +103,7 @@ it('the page says before it stores anything which records are about somebody els
   ]);
 });
 
-it('the table that the page gives as an example is read whole', async () => {
+it("the page's example table is imported completely", async () => {
   const context = contextOf((await openClinic()).maria);
   const file = new File([EXAMPLE_CSV], 'mine.csv');
   const overview = await patientCalls['patient.look-at-file'](context, {
@@ -122,7 +122,7 @@ it('an unread column is named, and not counted as readings that were lost', asyn
   expect(report.skipped.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
 });
 
-it('a file of somebody else leaves her name and allergy to her doctor, and is taken back after the page was left', async () => {
+it("another person's file does not change the name and allergy that her doctor sees, and can be undone after leaving the page", async () => {
   const { maria: client, alice } = await openClinic();
   const context = contextOf(client);
   const profile = { family: 'Keller', given: 'Maria', number: '', birthDate: '1971-03-14', sex: 'female' };

@@ -92,7 +92,7 @@ beforeAll(async () => {
 });
 
 describe('allergies above a record', () => {
-  it('are none only when somebody wrote that, and never when one is there, however old', async () => {
+  it('are shown as none only if somebody stated that, and never if one exists, however old', async () => {
     expect(await allergies()).toBe('Allergies: no information in these records');
     await write(clinic.maria, NONE_KNOWN);
     expect(await allergies()).toMatch(/^Allergies: none known \(/);
@@ -100,7 +100,7 @@ describe('allergies above a record', () => {
 });
 
 describe('an emergency summary', () => {
-  it('holds what began in any year, and is written anew when a file brings more', async () => {
+  it('includes entries from any year, and is rewritten when an import adds more', async () => {
     await patientCalls['patient.emergency-in'](maria);
     const before = await summary();
     expect(linesIn(before.sections)['allergies']).toEqual([expect.stringMatching(/^none known \(/)]);
@@ -118,7 +118,7 @@ describe('an emergency summary', () => {
     });
   });
 
-  it('is written anew when the doctor looks at what somebody wrote with another program', async () => {
+  it('is rewritten when the doctor views what somebody wrote with another program', async () => {
     const records = [uploadRecordFixture(allergyFixture('Latex', { recordedDate: '2026-12-01' }))];
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records }, { summary: 'later' });
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
@@ -185,7 +185,7 @@ describe('an emergency summary', () => {
     await bob.emergencies.end(second);
   });
 
-  it('has no date for what has none, and shows what stands in none of its sections', () => {
+  it('shows no date for undated entries, and shows entries that belong to none of its sections', () => {
     const condition = { resourceType: 'Condition', code: { text: 'Infarction' } };
     const note = { resourceType: 'Communication', payload: [{ contentString: 'Call her son' }] };
     const document = {
@@ -207,7 +207,7 @@ describe('an emergency summary', () => {
 });
 
 describe('what the doctor in charge sees above the record', () => {
-  it('is the allergy of 1961, although an old record says that there is none, and the newest at once', async () => {
+  it('includes the allergy from 1961 although an old record says that there is none, and a new one at once', async () => {
     const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const patient = toHex(clinic.maria.keys.id);
     const seen = async () => allergiesIn((await recordCalls['record.holds'](alice, { patient })).banner);
@@ -217,7 +217,7 @@ describe('what the doctor in charge sees above the record', () => {
   });
 });
 
-describe('an entry of the key information by hand', () => {
+describe('a key information entry made by hand', () => {
   const entry = {
     kind: 'allergy',
     name: 'Kiwi',
@@ -231,7 +231,7 @@ describe('an entry of the key information by hand', () => {
   const listed = async () =>
     linesIn((await recordCalls['record.holds'](maria, { patient: '' })).sections)['allergies']?.join('; ');
 
-  it('is written by the patient, corrected by her doctor, struck out again, and closed to others', async () => {
+  it('is written by the patient, corrected by her doctor, marked as an error, and closed to others', async () => {
     const patient = toHex(clinic.maria.keys.id);
     const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const { id } = await entryCalls['entry.save'](maria, { patient: '', record: '', entry });
@@ -249,7 +249,7 @@ describe('an entry of the key information by hand', () => {
     });
   });
 
-  it('keeps the codes and the further reactions of what it corrects', () => {
+  it('keeps the codes and further reactions of the entry that it corrects', () => {
     const code = { coding: [{ system: 'http://snomed.info/sct', code: '764146007', display: 'Penicillin' }] };
     const reaction = [{ manifestation: [{ text: 'Hives' }] }, { manifestation: [{ text: 'Anaphylaxis' }] }];
     const stored = { resourceType: 'AllergyIntolerance', id: 'a', code, reaction, onsetString: 'as a child' };
@@ -273,13 +273,13 @@ describe('an entry of the key information by hand', () => {
 });
 
 describe('a share that is too large for one grant', () => {
-  it('is one to who gives it and who gets it, names the patient, and ends as one', async () => {
+  it('appears as one share to issuer and recipient, names the patient, and ends as one', async () => {
     const patient = toHex(clinic.maria.keys.id);
     vi.useFakeTimers({ toFake: ['Date'], now: clinic.network.timeMs });
     try {
       const name = [{ family: 'Keller', given: ['Maria'] }];
       await write(clinic.maria, { resourceType: 'Patient', id: patient, name, birthDate: '1971-03-09' });
-      // The diabetes of 1995 is not in these months, and shared all the same.
+      // The diabetes from 1995 is outside these months, but is still shared.
       const months = [...monthsBetween('2024-01', '2026-12'), 'all'];
       const { grant } = await patientCalls['patient.share'](maria, {
         delegate: toHex(clinic.bob.keys.id),
@@ -304,7 +304,7 @@ describe('a share that is too large for one grant', () => {
       expect(linesIn(sections)['allergies']?.join()).toContain('Latex');
       expect(linesIn(sections)['conditions']?.join()).toContain('Type 1 diabetes');
       expect(banner.gap).toBe('unshared');
-      // The same reader as her own: a list, a search and a record's page, and nothing that is not shared.
+      // It is read like an ordinary chart (list, search and record page), with nothing that is not shared.
       const list = async (...keywords: string[]) =>
         (await recordCalls['record.list'](bob, { ...shared, keywords, count: 60 })).rows;
       const [latex] = await list('late');
@@ -323,7 +323,7 @@ describe('a share that is too large for one grant', () => {
       expect(await patientCalls['patient.grants'](maria)).toMatchObject([{ id: grant, categories }]);
       await patientCalls['patient.revoke'](maria, { grant });
       expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
-      // Not even what he had opened.
+      // Even records that he had opened are closed.
       await expect(recordCalls['record.open'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
       expect((await clinic.bob.sharing.received()).every(({ revokedHeight }) => revokedHeight !== null)).toBe(
         true,
@@ -334,9 +334,9 @@ describe('a share that is too large for one grant', () => {
   });
 });
 
-describe('a life of Synthea', () => {
+describe("a Synthea patient's whole record", () => {
   it.each(readdirSync(FIXTURES).filter((name) => name.endsWith('.json')))(
-    'is listed and found whole: %s',
+    'is listed and found completely: %s',
     async (name) => {
       const { network } = clinic;
       const owner = fakeWorkerContext(await registerAndApprove(network, name.slice(0, 4), 'patient'));
@@ -354,7 +354,7 @@ describe('a life of Synthea', () => {
       });
       expect(new Set(all.rows.map(({ id }) => id)).size).toBe(taken);
       expect(all).toMatchObject({ left: 0, isComplete: true });
-      // Every one of them by the kind of thing that it is, whatever its year.
+      // Each record is found by its kind, whatever its year.
       const types = Map.groupBy(all.rows, ({ read }) => read?.type ?? '');
       for (const [type, rows] of types) {
         const keywords = [`type:${type}`];
@@ -390,7 +390,7 @@ describe('imported CDA documents', () => {
 });
 
 describe('what is opened for the key information', () => {
-  it('is everything that holds, in every case of a reading', () => {
+  it('includes everything current, in every display test case', () => {
     const wanted = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
     const cases = readFileSync(new URL('../../../fixtures/reading/cases.jsonl', import.meta.url), 'utf8');
     const records = cases
@@ -410,7 +410,7 @@ describe('what is opened for the key information', () => {
     expect(held.length).toBeGreaterThan(80);
   });
 
-  it('is not every answer on smoking, of which there is one for each visit', () => {
+  it('does not include every smoking status, of which there is one per visit', () => {
     const smoking = {
       resourceType: 'Observation',
       code: { text: 'Tobacco smoking status' },

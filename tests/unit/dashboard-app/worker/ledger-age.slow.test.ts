@@ -15,7 +15,7 @@ const BLOCKS = 2_000;
 const FIRST = { limit: 50 };
 const EVERYTHING = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 
-/** A page, who opens it at which institution, and what it may ask of a node. */
+/** A page, its user and institution, and its limit of requests to a node. */
 interface Page {
   readonly who: string;
   readonly home: number;
@@ -99,7 +99,7 @@ const PAGES: Readonly<Record<string, Page>> = {
 
 let network: FakeNetwork;
 
-/** Somebody's page, opened by a browser that has just signed in. */
+/** The cost of a page in a browser that has just signed in. */
 async function costOf({ who, home, open }: Page): Promise<{ requests: number; kilobytes: number }> {
   const cost = { requests: 0, kilobytes: 0 };
   const wire = network.fetchOf(home);

@@ -49,7 +49,7 @@ beforeAll(async () => {
 afterAll(() => vi.useRealTimers());
 
 describe('messages between a patient and her doctor', () => {
-  it('count for the other until they were read or answered, and no further', async () => {
+  it('count as unread for the recipient until they are read or answered', async () => {
     expect(await waiting()).toEqual([0, 0]);
     await send(maria, doctor, 'May I take it with food?\nMaria');
     await send(maria, doctor, 'And with milk?');
@@ -60,7 +60,7 @@ describe('messages between a patient and her doctor', () => {
       ['And with milk?', false],
     ]);
     await send(maria, doctor, 'Or not at all?');
-    // What came after the page was there is not read.
+    // A message that arrived after the page was loaded stays unread.
     await messagingCalls['contact.mark-read'](alice, { person: patient, height: seen.height });
     expect(await waiting()).toEqual([0, 1]);
     await send(alice, patient, 'With food, not with milk.', seen.messages.at(-1)?.message);
@@ -72,7 +72,7 @@ describe('messages between a patient and her doctor', () => {
     expect(await messagingCalls['contact.people'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
   });
 
-  it('are records of the patient: all who look after her read them, find them by a word, and nobody else does', async () => {
+  it("are the patient's records, which all her clinicians and nobody else can read and search", async () => {
     const found = await recordCalls['record.list'](alice, { patient, keywords: ['milk'], count: 9 });
     expect(
       found.rows.map(({ read: line }) => renderPhrase(line?.head ?? '', ENGLISH_DISPLAY_MESSAGES)),
@@ -99,7 +99,7 @@ describe('messages between a patient and her doctor', () => {
     await expect(send(maria, doctor, ' \n')).rejects.toMatchObject({ code: 'input-invalid' });
   });
 
-  it('leave no line in her list while they are only counted', async () => {
+  it('leave no audit entry while they are only counted', async () => {
     const searchesAfterCount = async (): Promise<number> => {
       clinic.network.timeMs += DAY_MS;
       await waiting();
@@ -114,7 +114,7 @@ describe('messages between a patient and her doctor', () => {
   });
 });
 
-it('appointments that lie ahead are the same for the patient and her doctor, the next first', async () => {
+it('upcoming appointments are the same for the patient and her doctor, soonest first', async () => {
   const at = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
   const appointment = (description: string, start: string, more: object = {}) => ({
     resourceType: 'Appointment',

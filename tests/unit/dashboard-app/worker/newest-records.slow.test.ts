@@ -25,7 +25,7 @@ async function addAllergy({ maria, network }: Clinic, text: string): Promise<voi
   await maria.records.upload({ patient: maria.keys.id, records: [record] });
 }
 
-describe('the list of a long life on a new device', () => {
+describe('the list of a long record on a new device', () => {
   let clinic: Clinic;
 
   beforeAll(async () => {
@@ -54,7 +54,7 @@ describe('the list of a long life on a new device', () => {
     vi.useRealTimers();
   });
 
-  /** A device that gets the oldest anchors when `seen` says so. */
+  /** A device that gets the oldest anchors only when `seen` allows it. */
   const newDevice = (of: PhrClient, role = 'patient') => {
     const { network } = clinic;
     network.tampering = { logBytesMax: 1 };
@@ -78,7 +78,7 @@ describe('the list of a long life on a new device', () => {
     return { context, seen, isLong, parts, answers: () => asked };
   };
 
-  it('begins with its newest lines while the patient’s own page still reads, and is whole by itself', async () => {
+  it("shows its newest rows while the patient's own page is still reading, and then completes by itself", async () => {
     const { context, seen, isLong, parts } = newDevice(clinic.maria);
     const whole = recordCalls['record.list'](context, { patient: '', count: COUNT });
     await isLong.promise;
@@ -89,13 +89,13 @@ describe('the list of a long life on a new device', () => {
     expect([rows.length, isComplete]).toEqual([2 * UPLOADS + 5, true]);
     const ids = rows.map(({ id }) => id);
     expect(newest.map(({ id }) => ids.indexOf(id)).toSorted()).toEqual([0, 1, 2]);
-    // The first of them are shown while the others are being opened.
+    // The first rows are shown while the others are being opened.
     expect(parts.map((part) => part.rows.length + part.coming)).toEqual([ids.length]);
     expect(ids).toEqual(expect.arrayContaining(parts[0]!.rows.map(({ id }) => id)));
     expect(parts[0]?.coming).toBeGreaterThan(0);
   });
 
-  it('does so for the doctor in charge, whose openings are on the ledger, and for nobody else', async () => {
+  it('does the same for the doctor in charge, whose reads are on the ledger, and for nobody else', async () => {
     const { maria, alice, bob } = clinic;
     const patient = toHex(maria.keys.id);
     const { context, seen, isLong } = newDevice(alice, 'doctor');
@@ -111,7 +111,7 @@ describe('the list of a long life on a new device', () => {
     });
   });
 
-  it('begins with what a delegate’s search finds in the newest part, and is whole by itself', async () => {
+  it("shows what a delegate's search finds in the newest part first, and then completes by itself", async () => {
     const { network, maria, bob } = clinic;
     const { grant } = await maria.sharing.grant({
       patient: maria.keys.id,
@@ -133,7 +133,7 @@ describe('the list of a long life on a new device', () => {
     expect(all.rows).toEqual(expect.arrayContaining(first));
   });
 
-  it('opens what a delegate may know of her allergies before the rest is read, and nothing twice', async () => {
+  it('opens the shared allergies for a delegate before the rest is read, and nothing twice', async () => {
     const { network, maria, bob } = clinic;
     await addAllergy(clinic, 'Latex');
     const { grant } = await maria.sharing.grant({
@@ -156,7 +156,7 @@ describe('the list of a long life on a new device', () => {
     expect([banner.allergies.length, opened()]).toEqual([2, [1, 1]]);
   });
 
-  it('is not read for her name, once her client has written under its own who she is', async () => {
+  it('is not read to find her name once her client has stored her identity', async () => {
     const { network, maria, alice, administrators } = clinic;
     const names = async () => {
       const { context, seen, answers } = newDevice(alice, 'doctor');

@@ -45,7 +45,7 @@ beforeEach(async () => {
 const viewOf = () => patientCalls['patient.institution'](her);
 const ask = () => patientCalls['patient.move'](her, { home: south2(), profile: PROFILE });
 
-it('the office is told of a patient who was approved without the tags of her identity', async () => {
+it('the office is told about a patient who was approved without identity tags', async () => {
   const unfindable = async (id: string) =>
     (await administratorCalls['administrator.person'](north, { id })).isUnfindable;
   expect(await unfindable(toHex(pia.keys.id))).toBe(true);
@@ -76,14 +76,14 @@ it('tells an administrator of a new network why the check for other registration
 });
 
 describe("a patient's move on the pages", () => {
-  it('begins where she is, with what she said there, and goes to members that are not her home', async () => {
+  it('starts with her current institution and details, and offers only the other members', async () => {
     const view = await viewOf();
     expect(view).toMatchObject({ home: { name: 'institution 0', isMember: true }, pendingMove: null });
     expect(view.profile).toEqual({ ...PROFILE, number: '', message: '' });
     expect(view.others.map(({ name }) => name)).toEqual(['institution 1', 'institution 2', 'institution 3']);
   });
 
-  it('waits three days for the new institution, which alone reads what she says, and can be taken back', async () => {
+  it('waits three days, is readable only by the new institution, and can be cancelled', async () => {
     const { height } = await ask();
     const askedMs = (await pia.chain.block(height)).header.time;
     expect((await viewOf()).pendingMove).toMatchObject({ name: 'institution 2', askedMs, isDue: false });
@@ -108,7 +108,7 @@ describe("a patient's move on the pages", () => {
     expect(await failureCode(patientCalls['patient.stay'](her))).toBe('move-unknown');
   });
 
-  it('ends with her in the list of the new institution, where her identity is found from then on', async () => {
+  it("ends with her in the new institution's list, where her identity can then be found", async () => {
     await ask();
     network.timeMs += MOVE_WINDOW_MS;
     const id = toHex(pia.keys.id);
@@ -129,7 +129,7 @@ describe("a patient's move on the pages", () => {
     expect(matches).toEqual([{ id, institution: 'institution 2' }]);
   });
 
-  it('is stopped while her home has suspended her, and nobody is offered to receive her', async () => {
+  it('is blocked while her institution has suspended her, and nobody is offered the option to accept her', async () => {
     await ask();
     network.timeMs += MOVE_WINDOW_MS;
     const id = toHex(pia.keys.id);

@@ -38,8 +38,8 @@ function shown(...records: OpenedRecord[]) {
   );
 }
 
-describe('what a list says of a record', () => {
-  it('counts the newer version of a resource, and strikes out the one before, whoever sent them', () => {
+describe('a record in a list', () => {
+  it('counts in its newer version, and is struck through in the older one, whoever sent them', () => {
     const [before, after] = shown(
       record(potassium(8.9, { meta: { versionId: '1' } })),
       record(potassium(4.1, { meta: { versionId: '2' }, status: 'corrected' })),
@@ -50,7 +50,7 @@ describe('what a list says of a record', () => {
     expect(said(after!.value)).toBe('4.1 mmol/L');
   });
 
-  it('names the laboratory that a result comes from, and nobody for what the patient measured', () => {
+  it("names a result's laboratory, and nobody for the patient's own measurements", () => {
     const by = (...performer: object[]) => said(shown(record(potassium(4, { performer })))[0]!.by);
     expect(by({ reference: 'Patient/1', display: 'Eva Maier' }, { display: 'Central Laboratory' })).toBe(
       'Central Laboratory',
@@ -59,7 +59,7 @@ describe('what a list says of a record', () => {
     expect(by()).toBe('');
   });
 
-  it('strikes out what was entered in error, in all its versions, and what the ledger says was replaced', () => {
+  it('is struck through in all versions if entered in error, and if the ledger says that it was replaced', () => {
     const [first, withdrawn, replaced] = shown(
       record(potassium(8.9)),
       record(potassium(8.9, { status: 'entered-in-error' })),
@@ -70,11 +70,11 @@ describe('what a list says of a record', () => {
       'Entered in error',
       'Older version',
     ]);
-    // What it was stays readable.
+    // Its content stays readable.
     expect(said(withdrawn!.head)).toBe('Potassium');
   });
 
-  it('has the day that was written, as precise as that, in every zone', () => {
+  it('has its original date at its original precision, in every time zone', () => {
     const [day, year] = shown(
       record(potassium(4, { effectiveDateTime: '2024-03-15T23:30:00-05:00' })),
       record(potassium(4, { id: 'k2', effectiveDateTime: '2019' })),
@@ -84,22 +84,22 @@ describe('what a list says of a record', () => {
     expect(partialDateText('2024-03')).toBe('Mar-2024');
   });
 
-  it('takes what has the wrong shape for nothing, and shows it all the same', () => {
+  it('ignores malformed members, and is still shown', () => {
     const [one] = shown(
       record({ resourceType: 'Condition', code: 7, onsetDateTime: ['yesterday'], name: 7 }),
     );
     expect(one).toMatchObject({ type: 'Condition', written: '' });
   });
 
-  it('is nothing for bytes that are no JSON object', () => {
+  it('has no content if its bytes are not a JSON object', () => {
     for (const text of ['', '[]', 'null', '{"a":', '\u0000'])
       expect(parseRecordJson(new TextEncoder().encode(text))).toBeUndefined();
     expect(parseRecordJson(new Uint8Array([0xff, 0x7b, 0x7d]))).toBeUndefined();
   });
 });
 
-describe('months that are looked through', () => {
-  it('end with the one that has already begun somewhere, and hold what has none', () => {
+describe('the recent months', () => {
+  it('end with the month that has already begun in some time zone, and include undated records', () => {
     const newYear = Date.UTC(2025, 11, 31, 22);
     expect(recentMonths(2, newYear)).toEqual(['2025-11', '2025-12', '2026-01', 'all']);
     expect(recentMonths(1, Date.UTC(2026, 5, 15))).toEqual(['2026-06', 'all']);
@@ -107,8 +107,8 @@ describe('months that are looked through', () => {
   });
 });
 
-describe('what of a record is shown', () => {
-  it('is never its narrative, however deep', () => {
+describe('the displayed content of a record', () => {
+  it('never includes its narrative, at any depth', () => {
     const div = '<div><script>alert(1)</script></div>';
     const text = resourceSourceText({
       resourceType: 'Bundle',
@@ -121,17 +121,17 @@ describe('what of a record is shown', () => {
   });
 
   it.each(['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml', '', 'application/javascript'])(
-    'is no file of the type %j',
+    'includes no file of the type %j',
     (type) => expect(decodeAttachment(type, btoa('x'), '')).toBeNull(),
   );
 
-  it('is a file of a type of ours, without what the record adds to it', () => {
+  it("includes a file of an allowed type, without the record's type parameters", () => {
     expect(decodeAttachment('Text/Plain; charset=utf-7', btoa('hello'), 'Note')).toEqual({
       mediaType: 'text/plain',
       title: 'Note',
       bytes: new TextEncoder().encode('hello'),
     });
-    // "µ" of an old laboratory system, and a character set that nobody knows.
+    // "µ" from an old laboratory system, and an unknown character set.
     const micro = decodeAttachment('text/plain; charset=ISO-8859-1', btoa('62,5 \u00b5g'), '');
     expect(new TextDecoder().decode(micro?.bytes)).toBe('62,5 \u00b5g');
     expect(decodeAttachment('image/png', '%%%', '')).toBeNull();

@@ -10,7 +10,7 @@ import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-ac
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { openClinic, selectAllRecords, wearableReadings } from '../../sdk/support/clinic.ts';
 
-it('home and list count the records of one visit alike, each once', async () => {
+it('the home page and the list both count each record of a visit once', async () => {
   const { maria, alice } = await openClinic();
   const patient = maria.keys.id;
   await maria.records.upload({ patient, records: wearableReadings(5) });

@@ -132,7 +132,7 @@ describe('an account at its node', () => {
     ]);
   });
 
-  it('opens with nothing else, and says the same whether there is such a name or not', async () => {
+  it('opens with nothing else, and responds the same whether or not the name exists', async () => {
     await clientOf(maria).account.addPassphrase(MINE);
     const wrong = [
       { kind: 'passphrase', name: 'maria', passphrase: 'a long passphrase of mine.' },
@@ -148,7 +148,7 @@ describe('an account at its node', () => {
     });
   });
 
-  it('keeps its id through a change of keys, with the code of the new ones too', async () => {
+  it('keeps its id after a key change, also when opened with the new recovery code', async () => {
     const next = { ...keysOf('maria, new keys'), id: maria.id };
     const { account } = createClient({
       baseUrl: served.origin,
@@ -202,7 +202,7 @@ describe('an account at its node', () => {
     await expect(unlockAccount(place(), opens('tablet'))).rejects.toMatchObject({ code: 'open-failed' });
   });
 
-  it('counts attempts to unlock against the address', async () => {
+  it('counts unlock attempts against the address', async () => {
     const strict = await startTestDashboard({ limits: { signInRate: { perSecond: 0.001, burst: 2 } } });
     try {
       const attempt = () =>
@@ -215,7 +215,7 @@ describe('an account at its node', () => {
     }
   });
 
-  it('recognises its own recovery code in any writing, and no other', () => {
+  it('recognises its own recovery code in any format, and no other', () => {
     const { account } = clientOf(maria);
     const code = account.recoveryCode();
     expect(account.isRecoveryCode(` ${code.toLowerCase().replaceAll('-', ' ')}`)).toBe(true);
@@ -228,7 +228,7 @@ describe('an account at its node', () => {
 describe('the sessions of an account', () => {
   const CHROME = 'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/140.0 Safari/537.36';
 
-  it('are listed with what the owner knows her device by, and nobody else’s among them', async () => {
+  it("are listed with details that identify the device, and include nobody else's", async () => {
     const [here, there] = [clientOf(maria), clientOf(maria)];
     await here.account.endOtherSessions();
     await there.signIn();
@@ -241,7 +241,7 @@ describe('the sessions of an account', () => {
     expect(summarizeUserAgent(undefined)).toEqual({ browser: 'program', system: 'other' });
   });
 
-  it('end one by one, and never another’s', async () => {
+  it('can be ended individually, but only by their owner', async () => {
     const [here, there] = [clientOf(maria), clientOf(maria)];
     await here.signIn();
     await here.account.endOtherSessions();
@@ -254,7 +254,7 @@ describe('the sessions of an account', () => {
     expect(left.map(({ current }) => current)).toEqual([true]);
   });
 
-  it('tell the live views that were opened with them, at once and when a view comes late', async () => {
+  it('notify their event streams when they end, including a stream that connects late', async () => {
     const person = { id: maria.id, publicKey: maria.sign.publicKey, secretKey: maria.sign.secretKey };
     const token = await served.signIn(person);
     const view = await openView(token);
@@ -268,7 +268,7 @@ describe('the sessions of an account', () => {
     for (const each of [view, bystander, late]) each.close();
   });
 
-  it('hand their live views over to the session of a new sign-in, unless it is somebody else’s', async () => {
+  it("pass their event streams to the session of a new sign-in, unless it is somebody else's", async () => {
     const personOf = ({ id, sign }: PersonKeys) => ({ id, ...sign });
     const first = await served.signIn(personOf(maria));
     const view = await openView(first);
@@ -284,13 +284,13 @@ describe('the sessions of an account', () => {
     view.close();
   });
 
-  it('end with the suspension of the account, in the block that says so', async () => {
+  it('end in the block that suspends the account', async () => {
     const person = { id: bob.id, publicKey: bob.sign.publicKey, secretKey: bob.sign.secretKey };
     const view = await openView(await served.signIn(person));
     const state = served.services.accounts.get(toHex(bob.id))!;
     state.state = 'suspended';
     served.services.emit({ kind: 'block', block: served.services.blockEvent(200) });
-    // Another block may have been looked at a moment ago.
+    // Sessions may have been checked a moment ago for another block.
     served.clock.advance(250);
     await eventually(() => view.text()).toContain('event: session\ndata: {"state":"closed"}');
     state.state = 'active';

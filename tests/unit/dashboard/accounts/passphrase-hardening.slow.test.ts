@@ -26,12 +26,12 @@ const maria = network.person('maria');
 const MINE = { name: 'maria', passphrase: 'seven storks over the mill' };
 const clock = { now: () => network.timeMs };
 
-describe('a passphrase that other institutions take part in', () => {
+describe('a passphrase that is hardened by other institutions', () => {
   const services = new HardeningServices(network);
   const sent: { path: string; body: string }[] = [];
   let served: TestDashboard;
 
-  /** Answers that a dishonest node gives in place of the true ones, by path. */
+  /** The responses that a dishonest node gives instead of the true ones, by path. */
   let lies: Record<string, (body: string) => Response> = {};
   const wire: typeof fetch = async (input, init) => {
     const url = new URL(fetchUrl(input));
@@ -68,7 +68,7 @@ describe('a passphrase that other institutions take part in', () => {
   });
   afterAll(async () => served.dashboard.stop());
 
-  /** Stores a passphrase as release 0.1.0 did: under what the passphrase gives alone. */
+  /** Stores a passphrase as release 0.1.0 did, under an id derived from the passphrase alone. */
   async function storeFormer(passphrase: string): Promise<{ lookup: string; box: string }> {
     const secrets = await secretsFromPassphrase({ ...MINE, passphrase, chainId, nodeId });
     const lookup = toHex(secrets.lookup);
@@ -81,7 +81,7 @@ describe('a passphrase that other institutions take part in', () => {
   }
   const isSent = (text: string): boolean => sent.some(({ body }) => body.includes(text));
 
-  it('opens the account, with any of them in reach, and not without all', async () => {
+  it('opens the account if any of them is reachable, and not if none is', async () => {
     await client().account.addPassphrase(MINE);
     for (const away of [[], [1, 2], [1, 3], [2, 3]]) {
       services.away = away;
@@ -96,10 +96,10 @@ describe('a passphrase that other institutions take part in', () => {
     ]);
   });
 
-  it('can not be tried with all that the node has and was ever sent', async () => {
+  it('cannot be guessed offline from everything that the node has ever received', async () => {
     const { lookup, key } = await secretsFromPassphrase({ ...MINE, chainId, nodeId });
     const all = sent.map(({ body }) => body).join();
-    // The right guess: neither its id was sent, nor does its key open anything that was.
+    // Even for the right guess, its id was never sent and its key opens nothing that was sent.
     expect(all).not.toContain(toHex(lookup));
     const boxes = [...all.matchAll(/"box":"([^"]+)"/g)].map(([, box = '']) => Buffer.from(box, 'base64url'));
     expect(boxes.length).toBeGreaterThan(2);
@@ -112,7 +112,7 @@ describe('a passphrase that other institutions take part in', () => {
         }
       }).length;
     expect(openedBy({ lookup, key })).toBe(0);
-    // The control: with the key of one institution the same guess is confirmed.
+    // Control: with one institution's key, the same guess is confirmed.
     const item = blindSecrets(backend, { lookup });
     const evaluation = evaluateIdentities(backend, keysOf(1), [item.blinded]);
     const door = hardenedSecrets(item, evaluation, keysOf(1).publicKey);
@@ -151,7 +151,7 @@ describe('a passphrase that other institutions take part in', () => {
     services.impostor = undefined;
   });
 
-  it('is guessed no faster than an institution answers in an hour', () => {
+  it("cannot be guessed faster than an institution's hourly limit", () => {
     const hardener = new PassphraseHardener({
       backend,
       chainId,
@@ -159,7 +159,7 @@ describe('a passphrase that other institutions take part in', () => {
       hardeningKeys: keysOf(1),
       clock,
     });
-    // Points that are none are refused at once, and count.
+    // Invalid points are refused at once, and count towards the limit.
     for (let i = 0; i < HARDENINGS_PER_HOUR; i++) hardener.answer(nodeId, new Uint8Array(31));
     const { blinded } = blindSecrets(backend, { lookup: nodeId });
     expect(hardener.answer(nodeId, blinded)).toEqual(encode({}));

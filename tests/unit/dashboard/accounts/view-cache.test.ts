@@ -21,7 +21,7 @@ function folder(): string {
   return directory;
 }
 
-it('keeps the newest of each page for its reader alone, over a restart and for a month', () => {
+it('keeps the newest version of each page for its reader only, across a restart and for a month', () => {
   const directory = folder();
   const store = openedIn(directory);
   store.keep(maria, home, utf8('first'), 0);
@@ -34,7 +34,7 @@ it('keeps the newest of each page for its reader alone, over a restart and for a
   expect([again.find(maria, home), again.find(pia, holds)]).toEqual([undefined, utf8('new')]);
 });
 
-it('lets go of a person’s oldest pages when she has too many, and of nobody else’s', () => {
+it("evicts a person's oldest pages when she has too many, and nobody else's", () => {
   const store = openedIn(folder());
   store.keep(pia, home, utf8('hers'), 0);
   const box = new Uint8Array(250_000).fill(7);
@@ -45,7 +45,7 @@ it('lets go of a person’s oldest pages when she has too many, and of nobody el
   expect(store.find(pia, home)).toEqual(utf8('hers'));
 });
 
-it('begins anew with a damaged file', () => {
+it('starts afresh if its file is damaged', () => {
   const directory = folder();
   writeFileSync(
     join(directory, 'views.sqlite'),

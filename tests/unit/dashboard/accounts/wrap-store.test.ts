@@ -36,7 +36,7 @@ const wrapOf = (name: string) => ({
 });
 
 describe('the store of wrapped roots', () => {
-  it('has nothing left on the disk of a box that was removed or replaced', () => {
+  it('leaves no trace on disk of a removed or replaced box', () => {
     const file = fileOf();
     const store = open(file);
     const inFiles = (text: string): string[] =>
@@ -49,7 +49,7 @@ describe('the store of wrapped roots', () => {
     expect(inFiles('box three')).not.toEqual([]);
   });
 
-  it('keeps what it said it kept over a restart', () => {
+  it('keeps acknowledged wraps across a restart', () => {
     const file = fileOf();
     const first = open(file);
     expect(first.put(idOf('maria'), wrapOf('one'), 7)).toBe('kept');
@@ -62,7 +62,7 @@ describe('the store of wrapped roots', () => {
     expect(again.find(idOf('nobody'))).toEqual(unknown);
   });
 
-  it('answers for an unknown id with what looks like a box, the same each time, another for each id', () => {
+  it('returns a decoy box for an unknown id, which is stable for that id and differs between ids', () => {
     const store = open();
     const real = wrapAccount(secretsFromPasskey(idOf('key')), { root: idOf('r'), person: idOf('p') });
     const decoy = store.find(idOf('nobody')).box;
@@ -75,7 +75,7 @@ describe('the store of wrapped roots', () => {
     expect(toHex(open().find(idOf('nobody')).box)).not.toBe(toHex(decoy));
   });
 
-  it('gives an id to one person only, and lets her replace what is behind it', () => {
+  it('gives an id to only one person, and lets her replace its box', () => {
     const store = open();
     expect(store.put(idOf('maria'), wrapOf('one'), 1)).toBe('kept');
     expect(store.put(idOf('bob'), wrapOf('one'), 2)).toBe('taken');
@@ -93,7 +93,7 @@ describe('the store of wrapped roots', () => {
     expect(store.list(idOf('maria'))).toEqual([]);
   });
 
-  it('keeps a bounded number for each person, and others are not told so', () => {
+  it('limits the number for each person, without affecting others', () => {
     const store = open();
     for (let i = 0; i < WRAPS_PER_PERSON_MAX; i += 1) {
       expect(store.put(idOf('maria'), wrapOf(`wrap ${i}`), i)).toBe('kept');
@@ -103,7 +103,7 @@ describe('the store of wrapped roots', () => {
     expect(store.put(idOf('bob'), wrapOf('his'), 99)).toBe('kept');
   });
 
-  it('is refused when it is of another version or no database', () => {
+  it('refuses a file of another version, or one that is not a database', () => {
     const file = fileOf();
     open(file).close();
     stores.splice(0);

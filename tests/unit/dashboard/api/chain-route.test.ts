@@ -33,12 +33,12 @@ async function heightsFrom(height: number, sizes: readonly number[]): Promise<nu
   return blocks.map(({ block }) => Buffer.from(block, 'base64url')[0] ?? -1);
 }
 
-describe('blocks in a row', () => {
-  it('begin where they were asked for, and end with the chain', async () => {
+describe('a range of blocks', () => {
+  it('starts at the requested height, and stops at the end of the chain', async () => {
     expect(await heightsFrom(2, [10, 10, 10])).toEqual([2, 3]);
   });
 
-  it('are so many at most, and so many bytes', async () => {
+  it('is limited in count and in bytes', async () => {
     const many = await heightsFrom(
       1,
       Array.from({ length: 200 }, () => 10),
@@ -46,16 +46,16 @@ describe('blocks in a row', () => {
     expect(many).toHaveLength(CHAIN_BLOCKS_MAX);
   });
 
-  it('are fewer where they are large, but one at least', async () => {
+  it('has fewer blocks if they are large, but at least one', async () => {
     const third = Math.ceil(CHAIN_BYTES_MAX / 3);
     expect(await heightsFrom(1, [third, third, third, third])).toEqual([1, 2]);
   });
 
-  it('come one by one where one alone is beyond the bound', async () => {
+  it('has one block at a time if a single one exceeds the limit', async () => {
     expect(await heightsFrom(1, [CHAIN_BYTES_MAX + 1, 10])).toEqual([1]);
   });
 
-  it('are not there above the head', async () => {
+  it('is not found above the head', async () => {
     expect(await heightsFrom(4, [10, 10, 10])).toBe(404);
   });
 });

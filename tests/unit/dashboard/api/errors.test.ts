@@ -20,14 +20,14 @@ describe('the guide', () => {
   });
 });
 
-describe('the answer for an error', () => {
-  it.each(API_ERROR_CODES)('%s has a text for people and a status of an error', (code) => {
+describe('the response for an error', () => {
+  it.each(API_ERROR_CODES)('%s has a readable text and an error status', (code) => {
     const text = ERROR_TEXTS[code];
     expect(text.status).toBeGreaterThanOrEqual(400);
     for (const part of [text.message, text.safe, text.action]) expect(part).toMatch(/^[A-Z“`].*\.$/);
   });
 
-  it.each(SERVICE_ERROR_CODES)('of a service with %s carries its code, words and facts', (code) => {
+  it.each(SERVICE_ERROR_CODES)('from a service with %s carries its code, text and facts', (code) => {
     const answer = toErrorResponse(new ServiceError(code, { reachable: 2 }));
     expect(errorSchema.parse(answer.body).error).toMatchObject({ code, facts: { reachable: 2 } });
     expect(answer.status).toBe(ERROR_TEXTS[code].status);
@@ -44,7 +44,7 @@ describe('the answer for an error', () => {
   });
 
   it.each([new Error('secret'), 'secret', { code: 'not-found', message: 'secret' }, undefined])(
-    'that nobody foresaw is internal and shows nothing (%#)',
+    'that is unexpected is internal, and reveals nothing (%#)',
     (thrown) => {
       const answer = toErrorResponse(thrown);
       expect(answer.status).toBe(500);

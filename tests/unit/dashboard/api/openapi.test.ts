@@ -39,14 +39,14 @@ describe('the OpenAPI document', () => {
     expect(document.servers).toEqual([{ url: API_PREFIX }]);
   });
 
-  it('refers only to what it holds, and holds no schema that nothing refers to', () => {
+  it('has no dangling reference and no unused schema', () => {
     const text = JSON.stringify(document);
     const references = new Set(
       [...text.matchAll(/"\$ref":"#\/components\/schemas\/([^"]+)"/g)].map(([, name]) => name),
     );
     const held = new Set(Object.keys(document.components.schemas));
     for (const name of references) expect(held).toContain(name);
-    // Events are described in words; their shape is offered for those who read the stream.
+    // Events are described in prose, and their schema is included for readers of the stream.
     expect([...held].filter((name) => !references.has(name))).toEqual(['blockEventSchema']);
   });
 
@@ -57,7 +57,7 @@ describe('the OpenAPI document', () => {
     }
   });
 
-  it('names operations apart, parameters, bodies, errors and the access of each', () => {
+  it('gives each operation a unique name, its parameters, body, errors and access level', () => {
     expect(new Set(operations.map(({ operation }) => operation.operationId)).size).toBe(ROUTES.length);
     for (const { path, method, operation } of operations) {
       const route = ROUTES.find(
@@ -85,12 +85,12 @@ describe('the OpenAPI document', () => {
 });
 
 describe('the route table', () => {
-  it('has one handler for every route and none besides', () => {
+  it('has exactly one handler for every route', () => {
     const handlers = createHandlers({} as HandlerDeps);
     expect(Object.keys(handlers).toSorted()).toEqual(ROUTES.map((route) => routeKey(route)).toSorted());
   });
 
-  it('tells the methods of a path', () => {
+  it('lists the methods of a path', () => {
     expect(allowedMethods('/api/v1/session').toSorted()).toEqual(['DELETE', 'POST']);
     expect(allowedMethods('/api/v1/ledger/7')).toEqual(['GET']);
     expect(allowedMethods('/api/v1/openapi.json')).toEqual(['GET']);

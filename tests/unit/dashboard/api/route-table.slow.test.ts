@@ -10,7 +10,7 @@ let served: TestDashboard;
 let token: string;
 
 beforeAll(async () => {
-  // Limits have their own tests; here they would hide what is asked.
+  // Limits have their own tests, and would interfere here.
   const boundless = { perSecond: 1e6, burst: 1e6 };
   served = await startTestDashboard({
     limits: {
@@ -110,7 +110,7 @@ describe.each(ROUTES.map((route) => ({ route, title: titleOf(route) })))('$title
     expectBaseline(reply);
   });
 
-  it.each(['PUT', 'PATCH', 'OPTIONS', 'TRACE', 'HEAD'])('does not take %s', async (method) => {
+  it.each(['PUT', 'PATCH', 'OPTIONS', 'TRACE', 'HEAD'])('does not accept %s', async (method) => {
     const { path } = sampleOf(route);
     const reply = await served.ask({ method, path, token });
     expect(reply.status).toBe(405);
@@ -122,7 +122,10 @@ describe.each(ROUTES.map((route) => ({ route, title: titleOf(route) })))('$title
 
 const STATES = ['pending', 'active', 'refused', 'suspended', 'revoked'] as const;
 
-/** What each access means, written once more and by hand: the status of a right-shaped request of each actor. */
+/**
+ * An independent, hand-written definition of each access level: the status of a valid request from each
+ * actor.
+ */
 const MATRIX: Record<
   (typeof ROUTES)[number]['access'],
   Record<'stranger' | (typeof STATES)[number], 'in' | number>
@@ -155,17 +158,17 @@ describe.each(MATRIX_ROUTES.map((route) => ({ route, title: titleOf(route), acce
       else expectAccess(reply, expected);
     }
 
-    it('lets a stranger in or keeps him out', async () => {
+    it('gives the expected status to a stranger', async () => {
       expectAnswer(await served.ask(sampleOf(route)), MATRIX[access].stranger);
     });
 
-    it.each(STATES)('lets an account that is %s in or keeps it out', async (state) => {
+    it.each(STATES)('gives the expected status to an account that is %s', async (state) => {
       served.services.addAccount(maria, state);
       const reply = await served.ask({ ...sampleOf(route), token });
       expectAnswer(reply, MATRIX[access][state]);
     });
 
-    it('takes a token of somebody else’s making for none', async () => {
+    it('treats a forged token as no token', async () => {
       const other = `${token.startsWith('A') ? 'B' : 'A'}${token.slice(1)}`;
       const reply = await served.ask({ ...sampleOf(route), token: other });
       expectAnswer(reply, MATRIX[access].stranger);
@@ -231,14 +234,14 @@ describe.each(BODY_ROUTES.map((route) => ({ route, title: titleOf(route) })))(
       expect(served.services.calls).toEqual([]);
     });
 
-    it('is refused with a field too many', async () => {
+    it('is refused with an extra field', async () => {
       const sample = sampleOf(route);
       if (typeof sample.json !== 'object') return;
       const reply = await served.ask({ ...sample, token, json: { ...sample.json, admin: true } });
       expect([reply.status, codeOf(reply)]).toEqual([400, 'malformed']);
     });
 
-    it('is refused when its declared length is over the limit, before a byte of it is read', async () => {
+    it('is refused unread if its declared length exceeds the limit', async () => {
       const sample = sampleOf(route);
       const bytes = Buffer.alloc(4 * 1024 * 1024 + 1, 0x20);
       const headers = sample.headers ?? { 'content-type': 'application/json' };
@@ -254,11 +257,11 @@ describe('transactions', () => {
   const post = (kind: string, sender: string, more: object = {}): Promise<TestResponse> =>
     served.ask({ method: 'POST', path: '/api/v1/transactions', json: transactionOf(kind, sender), ...more });
 
-  it('takes a registration without a session', async () => {
+  it('accepts a registration without a session', async () => {
     expect((await post('person.register', 'newcomer')).status).toBe(200);
   });
 
-  it('takes nothing else without a session', async () => {
+  it('accepts nothing else without a session', async () => {
     expect((await post('record.anchor', 'maria')).status).toBe(401);
     expect(served.services.calls).toEqual([]);
   });
@@ -269,7 +272,7 @@ describe('transactions', () => {
     expect(served.services.calls).toEqual([]);
   });
 
-  it('gives the requester of a conversion from the session, not from the body', async () => {
+  it('takes the requester of a conversion from the session, not from the body', async () => {
     const reply = await served.ask({
       method: 'POST',
       path: '/api/v1/conversions',
@@ -291,7 +294,7 @@ describe('errors', () => {
     expect(reply.headers['www-authenticate']).toBe('Bearer');
   });
 
-  it('show nothing of what nobody foresaw, in the answer or in the log', async () => {
+  it('reveal nothing about an unexpected error, in the response or the log', async () => {
     const stateRoute = ROUTES.find(({ path }) => path === '/state')!;
     served.services.failure = new Error('secret: blood group of Maria');
     try {
@@ -305,7 +308,7 @@ describe('errors', () => {
     }
   });
 
-  it('keep blocks from being shown: they are files to be saved, of no type, under a name of ours', async () => {
+  it('keep blocks from being displayed, by sending them as untyped downloads with a fixed name', async () => {
     const route = ROUTES.find(({ path }) => path === '/store/:cid')!;
     const { headers } = await served.ask({ ...sampleOf(route), token });
     expect(headers['content-disposition']).toBe('attachment; filename="sealed-block.bin"');

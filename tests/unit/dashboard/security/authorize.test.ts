@@ -27,11 +27,11 @@ const accountIn = (state: LedgerAccount['state']): Requester => ({
 });
 
 describe('authorize', () => {
-  it('knows every access that a route asks for', () => {
+  it('knows every access level that a route requires', () => {
     expect([...new Set(ROUTES.map(({ access }) => access))].toSorted()).toEqual(ACCESSES.toSorted());
   });
 
-  it('allows an access that nobody wrote down to nobody', () => {
+  it('denies an unknown access level to everybody', () => {
     const unknown = 'administrator' as ApiAccessLevel;
     for (const actor of [stranger, ...STATES.map(accountIn)]) {
       expect(authorize(actor, { access: unknown }).allowed).toBe(false);
@@ -69,7 +69,7 @@ describe('authorize', () => {
     ]);
   });
 
-  it('allows a transaction by what it is and who signed it, never without looking at it', () => {
+  it('authorises a transaction by its kind and signer, and never without inspecting it', () => {
     const access = 'register-or-session';
     const own = { sender: idOf('maria'), kind: 'record.anchor' };
     const other = { sender: idOf('bob'), kind: 'record.anchor' };

@@ -37,17 +37,17 @@ async function signedIn(name: string): Promise<PhrClient> {
   return client;
 }
 
-describe('ending the sessions of somebody', () => {
-  it('is done by an administrator of her institution, and every one of hers is over', async () => {
+describe("ending a person's sessions", () => {
+  it('can be done by an administrator of her institution, and ends all of them', async () => {
     const [phone, desk, ingrid] = await Promise.all(['maria', 'maria', 'ingrid'].map(signedIn));
     expect(await phone!.account.sessions()).toHaveLength(2);
     await ingrid!.account.endSessionsOf(people['maria']!.id);
-    // Both sign in anew by themselves, each with one session more than none.
+    // Both clients sign in again automatically, each with one new session.
     expect(await desk!.account.sessions()).toHaveLength(1);
     expect(await ingrid!.account.sessions()).toHaveLength(1);
   });
 
-  it('is refused to an administrator of another institution, to a patient, and for nobody', async () => {
+  it('is refused for an administrator of another institution, a patient, and an unknown person', async () => {
     const [maria, bob, foreign, ingrid] = await Promise.all(
       ['maria', 'bob', 'foreign', 'ingrid'].map(signedIn),
     );

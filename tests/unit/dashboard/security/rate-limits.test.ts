@@ -6,7 +6,7 @@ import { ManualClock, startTestDashboard, transactionOf, trySignIn } from '../ha
 const RATE = { perSecond: 2, burst: 4 };
 
 describe('a token bucket', () => {
-  it('admits a burst, then what flows in, and says when', () => {
+  it('allows a burst, then the refill rate, and says how long to wait', () => {
     const clock = new ManualClock();
     const limiter = new RateLimiter(RATE, clock);
     for (let i = 0; i < RATE.burst; i++) expect(limiter.take('a').admitted).toBe(true);
@@ -18,7 +18,7 @@ describe('a token bucket', () => {
     expect(limiter.take('a').admitted).toBe(false);
   });
 
-  it('holds no more than a burst, however long nobody came', () => {
+  it('holds no more than a burst, however long it was idle', () => {
     const clock = new ManualClock();
     const limiter = new RateLimiter(RATE, clock);
     limiter.take('a');
@@ -27,13 +27,13 @@ describe('a token bucket', () => {
     expect(admitted.filter(Boolean)).toHaveLength(RATE.burst);
   });
 
-  it('counts keys apart', () => {
+  it('counts keys separately', () => {
     const limiter = new RateLimiter(RATE, new ManualClock());
     for (let i = 0; i < 10; i++) limiter.take('a');
     expect(limiter.take('b').admitted).toBe(true);
   });
 
-  it('stays bounded under a flood of keys, and gives nobody a fresh bucket by it', () => {
+  it("stays bounded under a flood of keys, without resetting anybody's bucket", () => {
     const clock = new ManualClock();
     const limiter = new RateLimiter(RATE, clock, 8);
     for (let i = 0; i < 10; i++) limiter.take('spent');
@@ -65,7 +65,7 @@ describe('the key of an address', () => {
 describe('a dashboard under load', () => {
   const maria = personOf('maria');
 
-  it('limits strangers without touching who is signed in', async () => {
+  it('limits strangers without affecting signed-in users', async () => {
     const served = await startTestDashboard({ limits: { addressRate: { perSecond: 1, burst: 5 } } });
     try {
       served.services.addAccount(maria);
@@ -84,7 +84,7 @@ describe('a dashboard under load', () => {
     }
   });
 
-  it('limits an account by itself', async () => {
+  it('limits each account separately', async () => {
     const served = await startTestDashboard({ limits: { accountRate: { perSecond: 1, burst: 2 } } });
     try {
       const bob = personOf('bob');
@@ -100,7 +100,7 @@ describe('a dashboard under load', () => {
     }
   });
 
-  it('limits sign-ins and registrations of an address more than the rest', async () => {
+  it("limits an address's sign-ins and registrations more strictly than other requests", async () => {
     const low = { perSecond: 1, burst: 2 };
     const served = await startTestDashboard({ limits: { signInRate: low, registrationRate: low } });
     try {
@@ -137,7 +137,7 @@ describe('a dashboard under load', () => {
     }
   });
 
-  it('without a proxy believes no X-Forwarded-For', async () => {
+  it('without a proxy ignores X-Forwarded-For', async () => {
     const served = await startTestDashboard({ limits: { addressRate: { perSecond: 1, burst: 2 } } });
     try {
       const ask = async (forwarded: string): Promise<number> =>

@@ -29,7 +29,7 @@ const linesOf = (served: TestDashboard, event: string): LogLine[] =>
   served.logger.lines.filter((line) => line.event === event);
 
 describe('the log of a node', () => {
-  it('has sign-ins, good and bad, and sign-outs, each with a pseudonym that joins them', async () => {
+  it('records successful and failed sign-ins and sign-outs, linked by a pseudonym', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     const wrong = { ...maria, secretKey: personOf('bob').secretKey };
@@ -70,7 +70,7 @@ describe('the log of a node', () => {
     ],
     ['another method', { path: '/api/v1/status', method: 'PUT' }, 405, 'method-refused', ''],
   ])(
-    'has what is refused for %s',
+    'records a refusal for %s',
     async (_, { isOwn, ...ask }: Record<string, unknown>, status, code, route) => {
       const served = await serve();
       const token = isOwn === true ? await served.signIn(maria) : undefined;
@@ -82,7 +82,7 @@ describe('the log of a node', () => {
     },
   );
 
-  it('has what comes too often, and counts what it leaves out', async () => {
+  it('records rate-limited requests, and counts the lines that it suppresses', async () => {
     const served = await serve({ limits: { addressRate: { perSecond: 0.001, burst: 1 } } });
     const ask = () => served.ask({ path: '/api/v1/status' });
     await ask();
@@ -96,7 +96,7 @@ describe('the log of a node', () => {
     });
   });
 
-  it('has ids that nobody knows when somebody tries to unlock an account, and changes of ways in', async () => {
+  it('records unlock attempts with unknown ids, and changes of credentials', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     const json = { lookup: hexOf('lookup') };
@@ -113,7 +113,7 @@ describe('the log of a node', () => {
     expect(linesOf(served, 'way-in-removed')).toHaveLength(1);
   });
 
-  it('names nobody: no id of a person, no address, no token, nothing that a client wrote', async () => {
+  it("contains no person's id, address, token or client-supplied text", async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     const headers = { 'user-agent': 'agent-canary', origin: 'http://origin-canary.example' };
@@ -132,7 +132,7 @@ describe('the log of a node', () => {
       expect(text, secret).not.toContain(secret);
   });
 
-  it('joins the lines of one request by its number', async () => {
+  it('links the lines of one request by its number', async () => {
     const served = await serve();
     await served.ask({ path: '/api/v1/sessions' });
     await served.ask({ path: '/api/v1/sessions' });
@@ -143,7 +143,7 @@ describe('the log of a node', () => {
 });
 
 describe('the pseudonyms of a log', () => {
-  it('are the same for one person in one process, and for nobody else or in another', () => {
+  it('are stable for one person within a process, and differ between people and processes', () => {
     const pseudonymsOf = (key: string, names: string[]): unknown[] => {
       const logger = recordingLogger();
       const log = new SecurityLog(logger, new ManualClock(), idOf(key));
@@ -157,7 +157,7 @@ describe('the pseudonyms of a log', () => {
     expect(pseudonymsOf('another key', ['maria'])).not.toContain(one);
   });
 
-  it('stay on one line of JSON, whatever a fact holds', () => {
+  it('stay on one line of JSON, whatever a fact contains', () => {
     const written: string[] = [];
     const logger = createLogger(
       { level: 'info', name: 'north' },

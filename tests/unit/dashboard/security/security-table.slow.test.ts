@@ -26,7 +26,7 @@ afterEach(async () => {
 
 /** A made-up challenge answers 401 to everybody; signing in has its own tests. */
 const ASKED = FINITE_ROUTES.filter((route) => titleOf(route) !== 'POST /session');
-/** Those that a session opens. */
+/** The routes that need a session. */
 const SHUT = ASKED.filter(({ access }) => access !== 'public');
 
 /** The status of every route, in the order of the table. */
@@ -49,14 +49,14 @@ const each = (routes: typeof ASKED, status: number): string[] =>
   routes.map((route) => `${titleOf(route)} ${status}`);
 
 describe('the session column, over every route', () => {
-  it('opens nothing once the session was idle for too long', async () => {
+  it('denies access once the session has been idle for too long', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     served.clock.advance(SESSION_IDLE_MS);
     expect(await statuses(served, SHUT, () => ({ token }))).toEqual(each(SHUT, 401));
   });
 
-  it('opens nothing once the session is too old, however much it was used', async () => {
+  it('denies access once the session is too old, however much it was used', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     const step = SESSION_IDLE_MS - 1;
@@ -80,7 +80,7 @@ describe('the session column, over every route', () => {
     ['as Basic', (token) => ({ headers: { authorization: `Basic ${token}` } })],
     ['in lower case', (token) => ({ token: token.toLowerCase() })],
     ['with a letter more', (token) => ({ token: `${token}A` })],
-  ])('is not opened by a token %s', async (where, more) => {
+  ])('denies access to a token %s', async (where, more) => {
     const served = await serve();
     const token = await served.signIn(maria);
     const asked = await statuses(served, SHUT, (route) => ({
@@ -88,11 +88,11 @@ describe('the session column, over every route', () => {
       ...(where === 'in the query' ? { path: `${sampleOf(route).path}?token=${token}` } : {}),
     }));
     expect(asked).toEqual(each(SHUT, 401));
-    // The control: the same token where it belongs.
+    // Control: the same token in the right place.
     expect((await served.ask({ path: '/api/v1/sessions', token })).status).toBe(200);
   });
 
-  it('believes a cookie in a changing request only of a page of its own', async () => {
+  it("accepts a cookie in an unsafe request only from the node's own page", async () => {
     const changing = SHUT.filter(({ method }) => method !== 'GET');
     const served = await serve();
     const token = await served.signIn(maria);
@@ -103,7 +103,7 @@ describe('the session column, over every route', () => {
 });
 
 describe('the rate column, over every route', () => {
-  it('holds an account back on every route, and nobody else', async () => {
+  it('limits an account on every route, and nobody else', async () => {
     const served = await serve({ limits: { accountRate: { perSecond: 0.000_1, burst: 2 } } });
     const token = await served.signIn(maria);
     for (let i = 0; i < 2; i++) await served.ask({ path: '/api/v1/status', token });
@@ -113,7 +113,7 @@ describe('the rate column, over every route', () => {
     expect((await served.ask({ path: '/api/v1/status' })).status).toBe(200);
   });
 
-  it('holds an address back on every route and every page, and nobody who is signed in', async () => {
+  it('limits an address on every route and page, but no signed-in user', async () => {
     const served = await serve({ limits: { addressRate: { perSecond: 0.000_1, burst: 3 } } });
     const token = await served.signIn(maria);
     await served.ask({ path: '/' });
@@ -123,7 +123,7 @@ describe('the rate column, over every route', () => {
     expect((await served.ask({ path: '/api/v1/sessions', token })).status).toBe(200);
   });
 
-  it('holds tries to sign in or unlock back before any of them is looked at', async () => {
+  it('limits sign-in and unlock attempts before any of them is processed', async () => {
     const served = await serve({ limits: { signInRate: { perSecond: 0.000_1, burst: 1 } } });
     const doors = ROUTES.filter(
       ({ path }) => path.startsWith('/unlock') || ['/session', '/session/challenge'].includes(path),
@@ -167,7 +167,7 @@ describe('the framing and cache columns, over every route and every page', () =>
     return wanted.filter(([, isSafe]) => !isSafe).map(([fault]) => fault);
   };
 
-  it('allow WebAssembly in the key worker alone', async () => {
+  it('allow WebAssembly only in the key worker', async () => {
     const allowed: string[] = [];
     for (const name of readdirSync(new URL('assets/', DIST)).filter((one) => one.endsWith('.js'))) {
       const { headers } = await served.ask({ path: `/assets/${name}` });
@@ -177,12 +177,12 @@ describe('the framing and cache columns, over every route and every page', () =>
     expect(allowed).toEqual(['worker: wasm-unsafe-eval']);
   });
 
-  it('allow no page of the app to be framed, kept or taken for something else', async () => {
+  it('let no page of the app be framed, cached or content-sniffed', async () => {
     expect(pages.length).toBeGreaterThan(50);
     for (const path of pages) expect([path, ...unsafe(await served.ask({ path }))]).toEqual([path]);
   });
 
-  it('allow it for no good answer of the API', async () => {
+  it('allow none of that for any successful API response either', async () => {
     const answered = ASKED.filter((route) => !needsOtherServer(route));
     for (const route of answered.toSorted((a) => (a.method === 'DELETE' ? 1 : -1))) {
       const token = await served.signIn(maria);
@@ -191,7 +191,7 @@ describe('the framing and cache columns, over every route and every page', () =>
     }
   });
 
-  it('take no other method and no foreign host for any page', async () => {
+  it('accept no other method and no foreign host for any page', async () => {
     for (const path of pages) {
       expect([path, (await served.ask({ path, method: 'POST' })).status]).toEqual([path, 405]);
       const headers = { host: 'evil.example' };

@@ -35,7 +35,7 @@ describe('the session table', () => {
     return { sessions, clock, open };
   };
 
-  it('hands out tokens of 256 bits and keeps their hashes only', () => {
+  it('issues 256-bit tokens and stores only their hashes', () => {
     const { sessions, open } = table();
     const kept = vi.spyOn(Map.prototype, 'set');
     const tokens = [open('maria'), open('maria'), open('bob')];
@@ -52,7 +52,7 @@ describe('the session table', () => {
     expect(sessions.use(tokens[0] ?? '')?.account).toBe(toHex(idOf('maria')));
   });
 
-  it('ends a session that is not used, and not a day later than its use', () => {
+  it('ends an idle session, counting from its last use', () => {
     const { sessions, clock, open } = table();
     const token = open('maria');
     clock.advance(SESSION_IDLE_MS - 1);
@@ -64,7 +64,7 @@ describe('the session table', () => {
     expect(sessions.size).toBe(0);
   });
 
-  it('ends a session that is always used after its absolute time', () => {
+  it('ends a session at its absolute limit, even if it is in constant use', () => {
     const { sessions, clock, open } = table();
     const token = open('maria');
     for (let usedMs = 0; usedMs < SESSION_ABSOLUTE_MS - 600_000; usedMs += 600_000) {
@@ -88,7 +88,7 @@ describe('the session table', () => {
     ]);
   });
 
-  it('is never pushed full by accounts that nobody approved', () => {
+  it('cannot be filled by unapproved accounts', () => {
     const { sessions, open } = table();
     const approved = open('maria');
     for (let stranger = 0; stranger < 50; stranger++) open(`stranger ${stranger}`, true);
@@ -97,7 +97,7 @@ describe('the session table', () => {
     expect(sessions.use(open('bob'))).toBeDefined();
   });
 
-  it('refuses rather than end a session of another approved account', () => {
+  it('refuses a new session rather than ending one of another approved account', () => {
     const { sessions, open } = table();
     const tokens = Array.from({ length: LIMITS.sessionsMax }, (_, index) => open(`doctor ${index}`));
     expect(open('one more')).toBe('refused');
@@ -105,7 +105,7 @@ describe('the session table', () => {
   });
 
   it.each(['', 'x', 'A'.repeat(42), 'A'.repeat(44), `${'A'.repeat(42)}B`, '\u0000'.repeat(43), '__proto__'])(
-    'takes %j for no token',
+    'treats %j as no token',
     (token) => {
       const { sessions, open } = table();
       open('maria');
@@ -136,7 +136,7 @@ describe('the token of a request', () => {
 });
 
 describe('challenges', () => {
-  it('are 32 bytes, differ, and work once, for their person, for a minute', () => {
+  it('are unique 32-byte values that work once, for one person, for a minute', () => {
     const clock = new ManualClock();
     const challenges = new Challenges(backend, clock);
     const { challenge, expiresAtMs } = challenges.issue(maria.id);
@@ -151,7 +151,7 @@ describe('challenges', () => {
     expect(challenges.redeem(maria.id, late)).toBe('invalid');
   });
 
-  it('can not be made by anybody else, nor be given a longer life', () => {
+  it('cannot be forged or extended', () => {
     const clock = new ManualClock();
     const challenges = new Challenges(backend, clock);
     const { challenge } = challenges.issue(maria.id);
@@ -165,7 +165,7 @@ describe('challenges', () => {
     expect(challenges.isOpen(maria.id, challenge)).toBe(true);
   });
 
-  it('are remembered only when spent, in a bounded table that time empties', () => {
+  it('are remembered only once used, in a bounded table from which they expire', () => {
     const clock = new ManualClock();
     const challenges = new Challenges(backend, clock, 2);
     const redeem = (): string => challenges.redeem(maria.id, challenges.issue(maria.id).challenge);
@@ -174,7 +174,7 @@ describe('challenges', () => {
     expect(redeem()).toBe('redeemed');
   });
 
-  it('of accounts that nobody approved leave room for the others', () => {
+  it('of unapproved accounts leave room for the others', () => {
     const challenges = new Challenges(backend, new ManualClock(), 2);
     const redeem = (isApproved: boolean): string =>
       challenges.redeem(maria.id, challenges.issue(maria.id).challenge, isApproved);
@@ -236,7 +236,7 @@ describe('signing in', () => {
     expect(cookie).not.toMatch(/domain/i);
     const sent = cookie.split(';')[0] ?? '';
     expect((await state(undefined, { ...headers, cookie: sent })).status).toBe(200);
-    // Without a word on where it comes from, a changing request is not let in by a cookie.
+    // An unsafe request without an origin is not authenticated by its cookie.
     expect((await state(undefined, { cookie: sent })).status).toBe(401);
     const left = await served.ask({
       method: 'DELETE',
@@ -249,7 +249,7 @@ describe('signing in', () => {
     expect((await state(undefined, { ...headers, cookie: sent })).status).toBe(401);
   });
 
-  it('gives a cookie without `Secure` over plain HTTP on this machine, where Safari takes no other', async () => {
+  it('gives a cookie without `Secure` over local plain HTTP, where Safari accepts no other', async () => {
     const headers = { origin: served.origin };
     const reply = await trySignIn(served.ask, served.services, maria, headers);
     const cookie = reply.headers['set-cookie']?.[0] ?? '';
@@ -259,7 +259,7 @@ describe('signing in', () => {
     expect((await state(undefined, { ...headers, cookie: `__Host-${sent}` })).status).toBe(401);
   });
 
-  it.each(['cookie', 'bearer'])('ends the session that it came with by %s, whoever signs in', async (by) => {
+  it.each(['cookie', 'bearer'])('ends the previous session sent by %s, whoever signs in', async (by) => {
     served.services.addAccount(bob);
     for (const person of [maria, bob]) {
       const headers = by === 'cookie' ? { origin: served.origin } : {};
@@ -274,7 +274,7 @@ describe('signing in', () => {
     }
   });
 
-  it('leaves the session that a refused sign-in came with', async () => {
+  it('keeps the previous session if the sign-in is refused', async () => {
     const token = await served.signIn(maria);
     const wrong = { ...maria, secretKey: bob.secretKey };
     const headers = { authorization: `Bearer ${token}` };
@@ -308,7 +308,7 @@ describe('signing in', () => {
       toBase64Url(new Uint8Array(64)),
     ];
     for (const signature of signatures) expect((await answer(challenge, signature)).status).toBe(401);
-    // The failures above did not use the challenge up: nobody is locked out by the tries of others.
+    // The failures above did not consume the challenge, so other people's attempts lock nobody out.
     expect((await answer(challenge, signatureOver(services, maria, challenge))).status).toBe(200);
   });
 
@@ -318,13 +318,13 @@ describe('signing in', () => {
     expect((await answer('AAAA', 'A'.repeat(86))).status).toBe(401);
   });
 
-  it('answers an unknown person like a wrong signature', async () => {
+  it('responds to an unknown person as to a wrong signature', async () => {
     const reply = await trySignIn(served.ask, served.services, bob);
     expect([reply.status, reply.json()]).toMatchObject([401, { error: { code: 'unauthorized' } }]);
   });
 
   it.each(['refused', 'suspended', 'revoked'] as const)(
-    'tells an account that is %s so, and opens nothing',
+    'tells an account that it is %s, and opens no session',
     async (is) => {
       served.services.addAccount(maria, is);
       const reply = await trySignIn(served.ask, served.services, maria);
@@ -335,7 +335,7 @@ describe('signing in', () => {
     },
   );
 
-  it('gives a suspended account that asks for it a session that only reads the ledger, until it is reinstated', async () => {
+  it('gives a suspended account, on request, a session that only reads the ledger until it is reinstated', async () => {
     served.services.addAccount(maria, 'suspended');
     const reply = await trySignIn(served.ask, served.services, maria, {}, { toObject: true });
     const { token } = reply.json<{ token: string }>();
@@ -346,7 +346,7 @@ describe('signing in', () => {
     expect((await state(token)).status).toBe(401);
   });
 
-  it('ends sessions when the account is suspended, and does not revive them when it is back', async () => {
+  it('ends sessions when the account is suspended, and does not revive them when it is reinstated', async () => {
     const token = await served.signIn(maria);
     served.services.addAccount(maria, 'suspended');
     served.services.emit({ kind: 'block', block: served.services.blockEvent(129) });
@@ -363,7 +363,7 @@ describe('signing in', () => {
   });
 
   it.each(['at once', 'at the next request'])(
-    'ends what a former key opened %s, and nothing else',
+    'ends only the sessions that a former key opened %s',
     async (when) => {
       served.services.addAccount(bob);
       const [token, other] = [await served.signIn(maria), await served.signIn(bob)];
@@ -373,7 +373,7 @@ describe('signing in', () => {
       if (when === 'at once') served.services.emit({ kind: 'block', block: served.services.blockEvent(129) });
       const status = async (bearer: string): Promise<number> => (await state(bearer)).status;
       expect(await status(token)).toBe(401);
-      // A key that comes back does not bring its sessions back.
+      // Restoring the key does not restore its sessions.
       served.services.addAccount(maria);
       expect([await status(token), await status(other)]).toEqual([401, 200]);
       served.services.addAccount(next);
@@ -390,7 +390,7 @@ describe('signing in', () => {
     expect((await state(ofBob)).status).toBe(200);
   });
 
-  it('ends with the idle time and with the sign-out', async () => {
+  it('ends on idle timeout and on sign-out', async () => {
     const token = await served.signIn(maria);
     served.clock.advance(SESSION_IDLE_MS);
     expect((await state(token)).status).toBe(401);

@@ -5,7 +5,7 @@ import { UNWATCHED_MS } from '../../../../dashboard/security/wrapping-key.ts';
 import { backend, idOf } from '../fake-services.ts';
 import { ManualClock } from '../harness.ts';
 
-it('keeps a key for the next page while one is open and half a minute longer, and gives another one then', () => {
+it('keeps a key while a page is open and for half a minute after, and then issues a new one', () => {
   const clock = new ManualClock();
   const sessions = new Sessions(backend, clock, { sessionsPerAccountMax: 3, sessionsMax: 6 });
   const { id, token } = sessions.open(idOf('maria'), idOf('key of maria'), false)!;
@@ -14,7 +14,7 @@ it('keeps a key for the next page while one is open and half a minute longer, an
   const first = key();
   clock.advance(2 * UNWATCHED_MS);
   sessions.watch(id, false);
-  // A reload: the next page asks before it is seen.
+  // In a reload, the next page asks for the key before its stream is seen.
   clock.advance(UNWATCHED_MS - 1);
   expect(key()).toBe(first);
   sessions.watch(id, true);
@@ -23,7 +23,7 @@ it('keeps a key for the next page while one is open and half a minute longer, an
   const held = sessions.wrappingKeyOf(token)!;
   sessions.watch(id, false);
   clock.advance(UNWATCHED_MS);
-  // It is overwritten whether or not anybody asks again.
+  // The key is overwritten whether or not it is requested again.
   expect(toHex(held)).toBe('00'.repeat(32));
   expect(key()).not.toBe(first);
   const last = sessions.wrappingKeyOf(token)!;

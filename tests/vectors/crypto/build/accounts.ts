@@ -14,7 +14,7 @@ interface Secrets {
   readonly key: Uint8Array;
 }
 
-/** SCHEME 7, computed here without the code that it is asked of. */
+/** SCHEME 7, computed independently of the code under test. */
 function secretsOf(secret: Uint8Array, way: string): Secrets {
   const output = kdf(DOMAIN.account, secret, [utf8(way)], 64);
   return { lookup: output.slice(0, 32), key: output.slice(32, 64) };
@@ -76,7 +76,7 @@ function addBoxes(list: CaseList): void {
   list.bad('account-open', 'cut off', { ...good, box: good.box.slice(0, -2) }, 'open-failed');
 }
 
-/** A draft of SCHEME 7 with what is in it written by hand: `length` may lie. */
+/** A SCHEME 7 draft with hand-written content, in which `length` may be wrong. */
 function draftOf(secret: Uint8Array, slot: Uint8Array, length: number, plaintext: Uint8Array): Uint8Array {
   const salt = bytesOf('vector salt');
   const output = kdf(DOMAIN.draft, secret, [utf8('box'), slot, salt], 88);

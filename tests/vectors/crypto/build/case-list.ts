@@ -5,7 +5,7 @@ import { runCase, type VectorCase } from '../operations/run.ts';
 
 type Expected = { readonly kind: 'ok' } | { readonly kind: 'value'; readonly value: unknown } | { readonly kind: 'error'; readonly code: string };
 
-/** Cases with what their author says must come of them; `freeze` asks the code and refuses a difference. */
+/** Cases with their expected outcomes. `freeze` runs the code and fails on any difference. */
 export class CaseList {
   readonly #area: string;
   readonly #cases: { id: string; op: string; in: object; expected: Expected }[] = [];
@@ -20,7 +20,7 @@ export class CaseList {
     this.#cases.push({ id, op, in: input, expected });
   }
 
-  /** A success, whatever comes out. */
+  /** A success with any result. */
   ok(op: string, label: string, input: object): void {
     this.#add(op, label, input, { kind: 'ok' });
   }
@@ -50,12 +50,12 @@ export class CaseList {
   }
 }
 
-/** 32 fixed bytes in hex, by a label. */
+/** 32 fixed bytes in hex, derived from a label. */
 export const hexOf = (label: string): string => toHex(bytesOf(label));
 
 export const textHex = (text: string): string => toHex(utf8(text));
 
-/** Bytes with the order l added to the scalar at `offset`: the same scalar in another, longer reading. */
+/** Adds the group order l to the scalar at `offset`, giving a non-canonical encoding of the same scalar. */
 export function plusOrder(bytes: Uint8Array, offset: number): Uint8Array {
   const changed = Uint8Array.from(bytes);
   const scalar = changed.subarray(offset, offset + 32);

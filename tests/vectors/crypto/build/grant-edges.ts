@@ -12,7 +12,7 @@ import { compartmentJson, compartmentNamed } from './records.ts';
 const sender = () => ({ id: ISSUER.id, secretKey: ISSUER.sign.secretKey });
 const zeros = (length: number): Uint8Array => new Uint8Array(length);
 
-/** What `grant-create` asks for, with the draws that it takes. */
+/** The input of `grant-create`, with the random draws that it uses. */
 function creation(label: string, compartments: readonly Compartment[], more: { threshold?: number; nodes?: number; padTo?: number; keywords?: readonly string[] }) {
   const { threshold = 1, nodes = 1, padTo, keywords } = more;
   const make = (backend: typeof nobleBackend) =>
@@ -81,7 +81,9 @@ function addCreations(list: CaseList): void {
   list.bad('grant-create', 'a node that nothing can be sealed to', { ...good, nodes: [{ ...holder, seal }, other] }, 'key-invalid');
 }
 
-/** f at any place, out of as many values as f has coefficients: lagrange moved by x. */
+/**
+ * Evaluates f at any x from as many points as it has coefficients, by Lagrange interpolation shifted by x.
+ */
 function valueAt(points: readonly (readonly [number, Uint8Array])[], x: number): Uint8Array {
   const sum = points.reduce((total, [i, share]) => {
     const others = points.flatMap(([j]) => (j === i ? [] : [j]));
@@ -144,7 +146,7 @@ function addShares(list: CaseList): void {
   for (const [label, input] of Object.entries(bad)) list.bad('shares-open', `made by hand, ${label}`, input, 'share-invalid');
 }
 
-/** Of as many bytes as terms of this many rekeys have. */
+/** Pads to the length of terms with this many rekeys. */
 function padded(fields: Record<string, unknown>, rekeys: number): Uint8Array {
   const empty = encode({ ...fields, padding: zeros(0) });
   return encode({ padding: zeros(6144 + 320 * rekeys - empty.length - 2), ...fields });
@@ -247,7 +249,7 @@ export function addGrantEdges(list: CaseList): void {
 const element = (label: string) => nobleBackend.group.multiplyBase(scalarToBytes(scalarFromBytes(bytesOf(label).map((byte, i) => (i === 31 ? 0 : byte)))));
 const negative = (point: Uint8Array) => nobleBackend.group.multiply(scalarToBytes(GROUP_ORDER - 1n), point);
 
-/** Proofs with another encoding of their scalars, answers that cancel out, and shares that are zero. */
+/** Proofs with non-canonical scalars, answers that cancel out, and shares that are zero. */
 export function addConversionEdges(list: CaseList, claim: { readonly conversion: ConversionJson }, combined: object): void {
   const { conversion } = claim;
   const proof = Uint8Array.from(Buffer.from(conversion.proof, 'hex'));

@@ -134,7 +134,7 @@ export interface ConversionJson {
   readonly proof: string;
 }
 
-/** With more cases about a good claim and a good combination, by who knows the edges. */
+/** `addEdges` adds edge cases based on a valid claim and a valid combination. */
 export function conversionCases(
   addEdges: (list: CaseList, claim: { readonly conversion: ConversionJson }, combined: object) => void,
 ): CaseList {

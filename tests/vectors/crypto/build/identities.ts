@@ -126,7 +126,7 @@ export function searchCases(): CaseList {
   return list;
 }
 
-/** What `wrapRoot` makes of fixed salt, computed here from SCHEME 7. */
+/** The output of `wrapRoot` for a fixed salt, computed independently from SCHEME 7. */
 function wrapped(name: 'argon2id' | 'scrypt', salt: Uint8Array, root = bytesOf('vector root'), written: string = name): Uint8Array {
   const password = utf8('correct horse');
   const stretched =

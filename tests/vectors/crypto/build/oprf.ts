@@ -5,7 +5,7 @@ import { drawsOf, hexAll } from '../operations/fields.ts';
 import { CaseList, flipped } from './case-list.ts';
 import { addIdentityEdges } from './primitive-edges.ts';
 
-/** The oblivious PRF of identities: names of one person, and her number, at one institution. */
+/** Cases for the oblivious PRF of identities: one person's names and number at one institution. */
 export function identityCases(): CaseList {
   const list = new CaseList('identity');
   const root = bytesOf('institution root');

@@ -14,7 +14,7 @@ import { plusOrder, type CaseList } from './case-list.ts';
 const foreign = (codec: number, hashCode: number, length: number): CID =>
   CID.createV1(codec, digest.create(hashCode, new Uint8Array(length).fill(17)));
 
-/** Links of forms that nobody follows, by what is wrong with them. */
+/** Unsupported forms of link, by their fault. */
 const FOREIGN: Readonly<Record<string, CID>> = {
   'version 0': CID.createV0(digest.create(0x12, new Uint8Array(32).fill(17)) as Parameters<typeof CID.createV0>[0]),
   'another codec': foreign(0x70, 0x12, 32),
@@ -112,7 +112,7 @@ function addRecovery(list: CaseList): void {
   }
 }
 
-/** A y below the prime that no point has, and that is of no small order. */
+/** A y below the prime that belongs to no point, and is not in the small-order list. */
 function noPoint(): Uint8Array {
   for (let first = 2; ; first++) {
     const bytes = Uint8Array.from({ length: 32 }, (_, i) => (i === 0 ? first : 0));
@@ -137,7 +137,7 @@ export function addKeyEdges(list: CaseList): void {
     'no element to delegate to': { delegate: 'ff'.repeat(32) },
   };
   for (const [label, change] of Object.entries(changes)) list.is('public-keys-verify', label, { ...good, ...change }, false);
-  // The proof covers the other keys, so a wrong one needs a proof of its own: these are true but for the key.
+  // The proof covers the other keys, so each bad key needs its own proof. These are valid apart from the key.
   const nothing = noPoint();
   list.is('public-keys-verify', 'a signing key that is no point, with its proof', provenWith(nothing, seal), false);
   list.is('public-keys-verify', 'a signing key of small order, with its proof', provenWith(fromHex('c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a'), seal), false);
@@ -149,7 +149,7 @@ export function addKeyEdges(list: CaseList): void {
   list.is('public-keys-verify', 'these keys, with their proof', provenWith(sign, seal), true);
 }
 
-/** The y of a point that is of no small order, with the field prime added. */
+/** The y of a point that is not of small order, plus the field prime. */
 function abovePrime(): Uint8Array {
   const prime = 2n ** 255n - 19n;
   for (let y = 2n; y < 19n; y++) {
@@ -164,7 +164,7 @@ function abovePrime(): Uint8Array {
   throw new TypeError('some y below 19 is that of a point');
 }
 
-/** The example's keys with these two in the place of its own, and a proof over them. */
+/** The example's keys with these two substituted, and a valid proof over them. */
 function provenWith(sign: Uint8Array, seal: Uint8Array): object {
   const { delegate } = derivePersonKeys(deterministic(nobleBackend, 'person'), bytesOf('vector root'));
   const context = { tag: DOMAIN.possession, statement: frame(sign, seal) };
@@ -181,7 +181,7 @@ const VOPRF = createOPRF({
   hashToScalar: ristretto255_hasher.hashToScalar,
 }).voprf;
 
-/** Evaluations that hold but for their number, and proofs with another encoding of their scalars. */
+/** Evaluations that are valid except for their count, and proofs with non-canonical scalars. */
 export function addIdentityEdges(list: CaseList): void {
   const keys = deriveIdentityKeys(bytesOf('institution root'));
   const evaluation = (count: number) => {

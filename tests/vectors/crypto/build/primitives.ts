@@ -147,7 +147,7 @@ function bytesScalar(label: string): Uint8Array {
   return scalarToBytes(bytesToNumberLE(bytesOf(label)));
 }
 
-/** A signature that holds times the cofactor only: the key has a torsion part. */
+/** A signature that is valid only with the cofactor, because the key has a torsion component. */
 function torsionSignature(tag: (typeof DOMAIN)[keyof typeof DOMAIN], message: Uint8Array) {
   const { Point } = ed25519;
   const torsion = Point.fromHex('c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac03fa');

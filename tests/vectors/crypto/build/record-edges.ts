@@ -15,7 +15,9 @@ const mapOf = (hex: string) => decode(bytesIn(hex), 4096) as HeaderMap;
 const slotsOf = (map: HeaderMap) => map['slots'] as Record<string, Uint8Array>[];
 const zeros = (length: number): Uint8Array => new Uint8Array(length);
 
-/** The sealed length of a padded plaintext of 2^30 bytes: below no limit but the one on the sealed length. */
+/**
+ * The sealed length of a padded plaintext of 2^30 bytes, which violates only the limit on the sealed length.
+ */
 const ABOVE_THE_LIMIT = 1_074_003_968;
 const LARGEST = 1_057_222_656;
 
@@ -99,7 +101,7 @@ export function addSealEdges(list: CaseList): void {
   list.bad('record-seal', 'a short signing seed', { ...one, writerSeed: one.writerSeed.slice(2) }, 'key-invalid');
 }
 
-/** A slot that opens, but for its capsule: E = r*G with an r that is not made from sigma. */
+/** A slot that is valid except for its capsule: E = r*G, with an r that is not derived from sigma. */
 function otherCapsule(map: HeaderMap): Record<string, Uint8Array> {
   const laboratory = compartmentNamed();
   const header = decodeRecordHeader(encode(map));
@@ -140,7 +142,7 @@ export async function addOpenEdges(list: CaseList): Promise<void> {
   list.is('record-open', 'through the second of two candidates', { ...opening, header: twice, key: owner(imaging) }, textHex('two slots'));
 }
 
-/** One raw block of chunks with this padded plaintext, whatever it is. */
+/** One raw block of chunks with this arbitrary padded plaintext. */
 async function bodyOf(dek: Uint8Array, padded: Uint8Array) {
   const cipher = await createChunkCipher(dek);
   const sealed = await cipher.seal(padded, 0, true);

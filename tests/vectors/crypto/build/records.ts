@@ -34,7 +34,7 @@ export const kitJson = (compartment: Compartment, writer: Uint8Array = RECORD_WR
   };
 };
 
-/** A sealing with draws: 32 bytes for sigma, then 32 a slot for the nonces of the proof. */
+/** A sealing with its draws: 32 bytes for sigma, then 32 per slot for the proof's nonces. */
 export function sealing(label: string, compartments: readonly Compartment[], plaintext: string) {
   const backend = deterministic(nobleBackend, `record ${label}`);
   return {
@@ -150,7 +150,7 @@ function verifyCases(list: CaseList, sealed: SealedCase, map: HeaderMap): void {
   list.is('header-verify', 'signed again as it was', { header: signed({}), key }, true);
   list.is('header-verify', 'another writer key', { header: sealed.header, key: toHex(STRANGER.sign.publicKey) }, false);
   list.is('header-verify', 'the signature flipped', { header: toHex(encode({ ...map, signature: flip(map['signature']) })), key }, false);
-  // A proof for a capsule that is k times the one of the record: the junk record of an accomplice.
+  // A proof for a capsule that is k times the record's, as in an accomplice's junk record.
   const k = scalarToBytes(12_345n);
   const junk = nobleBackend.group.multiply(k, slot['E'] as Uint8Array);
   const statement = { ...decodeRecordHeader(encode(map)), slots: [{ ...slot, E: junk }] } as unknown as RecordStatement;

@@ -53,7 +53,7 @@ const conversionsFor = (of: Example, share: Uint8Array, capsules: typeof CAPSULE
 
 const repeated = (list: unknown): unknown[] => Array.from({ length: 257 }, () => list).flat();
 
-/** Refusals of releases that each fit in all else. */
+/** Refused releases, each valid except for one fault. */
 export function addReleaseEdges(list: CaseList): void {
   const emergency = example('emergency', emergencySecret(EMERGENCY), 3);
   const recovery = example('recovery', { bytes: bytesOf('vector root') }, 2);
@@ -113,7 +113,7 @@ function openEdges(list: CaseList, emergency: Example): void {
     'lists of two lengths': tiny,
   };
   for (const [label, input] of Object.entries(wrong)) list.bad('release-open', label, input, 'share-invalid');
-  // The issuer chose the link, so its codec is held against no holder.
+  // The issuer chose the link, so no holder is blamed for its codec.
   const sealed = linkOf('dag-cbor', emergency.made.sealed).toString();
   list.ok('release-open', 'a link of dag-cbor to the sealed block', { ...honest.open, sealed });
 }
@@ -131,7 +131,7 @@ function recoveryEdges(list: CaseList, emergency: Example, recovery: Example): v
   list.bad('release-open', 'a recovery with a conversion for no capsule', both, 'share-invalid');
 }
 
-/** Releases that are each right and do not join. */
+/** Releases that are each valid but cannot be combined. */
 function joinEdges(list: CaseList, emergency: Example, recovery: Example): void {
   const { commitments } = emergency.sharing;
   const [one, two, three] = [0, 1, 2].map((i) => releaseOf('emergency', emergency, { i, part: must(emergency.parts[i]), commitments }, CAPSULES).open);
@@ -139,7 +139,7 @@ function joinEdges(list: CaseList, emergency: Example, recovery: Example): void 
     releaseOf('other', emergency, { i: 2, part: must(emergency.parts[2]), commitments }, capsules, change).open;
   const fourth = releaseOf('emergency', emergency, { i: 3, part: must(emergency.parts[3]), commitments }, CAPSULES).open;
   const empty = [0, 1, 2].map((i) => releaseOf('none', emergency, { i, part: must(emergency.parts[i]), commitments }, []).open);
-  // By 2 + 3x + 5x^2 in the place of b: 56 at 3.
+  // With 2 + 3x + 5x^2 in place of b, the value at 3 is 56.
   const part = { ...must(emergency.parts[2]), shares: [must(emergency.parts[2]?.shares[0]), small(56n)] };
   const otherB = [must(commitments[0]), [2n, 3n, 5n].map(pointOf)];
   const ofOtherB = releaseOf('other b', emergency, { i: 2, part, commitments: otherB }, CAPSULES).open;
@@ -164,7 +164,7 @@ function joinEdges(list: CaseList, emergency: Example, recovery: Example): void 
     const releases = [0, 1, 2].map((i) => releaseOf(`of ${length}`, made, { i, part: must(made.parts[i]), commitments }, []).open);
     list.bad('releases-combine', `an emergency that ${length} bytes were sealed for`, { releases, name: NAME }, 'share-invalid');
   }
-  // What t - 1 shares join to is not r; an issuer may seal under it all the same.
+  // t - 1 shares do not combine to r, but an issuer could still seal under their result.
   const early = sealedOf(emergency.sharing.id, openingOf(emergency.parts.slice(0, 2)), new Uint8Array(64));
   const made = { ...emergency, made: { ...emergency.made, sealed: early } };
   const few = [0, 1].map((i) => releaseOf('few', made, { i, part: must(made.parts[i]), commitments }, []).open);
@@ -197,7 +197,9 @@ function recoveryJoins(list: CaseList, recovery: Example): void {
     list.bad('releases-join', label, { releases }, 'share-invalid');
 }
 
-/** Two releases by the commitments of before and one by those of after a re-sharing to the same threshold. */
+/**
+ * Two releases under the commitments from before a resharing to the same threshold, and one from after it.
+ */
 function generations(emergency: Example): readonly unknown[] {
   const { sharing, parts } = emergency;
   const all = NODES.map((node, i) => ({ node, index: i + 1 }));

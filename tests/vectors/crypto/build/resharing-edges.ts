@@ -14,7 +14,10 @@ const Z = bytesOf('vector z');
 const ZERO = '00'.repeat(32);
 const NO_ELEMENT = 'ff'.repeat(32);
 
-/** Everything here is of small scalars: f_a = 2 + 3x, f_b = 4 + 5x; the deals of 1 and 2 are 5 + 7x, 9 + 8x and 8 + 6x, 14 + 9x. */
+/**
+ * All scalars here are small: f_a = 2 + 3x and f_b = 4 + 5x. The deals of 1 and 2 are 5 + 7x, 9 + 8x and 8 +
+ * 6x, 14 + 9x.
+ */
 const line = (constant: bigint, slope: bigint): Uint8Array[] => [pointOf(constant), pointOf(slope)];
 const OLD = [line(2n, 3n), line(4n, 5n)];
 const FIRST = [line(5n, 7n), line(9n, 8n)];
@@ -23,13 +26,13 @@ const SUBS = [
   { from: 1, commitments: FIRST.map(hexAll) },
   { from: 2, commitments: SECOND.map(hexAll) },
 ] as const;
-/** At 3: of the first 26 and 33, of the second 26 and 41; joined 2 * first - second = 26 and 25. */
+/** At 3, the first gives 26 and 33, and the second 26 and 41. Combined, 2 * first - second = 26 and 25. */
 const DEALT = [
   { from: 1, shares: hexAll([26n, 33n].map(small)) },
   { from: 2, shares: hexAll([26n, 41n].map(small)) },
 ] as const;
 
-/** Refusals of "Re-sharing over nodes" that each fit in all else. */
+/** Refused cases of "Re-sharing over nodes", each valid except for one fault. */
 export function addResharingEdges(list: CaseList): void {
   dealEdges(list);
   judgeEdges(list);
@@ -87,7 +90,7 @@ function judgeEdges(list: CaseList): void {
     list.is('sub-dealing-verify', label, { ...judged, ...change }, false);
 }
 
-/** Of holder 1 to the third of now, in a box that it sealed, of these scalars under these commitments. */
+/** Boxes that holder 1 sealed to the third new holder, with given scalars and commitments. */
 function openEdges(list: CaseList): void {
   const [dealer, holder] = [must(NODES[0]), must(NODES[2])];
   const opened = (

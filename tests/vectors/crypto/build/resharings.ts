@@ -9,7 +9,7 @@ const EPOCH = 2;
 const THRESHOLD = 2;
 const shareOf = (name: string) => bytesOf(name).map((byte, i) => (i === 31 ? 1 : byte));
 
-/** Old holder i, of the indices 1 and 2, shares two scalars again among the four nodes. */
+/** Old holder i, with index 1 or 2, reshares two scalars among the four nodes. */
 export function dealt(i: number) {
   const node = NODES[i];
   if (node === undefined) throw new Error('no node');

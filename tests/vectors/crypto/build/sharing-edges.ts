@@ -11,13 +11,13 @@ import { EMERGENCY, example, must, type Example } from './sharings.ts';
 
 export const small = (value: bigint): Uint8Array => scalarToBytes(value);
 export const pointOf = (value: bigint): Uint8Array => nobleBackend.group.multiplyBase(small(value));
-/** A key that no recipient can have: its first coefficient is above the modulus of ML-KEM. */
+/** An invalid recipient key, whose first coefficient is above the ML-KEM modulus. */
 export const noSealKey = (seal: string): string => `ffff${seal.slice(4)}`;
-/** Draws enough for whatever a missing check would lead to. */
+/** Enough draws for whatever would run if a check were missing. */
 export const draws = (label: string, lengths: readonly number[]): string[] =>
   lengths.map((length, i) => toHex(deterministic(nobleBackend, `${label} ${i}`).random(length)));
 
-/** Refusals of sections "Sharing" that each fit in all else. */
+/** Refused cases of the "Sharing" sections, each valid except for one fault. */
 export function addSharingEdges(list: CaseList): void {
   const emergency = example('emergency', emergencySecret(EMERGENCY), 3);
   const recovery = example('recovery', { bytes: bytesOf('vector root') }, 2);
@@ -44,7 +44,7 @@ function createEdges(list: CaseList, { input }: Example): void {
   list.bad('sharing-create', 'a key that nobody can have', { ...input, holders }, 'key-invalid');
 }
 
-/** The part of holder 1, in a box that the issuer sealed, of these bytes under these commitments. */
+/** Parts that the issuer sealed to holder 1, with given bytes and commitments. */
 function partEdges(list: CaseList, { sharing, parts }: Example): void {
   const { shares: held, lock: z } = must(parts[0]);
   const [ofR, ofB] = [must(held[0]), must(held[1])];

@@ -16,7 +16,7 @@ export const must = <T>(value: T | undefined): T => {
   return value;
 };
 
-/** One sharing among the four nodes, and the parts of all. */
+/** One sharing among the four nodes, with all their parts. */
 export function example(label: string, secret: SharedSecret, threshold: number) {
   const nonce = bytesOf(`nonce ${label}`).slice(0, 16);
   const make = (backend: typeof nobleBackend) =>
@@ -54,7 +54,7 @@ export const CAPSULES = [0, 1].map((slot) => ({
   slot,
 }));
 
-/** What the holder at `i` releases of its shares, and how it is opened under these commitments. */
+/** The release of the holder at `i`, and the input that opens it under these commitments. */
 export function releaseOf(
   label: string,
   { made, sharing }: Example,
@@ -250,7 +250,7 @@ function releaseCases(list: CaseList, releases: readonly ReturnType<typeof relea
     list.bad('release-open', label, { ...first, ...change }, 'share-invalid');
 }
 
-/** Holders 2, 3 and 4 share the deposit again, two of three from now on: the same comes out, by the same operations. */
+/** Holders 2, 3 and 4 reshare the deposit as two of three. The same operations must give the same result. */
 function movedCases(list: CaseList, emergency: Example, result: object): void {
   const { sharing, parts } = emergency;
   const next = [1, 2, 3].map((i) => ({ i, node: must(NODES[i]) }));

@@ -4,7 +4,7 @@ import type { Fields, Operation } from './fields.ts';
 const inHex = ({ lookup, key }: AccountSecrets) => ({ lookup: toHex(lookup), key: toHex(key) });
 const placeOf = (input: Fields) => ({ chainId: input.bytes('chain'), nodeId: input.bytes('node') });
 
-/** SCHEME 7: what a browser unlocks at a node, and what it keeps of forms that were not sent. */
+/** SCHEME 7: the accounts that a browser unlocks at a node, and its drafts of unsent forms. */
 export const ACCOUNTS: Readonly<Record<string, Operation>> = {
   'account-passphrase': async (_, input) => {
     const typed = { name: input.text('name'), passphrase: input.text('passphrase') };

@@ -70,7 +70,7 @@ export function withDraws(backend: Backend, input: Fields): Backend {
   };
 }
 
-/** Runs `make` with a backend that notes its draws, which come from `source`. */
+/** Runs `make` with a backend that records its random draws, which come from `source`. */
 export function drawsOf(source: Backend, make: (backend: Backend) => unknown): string[] {
   const draws: string[] = [];
   make({

@@ -4,7 +4,7 @@ import { deriveSealKeys } from '../../../../crypto/keys/person.ts';
 import { hexAll, withDraws, type Fields, type Operation } from './fields.ts';
 import { compartmentIn, publicKeysIn } from './primitives.ts';
 
-/** A person out of a root; the proof of possession is random and no part of any result here. */
+/** Derives a person from a root. The proof of possession is random, and is not part of any result here. */
 export function personIn(backend: Backend, input: Fields, field: string): PersonKeys {
   return derivePersonKeys(backend, input.bytes(field));
 }
@@ -38,7 +38,7 @@ const conversionIn = (input: Fields) => ({
   proof: input.bytes('proof'),
 });
 
-/** A node from its seal seed: the shares' operations need no other key of it. */
+/** Derives a node from its seal seed, the only key that share operations need. */
 export const holderKeysIn = (input: Fields) => ({
   id: input.bytes('id'),
   seal: deriveSealKeys(input.bytes('sealSeed')),

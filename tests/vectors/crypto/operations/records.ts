@@ -36,7 +36,7 @@ async function* repeated(input: Fields, byte = input.number('byte')): AsyncGener
   yield await Promise.resolve(new Uint8Array(input.number('length')).fill(byte));
 }
 
-/** The sealed bytes of `body-seal`, cut anew. */
+/** The sealed bytes of `body-seal`, split differently. */
 async function piecesOf(input: Fields, byte?: number): Promise<Uint8Array[]> {
   const sealed: Uint8Array[] = [];
   await sealBody(input.bytes('dek'), repeated(input, byte), ({ bytes }) => Promise.resolve(void sealed.push(bytes)));
@@ -45,7 +45,7 @@ async function piecesOf(input: Fields, byte?: number): Promise<Uint8Array[]> {
   return input.numbers('cut').map((length) => all.subarray(taken, (taken += length)));
 }
 
-/** The pieces under a root that names them in this order; what is served under a name may be that of another body. */
+/** The pieces under a root that lists them in this order. A link may be served with another body's piece. */
 async function cutAnew(input: Fields) {
   const leaves = (await piecesOf(input)).map((bytes) => ({ link: linkOf('raw', bytes), bytes }));
   for (const [i, byte] of (input.has('served') ? input.numbers('served') : []).entries()) {

@@ -8,7 +8,7 @@ import { RECORDS } from './records.ts';
 import { RESHARINGS } from './resharings.ts';
 import { SHARINGS } from './sharings.ts';
 
-/** One frozen statement: an operation, its input, and either what comes out or the code of the refusal. */
+/** One frozen case: an operation, its input, and either its output or its refusal code. */
 export interface VectorCase {
   readonly id: string;
   readonly op: string;
@@ -29,7 +29,7 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
 
 export const OPERATION_NAMES: readonly string[] = Object.keys(OPERATIONS);
 
-/** What the code says to a case: `{ out }` or `{ error }`. Anything but a CryptoError passes through. */
+/** Runs a case and returns `{ out }` or `{ error }`. Any error other than a CryptoError is rethrown. */
 export async function runCase(
   backend: Backend,
   one: Pick<VectorCase, 'op' | 'in'>,
