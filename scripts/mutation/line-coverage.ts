@@ -1,7 +1,7 @@
 /**
- * Line coverage of `crypto/` by its own tests, from V8's block counts: the files run with their types blanked out, so
- * every offset is one of the source. Prints the lines that no test runs, exit code 1 when there are any,
- * and those with a branch that none takes: these are defaults of indexed reads, which only the type checker asks for.
+ * Line coverage of `crypto/` by its own tests, from V8's block counts. The files run with their types blanked
+ * out, so offsets match the source. It prints the lines that no test runs, and exits with 1 if there are any.
+ * It also prints the lines with an untaken branch: defaults of indexed reads, which only the type checker needs.
  *
  *   node --no-lazy --no-flush-bytecode scripts/mutation/line-coverage.ts
  *     --lines          omits the branches

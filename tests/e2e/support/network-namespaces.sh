@@ -1,6 +1,6 @@
-# A machine of its own for each hospital: a network namespace with its own loopback and address, all on one switch, and
-# names as a DNS would give them. Private to whoever runs this, and gone at the end of its standard input.
-# Run: unshare --user --map-root-user --net --mount sh machines.sh <file with the names> <how many>
+# Simulates a machine for each hospital: a network namespace with its own loopback, address and host name, all on one
+# switch. The namespaces are private to the caller, and are removed when standard input ends.
+# Run: unshare --user --map-root-user --net --mount sh network-namespaces.sh <file with the names> <how many>
 set -e
 mount --bind "$1" /etc/hosts
 ip link add switch type bridge
