@@ -10,7 +10,7 @@ import { assertNoCycle, recordChunks, type Chunks } from './build-chunks.ts';
 
 const DASHBOARD = fileURLToPath(new URL('./', import.meta.url));
 const ROOT = fileURLToPath(new URL('../', import.meta.url));
-/** Everything that the app is made of: its own files, the rooms that run in a browser, and the packages. */
+/** The inputs of the app: its own files, the packages of ours that run in a browser, and the dependencies. */
 const INPUTS = [
   'dashboard/app',
   'dashboard/build.ts',
@@ -28,9 +28,9 @@ const INPUTS = [
 ];
 const INPUT_FILE = /\.(ts|tsx|css|html|svg|json)$/;
 const STAMP = 'inputs.sha256';
-/** The hash of everything that is served: what `phr dashboard verify` compares a node with. */
+/** The hashes of all served files, against which `phr dashboard verify` checks a node. */
 const MANIFEST = 'manifest.json';
-/** What each script is made of: for tests, never served. */
+/** The modules in each script. Used by tests, and never served. */
 const CHUNKS = 'chunks.json';
 const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 /** Scripts that the page does not name, but that the offline shell needs: the worker and the start page. */
@@ -39,7 +39,7 @@ const LOCK = join(DASHBOARD, 'dist.lock');
 const LOCK_POLL_MS = 100;
 /** Far longer than a build takes. */
 const LOCK_WAIT_MAX_MS = 180_000;
-/** Smaller ones gain nothing. */
+/** Smaller files gain nothing from compression. */
 const COMPRESS_BYTES_MIN = 512;
 /** The pages explain errors from their own catalogues, so the SDK's English sentences would only slow the first load. */
 const OMIT_ERROR_SENTENCES = {
@@ -48,7 +48,7 @@ const OMIT_ERROR_SENTENCES = {
     id.endsWith('node/api/client-error-sentences.ts') ? 'export const CLIENT_ERROR_SENTENCES = {};' : null,
 };
 
-/** SHA-256 over names and contents of all inputs, hex: the same inputs need no second build. */
+/** Hex SHA-256 over the names and contents of all inputs, used to skip unnecessary builds. */
 export function inputsHash(root: string = ROOT): string {
   const hash = createHash('sha256');
   for (const path of INPUTS.flatMap((input) => filesUnder(join(root, input))).toSorted()) {
@@ -70,7 +70,9 @@ export function isBuildFresh(dist: string = fileURLToPath(DIST)): boolean {
   return existsSync(stamp) && readFileSync(stamp, 'utf8') === inputsHash();
 }
 
-/** Builds the app unless it is fresh; returns whether it had to. Two processes that ask at once build once. */
+/**
+ * Builds the app unless it is up to date, and returns whether it built. Concurrent callers share one build.
+ */
 export async function ensureBuilt(onStart?: () => void): Promise<boolean> {
   if (isBuildFresh()) return false;
   onStart?.();
@@ -84,7 +86,7 @@ export async function ensureBuilt(onStart?: () => void): Promise<boolean> {
   }
 }
 
-/** A file with the number of the process that builds; one of a process that is gone counts for nothing. */
+/** Takes a lock file that holds the builder's process id. A lock left by a dead process is ignored. */
 async function takeLock(): Promise<void> {
   const sinceMs = Date.now();
   for (;;) {
@@ -102,7 +104,7 @@ async function takeLock(): Promise<void> {
 function isRunning(lock: string): boolean {
   try {
     const pid = Number(readFileSync(lock, 'utf8'));
-    // Signal 0 asks only whether there is such a process. An empty file is one that is just being written.
+    // Signal 0 only checks that the process exists. An empty file is still being written.
     return pid === 0 || process.kill(pid, 0);
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM';
@@ -110,8 +112,9 @@ function isRunning(lock: string): boolean {
 }
 
 /**
- * Builds the app into `dashboard/dist`: hashed scripts and styles, each with its compressed forms beside it, and the list of the
- * paths that are pages. Made aside and put in place at the end, so that nobody ever serves half of it.
+ * Builds the app into `dashboard/dist`: hashed scripts and styles with their compressed forms, and the list
+ * of page paths. The build goes to a temporary folder that is then renamed, so a partial build is never
+ * served.
  */
 export async function buildApp(): Promise<void> {
   const dist = fileURLToPath(DIST);
@@ -128,7 +131,7 @@ export async function buildApp(): Promise<void> {
   }
 }
 
-/** The same files to the byte for the same sources and packages, wherever and whenever it is made. */
+/** Builds reproducibly: the same sources and packages always give the same bytes. */
 export async function makeApp(outDir: string): Promise<void> {
   const inputs = inputsHash();
   await inProduction(() => bundle(outDir));
@@ -139,7 +142,7 @@ export async function makeApp(outDir: string): Promise<void> {
   writeFileSync(join(outDir, STAMP), inputs);
 }
 
-/** Whatever the caller's environment says: in another, names of source files would be in the scripts. */
+/** Forces production mode, because other modes put source file names into the scripts. */
 async function inProduction(run: () => Promise<void>): Promise<void> {
   const before = process.env['NODE_ENV'];
   process.env['NODE_ENV'] = 'production';
@@ -159,7 +162,7 @@ async function bundle(outDir: string): Promise<void> {
 }
 
 async function bundleApp(outDir: string): Promise<Chunks> {
-  // Only who builds needs the bundler: a node that serves what was built does not have it.
+  // Imported lazily, because a node that only serves the built app does not have the bundler.
   const { build } = await import('vite');
   const chunks: Chunks = {};
   const output = {
@@ -196,14 +199,14 @@ async function bundleApp(outDir: string): Promise<Chunks> {
       cssCodeSplit: true,
       modulePreload: { polyfill: false },
       reportCompressedSize: false,
-      // How long the bundler's own parts take concerns nobody who only wants the pages.
+      // Plugin timing warnings are only noise here.
       rollupOptions: { output, checks: { pluginTimings: false } },
     },
   });
   return chunks;
 }
 
-/** What the page needs to stand where the node is out of reach: itself and what it names, with what that brings along. */
+/** The files that the page needs to load offline: itself, the files that it refers to, and their imports. */
 function shellOf(outDir: string, chunks: Chunks): string[] {
   const html = readFileSync(join(outDir, 'index.html'), 'utf8');
   const named = [...html.matchAll(/(?:src|href)="\/(assets\/[^"]+)"/g)].map(([, name = '']) => name);
@@ -218,7 +221,10 @@ function shellOf(outDir: string, chunks: Chunks): string[] {
   return ['/', ...[...found].toSorted().map((name) => `/${name}`)];
 }
 
-/** One file of its own, with the list of what it keeps; the name of its cache changes with the page or the list. */
+/**
+ * Bundles the service worker as one file, with its list of cached files. The cache name changes with the page
+ * or the list.
+ */
 async function bundleServiceWorker(outDir: string, chunks: Chunks): Promise<void> {
   const { build } = await import('vite');
   const shell = shellOf(outDir, chunks);
@@ -250,7 +256,7 @@ function sortedByName<T>(map: Readonly<Record<string, T>>): Record<string, T> {
   return Object.fromEntries(Object.entries(map).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** The routes import their pages when they are opened, so that Node can read them without the pages. */
+/** Routes import their pages lazily, so Node can load the routes without the pages. */
 async function writeRoutes(outDir: string): Promise<void> {
   const { ALL_ROUTES } = await import('./app/router/all-routes.ts');
   const { REDIRECTS } = await import('./app/router/redirects.ts');

@@ -25,7 +25,7 @@ const PICTURE_BYTES_MAX = 160 * 1024;
 const SETTLED_TIMEOUT_MS = 120_000;
 const DESK = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
-/** A longer page is cut: a list shows nothing new further down. */
+/** Longer pages are cropped, since the rest of a list shows nothing new. */
 const HEIGHT_MAX = 1700;
 const TUTORIAL_HEIGHT_MAX = 1100;
 
@@ -55,7 +55,7 @@ async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: 
   if (!isSignedIn) return page;
   await page.getByLabel('Account name').fill(account.name);
   await page.getByLabel('Passphrase').fill(account.passphrase);
-  // No pointer, which would stay on some link.
+  // Use the keyboard, because the pointer would stay hovering over a link.
   await page.keyboard.press('Enter');
   await page.waitForURL(`**/${account.role === 'staff' ? 'doctor' : account.role}`, {
     timeout: SETTLED_TIMEOUT_MS,
@@ -63,7 +63,9 @@ async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: 
   return page;
 }
 
-/** Goes there without loading the app anew, so that the keys stay, and waits until nothing is being fetched. */
+/**
+ * Navigates without reloading the app, so that the keys stay loaded, and waits until loading has finished.
+ */
 async function settle(page: Page, path: string): Promise<void> {
   await page.evaluate((to) => {
     history.pushState(null, '', to);
@@ -90,7 +92,7 @@ async function chooseLanguage(page: Page, language: string): Promise<void> {
   await page.locator(`html[lang|=${language}]`).waitFor();
 }
 
-/** @throws Error when a page failed, or a picture is too large for a repository */
+/** @throws Error if a page failed, or a picture is too large for the repository */
 async function take(page: Page, shot: Screenshot, idOf: (account: string) => string): Promise<string[]> {
   await settle(
     page,
@@ -118,7 +120,7 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
 /** Returns the name and size of the file, for the progress report. */
 async function savePicture(page: Page, name: string, size: typeof DESK, heightMax: number): Promise<string> {
   await page.setViewportSize(size);
-  // What is drawn is drawn anew for the new width, a moment later.
+  // Graphics are redrawn for the new width after a moment.
   await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
   await page.evaluate(() => scrollTo(0, 0));
   // A window as tall as the page keeps a phone's bottom bar at the bottom of the picture.
@@ -163,7 +165,7 @@ const executablePath = findChromium();
 const stop = new AbortController();
 process.once('SIGINT', () => stop.abort());
 const io = { out: (text: string) => void process.stdout.write(text), signal: stop.signal };
-// A clinic that runs already is looked at as it is; else one is brought up, and ended afterwards.
+// Use a running clinic if one is given; otherwise start one and stop it afterwards.
 const scratch = values.data === undefined ? mkdtempSync(join(tmpdir(), 'phr-screens-')) : undefined;
 const dataDir = scratch === undefined ? resolve(values.data ?? '') : join(scratch, 'devnet');
 mkdirSync(OUT, { recursive: true });

@@ -1,42 +1,42 @@
 import { CodedError } from '#base';
 
-/** Every way in which clinical data from outside, or authored here, can be wrong. */
+/** The error codes for clinical data, whether imported or authored here. */
 export const RECORDS_ERROR_CODES = [
   /** Not UTF-8, or not JSON. */
   'not-json',
-  /** Larger or nested deeper than the bound that the message's facts name. */
+  /** Exceeds the size or nesting limit given in the error's facts. */
   'too-large',
   /** JSON, but not a FHIR Bundle with resources. */
   'not-a-bundle',
-  /** A member name occurs twice where one meaning is needed: two readers could see two contents. */
+  /** A member name occurs twice, so two parsers could see different content. */
   'ambiguous',
   /** A resource that we author does not fit its profile. */
   'profile-violated',
-  /** A unit that the table cannot convert to the one of the sign. */
+  /** A unit that cannot be converted to the vital sign's unit. */
   'unit-unknown',
-  /** A value that no working sensor reports of a living person, or no value at all. */
+  /** A value that is impossible for a living person, or a missing value. */
   'implausible',
-  /** A file to import is not of the format that it was said to be, or breaks off. */
+  /** A file to import is not in the stated format, or is truncated. */
   'format-unknown',
-  /** A file ends, or stops to make sense, in the middle. */
+  /** A file is truncated or becomes malformed partway through. */
   'breaks-off',
   /** A compressed file is incomplete, or does not match its checksums. */
   'file-damaged',
   /** Text without columns where a table was expected. */
   'no-table',
-  /** A table without a column for the time, or without one for a measure that is known. */
+  /** A table without a time column, or without a column for a known measure. */
   'no-time-column',
   'no-measure-column',
-  /** A whole file out of which nothing came. */
+  /** A file yielded no records. */
   'nothing-found',
-  /** All that a file holds is about somebody who is not the patient, and nobody said that it belongs there. */
+  /** A file is entirely about somebody other than the patient, and the user has not confirmed it. */
   'somebody-else',
-  /** A checkpoint belongs to another file, or the file was changed before it. */
+  /** A checkpoint belongs to another file, or the part of the file before it has changed. */
   'checkpoint-mismatch',
 ] as const;
 export type RecordsErrorCode = (typeof RECORDS_ERROR_CODES)[number];
 
-/** Facts are positions, counts and bounds: never content, for content is a patient's data. */
+/** Its facts are positions, counts and limits. They never include content, which is patient data. */
 export class RecordsError extends CodedError<RecordsErrorCode, Readonly<Record<string, string | number>>> {
   override readonly name = 'RecordsError';
   constructor(code: RecordsErrorCode, facts: Record<string, string | number> = {}, options?: ErrorOptions) {

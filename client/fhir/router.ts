@@ -35,22 +35,25 @@ import { RESOURCE_ID } from './write/resource-draft.ts';
 const EXPORT = /^(?:Patient\/|Group\/[^/]+\/)?\$export$/;
 
 export interface FhirRouterInit extends FhirRepository {
-  /** The most that anybody may do here, as SMART scopes; all that the account can unless it is given. */
+  /** The widest access for any caller, as SMART scopes. Defaults to everything that the account can do. */
   readonly scopes?: string;
   readonly version: string;
-  /** How subscribers are told. */
+  /** Settings for notifying subscribers. */
   readonly notify?: Pick<SubscriptionManagerInit, 'origins' | 'store' | 'pollMs' | 'onOff'>;
-  /** Told of what goes wrong behind an answer. */
+  /** Called with errors that occur in the background. */
   onFailure(this: void, error: unknown): void;
 }
 
-/** The calls of http://hl7.org/fhir/R4/http.html that this server knows, each sent to its work. */
+/** Routes the supported interactions of http://hl7.org/fhir/R4/http.html to their handlers. */
 export class FhirRouter {
   readonly #version: string;
   readonly #most: AccessScopes;
   readonly #startedMs = Date.now();
   readonly #repository: FhirRepository;
-  /** Writes take turns, so that a condition, a free id or a version still holds when the write is committed. */
+  /**
+   * Writes are serialised, so that a condition, a free id or a version still holds when the write is
+   * committed.
+   */
   readonly #writes = new SerialQueue();
   readonly #exports: BulkExports;
   readonly #subscriptions: SubscriptionManager;
@@ -98,7 +101,7 @@ export class FhirRouter {
     return this.#repository.account.holder(request);
   }
 
-  /** What needs no token: it says nothing of anybody. */
+  /** Whether a request needs no token, because it reveals nothing about anybody. */
   static isPublic({ method, path }: Pick<FhirRequest, 'method' | 'path'>): boolean {
     return path === 'metadata' && (method === 'GET' || method === 'HEAD');
   }
@@ -217,7 +220,7 @@ async function get(
 const unknownPath = ({ path }: FhirRequest): FhirError =>
   fhirError(404, 'not-supported', `unsupported resource type or operation: /${path.slice(0, 128)}`);
 
-/** A search that stands in the body, so that no log of addresses has it. */
+/** Handles a search sent in the body, which keeps it out of URL logs. */
 function formOf(request: FhirRequest): FhirRequest {
   const form = new URLSearchParams(new TextDecoder().decode(request.body));
   return { ...request, query: new URLSearchParams([...request.query, ...form]) };

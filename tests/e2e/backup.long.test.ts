@@ -42,7 +42,7 @@ const run = async (verb: string, directory: string, ...more: string[]) => {
   return { ...answer, json: answer.out === '' ? {} : (JSON.parse(answer.out) as Record<string, unknown>) };
 };
 
-/** The system lets go of a killed process's locks when the last of its threads is gone. */
+/** The system releases a killed process's locks only when its last thread has exited. */
 const restoreOnceFree = async () => {
   const done = await poll(
     async () => {
@@ -82,14 +82,14 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-/** Ways into her account that north has; none while she has no session there. */
+/** The number of her credentials that north has; 0 while she has no session there. */
 const waysIn = async (): Promise<number> => {
   await connection.session.signIn();
   const { wraps } = await connection.api.json({ method: 'GET', path: '/wraps' }, wrapsSchema, {});
   return wraps.length;
 };
 
-/** Whether another institution keeps accounts for somebody. */
+/** Whether another institution holds a backup of accounts. */
 const isKeptAt = (name: string): boolean => {
   const store = openLedgerStore(join(loadConfig(nodeFiles(dataDir, name).config).dataDir, 'ledger'));
   try {
@@ -102,8 +102,8 @@ const isKeptAt = (name: string): boolean => {
 const kept = async (): Promise<true | undefined> =>
   (await waysIn().catch(() => 0)) === 1 ? true : undefined;
 
-describe('a lost part of a disk', () => {
-  it('is named with what is safe and what to do, and comes back from the other institutions', async () => {
+describe('losing part of a disk', () => {
+  it('is reported with what is safe and what to do, and is repaired from the other institutions', async () => {
     expect(await poll(() => isKeptAt('east') || undefined, { timeoutMs: 120_000, signal })).toBe(true);
     await signalNode(dataDir, 'north', 'SIGKILL');
     const { dataDir: own } = loadConfig(config);
@@ -131,12 +131,12 @@ describe('a lost part of a disk', () => {
 });
 
 describe('a backup', () => {
-  it('is taken of a node that runs, and is proven whole without touching it', async () => {
+  it('can be taken of a running node, and verified without being modified', async () => {
     const made = await run('create', backup);
     expect(made.code).toBe(0);
     expect(made.json).toMatchObject({ name: 'north' });
     expect(made.json['height']).toBeGreaterThan(0);
-    // Neither the journal nor the key is in it, and nobody else on the machine reads it.
+    // It contains neither the journal nor the key, and other users cannot read it.
     const files = readdirSync(backup, { recursive: true }).map(String);
     expect(files.filter((file) => /journal|node\.key|-wal|-shm/.test(file))).toEqual([]);
     const before = readdirSync(join(backup, 'ledger'));
@@ -148,7 +148,7 @@ describe('a backup', () => {
     expect(readdirSync(join(backup, 'ledger'))).toEqual(before);
     expect((await run('create', backup)).code).toBe(2);
 
-    // The next one shares what has not changed, and is whole without it.
+    // The next backup shares unchanged data, and is complete without the first.
     const next = join(scratch, 'next');
     expect(await run('create', next, '--since', backup)).toMatchObject({ code: 0, json: { name: 'north' } });
     expect(packFiles(join(next, 'blocks')).map((file) => statSync(file).nlink)).toContain(2);
@@ -157,7 +157,7 @@ describe('a backup', () => {
     rmSync(next, { recursive: true });
   });
 
-  it('is found out when one byte of it is not what was written', async () => {
+  it('fails verification when one byte is changed', async () => {
     const files = readdirSync(backup, { recursive: true, withFileTypes: true });
     const wanted = files.filter(
       (entry) => entry.isFile() && (entry.name === 'ledger.sqlite' || entry.name.endsWith('.car')),
@@ -179,14 +179,14 @@ describe('a backup', () => {
     }
   });
 
-  it('is not put back without a clear word, nor into a node that runs', async () => {
+  it('is not restored without confirmation, or into a running node', async () => {
     expect((await run('restore', backup)).code).toBe(2);
     const running = await run('restore', backup, '--yes');
     expect(running.code).toBe(1);
     expect(running.err).toContain('another process uses this data directory');
   });
 
-  it('brings back a node that lost its disk: it stays silent, catches up, and takes part again', async () => {
+  it('restores a node that lost its disk, which stays silent, catches up and then votes again', async () => {
     await signalNode(dataDir, 'north', 'SIGKILL');
     const { dataDir: own } = loadConfig(config);
     for (const part of ['ledger', 'blocks', 'journal', 'accounts'])
@@ -206,7 +206,7 @@ describe('a backup', () => {
     expect(back).toBeGreaterThanOrEqual(Number(restored.json['height']));
   });
 
-  it('puts aside what is there, and keeps the journal that is there', async () => {
+  it('sets existing data aside and keeps the existing journal', async () => {
     await signalNode(dataDir, 'north', 'SIGKILL');
     const { dataDir: own } = loadConfig(config);
     const journal = readdirSync(join(own, 'journal'));

@@ -21,7 +21,7 @@ import { packFiles } from '../support/packs.ts';
 
 /** A file of PHR_FILE_MB megabytes; 500 takes some minutes on two cores. */
 const SIZE = Number(process.env['PHR_FILE_MB'] ?? 128) * 1_000_000;
-/** Of the process that uploads or opens, whatever the size of the file. */
+/** The memory limit of the process that uploads or opens, whatever the file's size. */
 const CLIENT_RSS_MAX = 350 * 1024 * 1024;
 const TIMEOUT_MS = 300_000 + SIZE / 500;
 
@@ -70,7 +70,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-/** Bytes that do not compress and do not repeat; their SHA-256. */
+/** Writes incompressible, non-repeating bytes, and returns their SHA-256. */
 async function writeNoise(path: string, size: number): Promise<string> {
   const stream = createCipheriv('aes-256-ctr', Buffer.alloc(32, 7), Buffer.alloc(16));
   const hash = createHash('sha256');
@@ -128,7 +128,7 @@ async function reached(node: string, bytes: number): Promise<void> {
   expect(found, `${bytes} bytes at ${node}`).toBe(true);
 }
 
-/** Until the ledger has so many records that the patient wrote. */
+/** Waits until the ledger has this many records written by the patient. */
 async function committed(count: number): Promise<void> {
   const { connection, keys } = patient;
   const found = await poll(
@@ -148,7 +148,7 @@ describe('a large file', () => {
     'is uploaded in spite of Ctrl-C and of a node that is killed midway',
     async () => {
       const first = phr('north', ['upload', file]);
-      // The second part is sent to the ledger when the first one's answer is there.
+      // The second part is submitted only after the first one is confirmed.
       await committed(2);
       first.child.kill('SIGINT');
       const stopped = await first.done;
@@ -174,7 +174,7 @@ describe('a large file', () => {
   );
 
   it(
-    'comes back byte for byte from another node, while the one that took it is away',
+    'downloads byte for byte from another node while the original node is down',
     async () => {
       await signalNode(dataDir, 'north', 'SIGKILL');
       const out = join(scratch, 'back.dcm');

@@ -1,4 +1,4 @@
-/** What documents claim that can drift: files, npm scripts, and tests by their title. */
+/** Checks the parts of documents that can go out of date: file paths, npm scripts and test titles. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './planted-tree.ts';
@@ -7,7 +7,7 @@ const SOURCE_FOLDER =
   /^(?:base|crypto|consensus|storage|node|client|cli|dashboard|scripts|tests|docs|\.ci)\//;
 const ROOT_FILE = /^[\w.-]+\.(?:md|json|ts|cjs)$|^LICENSE$/;
 
-/** Paths in code marks and link targets; a path may end in `/` or in `*`, which is taken off. */
+/** The paths in inline code and link targets. A trailing `/` or `*` is removed. */
 export function namedPaths(markdown: string): string[] {
   const prose = markdown.replaceAll(/^```[\s\S]*?^```$/gm, '');
   const marked = [...prose.matchAll(/`([^`\n]+)`/g)].map(([, text]) => text ?? '');
@@ -38,7 +38,9 @@ export const CHECKOUT_FILES: RepositoryFiles = {
   read: (path) => readFileSync(join(ROOT, path), 'utf8'),
 };
 
-/** What is wrong with tests named as `file > title`, or as a whole file; empty when nothing is. */
+/**
+ * The problems with test references, written as `file > title` or as a whole file; empty if there are none.
+ */
 export function claimProblems(tests: readonly string[], { exists, read }: RepositoryFiles): string[] {
   return tests.flatMap((test) => {
     const [file = '', title] = test.split(/ > (.*)/s);
@@ -47,7 +49,7 @@ export function claimProblems(tests: readonly string[], { exists, read }: Reposi
   });
 }
 
-/** Titles may be templates (`$path`, `%s`): what is named must be a literal part of the file. */
+/** Titles may be templates (`$path`, `%s`), so a reference must be a literal part of the file. */
 function holdsTitle(source: string, title: string): boolean {
   const plain = (text: string): string => text.replaceAll("\\'", "'").replaceAll('’', "'");
   return plain(source).includes(plain(title));

@@ -19,7 +19,7 @@ const BROWSER_ENTRIES = [
   'dashboard/app/main.tsx',
   'dashboard/app/worker/worker.ts',
 ];
-/** Packages that run in a browser as they are. */
+/** Packages that run in a browser unchanged. */
 const BROWSER_PACKAGES =
   /^(@noble\/|@ipld\/dag-cbor|multiformats|fflate|@zip\.js\/|@medplum\/core|unpdf|dicom-parser|papaparse|saxes|xmlchars|zod|preact|@preact\/signals|uplot|lucide-preact|lean-qr|@zxcvbn-ts\/)/;
 const IMPORT_RULES = ['eslint(no-restricted-imports)', 'import(no-nodejs-modules)'];
@@ -35,7 +35,7 @@ async function sourceFiles(folder: string): Promise<string[]> {
     .map((name) => join(folder, name));
 }
 
-describe('where imports lead', () => {
+describe('import boundaries', () => {
   it('every source file imports only what its folder may import', () => {
     expect(sources).not.toEqual([]);
     for (const path of sources) expect.soft(importViolations(path, read(path)), path).toEqual([]);
@@ -84,7 +84,7 @@ describe('what a browser would load', () => {
     expect([...packages].filter((name) => isBuiltin(name) || !BROWSER_PACKAGES.test(name))).toEqual([]);
   });
 
-  it('would be told of a builtin three files away', () => {
+  it('reports a builtin that is imported three files away', () => {
     const files: Record<string, string> = {
       'crypto/a.ts': "import './b.ts';",
       'crypto/b.ts': "export * from './c.ts';",

@@ -92,7 +92,7 @@ export function parseImports(text: string): ImportStatement[] {
   for (const [, specifier] of code.matchAll(/(?:^|;)\s*import\s*['"]([^'"]+)['"]/gm)) {
     found.push({ specifier: specifier ?? '', typeOnly: false });
   }
-  // Neither a method that is named `import` nor a pattern that begins with the word loads anything.
+  // Ignore methods named `import`, and patterns that start with the word.
   for (const [, specifier] of code.matchAll(
     /(?<![\w.#-]|\basync |\/\^)import\s*\(\s*(?:['"]([^'"]+)['"])?/g,
   )) {
@@ -104,7 +104,9 @@ export function parseImports(text: string): ImportStatement[] {
   return found;
 }
 
-/** The file of the project that a specifier leads to, relative to the root; undefined for a package or builtin. */
+/**
+ * The project file that a specifier resolves to, relative to the root; undefined for a package or builtin.
+ */
 export function resolveImport(from: string, specifier: string): string | undefined {
   if (/^#node\/.*\.ts$/.test(specifier)) return normalize(specifier.slice(1));
   if (specifier.startsWith('#')) return normalize(ALIASES[specifier] ?? `unknown${specifier}`);

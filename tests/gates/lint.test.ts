@@ -54,7 +54,7 @@ describe('the linter, with the configuration of the project', () => {
   const violations = [...planted, ...generated].filter(({ expected }) => expected.length > 0);
   const controls = [...planted, ...generated].filter(({ expected }) => expected.length === 0);
 
-  it.each(violations)('reports $path as $expected and as nothing else', ({ path, expected }) => {
+  it.each(violations)('reports $path as $expected and nothing else', ({ path, expected }) => {
     expect(reported(path)).toEqual(expected);
   });
 
@@ -71,7 +71,7 @@ describe('the linter, with the configuration of the project', () => {
     }
   });
 
-  it('really visits the files of the project and not only the planted ones', async () => {
+  it("checks the project's real files, not only the planted ones", async () => {
     const { output } = await runTool('oxlint', ['--debug=files', '.'], ROOT);
     for (const path of ['crypto/index.ts', 'consensus/index.ts', 'storage/index.ts', 'cli/main.ts']) {
       expect(output, path).toContain(path);

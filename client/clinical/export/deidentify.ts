@@ -21,9 +21,9 @@ export const RESEARCH_DATES = ['years', 'moved', 'times'] as const;
 export type ResearchDates = (typeof RESEARCH_DATES)[number];
 
 /**
- * Members that may leave for research, by type: a list of what may pass, never of what may not, so that a member
- * nobody thought of stays behind. Names, addresses, contacts, identifiers, notes, narratives, photos, attachments,
- * devices and extensions are in no list (45 CFR 164.514(b)(2)(i), A to R).
+ * The members that may be exported for research, by type. It is an allowlist, so an unforeseen member is
+ * dropped. No list includes names, addresses, contacts, identifiers, notes, narratives, photos, attachments,
+ * devices or extensions (45 CFR 164.514(b)(2)(i), A to R).
  */
 const ALLOWED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   Patient: ['gender', 'birthDate'],
@@ -84,7 +84,7 @@ const ALLOWED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   Procedure: ['status', 'category', 'code', 'subject', 'performedDateTime', 'performedPeriod'],
 };
 
-/** Inside of what passes: only these, so that texts and extensions do not travel along. */
+/** The nested members that are allowed, so that free text and extensions are dropped. */
 const INNER: ReadonlySet<string> = new Set([
   'coding',
   'system',
@@ -106,7 +106,7 @@ const INNER: ReadonlySet<string> = new Set([
   'numerator',
   'denominator',
   'valueSampledData',
-  // Samples in their order and distance; the day they begin on is cut to the year like every date.
+  // Sampled data keeps its order and spacing; its start date is reduced to the year like every other date.
   'origin',
   'period',
   'factor',
@@ -130,23 +130,23 @@ const DATES = new Set([
   'start',
   'end',
 ]);
-/** Days of what happened to somebody, which may be moved; a birthday stays a year. */
+/** Event dates may be shifted; a birth date is always reduced to the year. */
 export const isShiftableDate = (member: string): boolean => DATES.has(member) && member !== 'birthDate';
 const DAY = /^\d{4}-\d{2}-\d{2}/;
 /** What follows the day in a FHIR dateTime. */
 export const TIME_OF_DAY = /^T\d{2}:\d{2}:\d{2}(?:\.\d{1,9})?(?:Z|[+-]\d{2}:\d{2})$/;
 const REFERENCES = new Set(['subject', 'patient']);
-/** SampledData.data: decimals of at most five digits before the point, and E, U, L for what is none. */
+/** SampledData.data: decimals with at most five digits before the point, or the markers E, U and L. */
 export const SAFE_SAMPLES_PATTERN = /^(?:(?:-?\d{1,5}(?:\.\d{1,6})?|[EUL])(?: |$))+$/;
-/** Code systems that are published: a local code may be a name or a number of somebody. */
+/** Only published code systems are allowed, since a local code could be somebody's name or number. */
 const PUBLISHED =
   /^(https?:\/\/(loinc\.org|snomed\.info\/sct|unitsofmeasure\.org|hl7\.org\/fhir\/|terminology\.hl7\.org\/|www\.nlm\.nih\.gov\/research\/umls\/rxnorm|www\.whocc\.no\/atc|dicom\.nema\.org\/))/;
 /**
- * Dates are cut to the year. Ages over 89, and every year that tells of one, are one category: whoever is ill since 1930
- * was born before (164.514(b)(2)(i)(C)).
+ * Dates are reduced to the year. Ages over 89, and all years that imply such an age, form one category:
+ * somebody ill since 1930 was born before then (164.514(b)(2)(i)(C)).
  */
 const AGE_YEARS_MAX = 89;
-/** Years that a unit of time is, by UCUM code and by name. */
+/** The length in years of each unit of time, by UCUM code and by name. */
 const YEARS: Readonly<Record<string, number>> = {
   a: 1,
   y: 1,
@@ -160,25 +160,28 @@ const YEARS: Readonly<Record<string, number>> = {
   wk: 7 / 365.25,
   d: 1 / 365.25,
 };
-/** Age, as reported, calculated, estimated or not said how. */
+/** LOINC codes for age: unspecified, reported, calculated and estimated. */
 const AGE_CODES: ReadonlySet<string> = new Set(['30525-0', '21612-7', '29553-5', '21611-9']);
 export const DEIDENTIFY_DEPTH_MAX = 12;
 
 export interface DeidentifyOptions {
-  /** The same pseudonym for the same reference; drawn, never derived from the person (164.514(c)). */
+  /**
+   * Returns the same pseudonym for the same reference. It is random, never derived from the person
+   * (164.514(c)).
+   */
   pseudonymOf(reference: string): string;
   /** Year in which the export is made. */
   readonly year: number;
   /**
-   * How many days earlier everything of this person is said to have happened; without it a date is cut to its year. More than
-   * Safe Harbor lets pass: whoever lets it out has somebody's word that it may.
+   * The number of days by which all of this person's dates are moved back. Without it, dates are reduced to
+   * the year. Shifted dates exceed what Safe Harbor allows, so the exporter needs separate approval.
    */
   daysEarlier?(pseudonym: string): number;
   /** Keeps the time of day of shifted dates, and the offsets of unevenly spaced samples. */
   readonly keepsTimes?: boolean;
 }
 
-/** For one resource. */
+/** The options as applied to one resource. */
 interface Passing extends DeidentifyOptions {
   readonly days: number | undefined;
 }
@@ -205,13 +208,13 @@ function yearOf(date: string, year: number): string | undefined {
   return match ? String(Math.max(Number(match[1]), year - AGE_YEARS_MAX - 1)) : undefined;
 }
 
-/** Whether a quantity is a time that nobody under 90 has lived. */
+/** Whether a quantity is a duration of more than 89 years. */
 function isOldAge(quantity: JsonObject): boolean {
   const years = lookupOwn(YEARS, unitOf(quantity)?.toLowerCase() ?? '') ?? 0;
   return (numberOf(quantity['value']) ?? 0) * years > AGE_YEARS_MAX;
 }
 
-/** An age over 89 of the person herself, in whatever unit it stands. */
+/** Whether the resource states that the patient is over 89, in any unit. */
 function revealsAgeOver89(resource: Resource): boolean {
   return [resource, ...objectsOf(resource['component'])].some((part) => {
     const isAge = objectsOf(at(part, 'code', 'coding')).some(({ code }) => AGE_CODES.has(textOf(code) ?? ''));
@@ -231,7 +234,7 @@ function filterValue(value: unknown, member: string, depth: number, how: Passing
     const reference = textOf(at(value, 'reference'));
     return reference === undefined ? undefined : { reference: `Patient/${how.pseudonymOf(reference)}` };
   }
-  // Numbers alone: a text that hides among samples stays behind.
+  // Only numbers are allowed, so that text cannot be hidden among the samples.
   if (member === 'data')
     return typeof value === 'string' && SAFE_SAMPLES_PATTERN.test(value) ? value : undefined;
   if (!isObject(value)) return value;
@@ -251,7 +254,10 @@ function filterValue(value: unknown, member: string, depth: number, how: Passing
   return Object.keys(object).length === 0 ? undefined : object;
 }
 
-/** The resource with nothing in it that Safe Harbor names; undefined when its type has no list, and for an age over 89. */
+/**
+ * Removes all Safe Harbor identifiers from a resource. Undefined if its type has no allowlist, or if it
+ * reveals an age over 89.
+ */
 export function deidentify(resource: Resource, how: DeidentifyOptions): Resource | undefined {
   const type = resourceTypeOf(resource);
   const members = lookupOwn(ALLOWED_MEMBERS, type);

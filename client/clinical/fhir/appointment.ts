@@ -1,10 +1,10 @@
 import { MINUTE_MS } from '#base';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 
-/** An appointment as a form has it; texts are empty where nothing was said. */
+/** The values of the appointment form; blank fields are empty strings. */
 export interface AppointmentEntry {
   readonly what: string;
-  /** With zone. */
+  /** Date and time with zone. */
   readonly start: string;
   readonly minutes: number;
   readonly who: string;
@@ -15,9 +15,9 @@ export interface AppointmentEntry {
 
 export interface AppointmentContext {
   readonly id: string;
-  /** `Patient/…` of whom it is about. */
+  /** The `Patient/…` reference of the subject. */
   readonly subject: string;
-  /** With zone. */
+  /** Date and time with zone. */
   readonly now: string;
 }
 
@@ -26,8 +26,8 @@ const PEOPLE = ['', 'Practitioner', 'PractitionerRole', 'HealthcareService', 'Or
 const PLACES = ['Location'];
 
 /**
- * An appointment as a FHIR resource. `before`: what it changes; of that everything stays that the form does not have. One that
- * was cancelled is booked again.
+ * Builds a FHIR Appointment. When updating `before`, members that the form does not cover are preserved, and
+ * a cancelled appointment is booked again.
  */
 export function appointmentResource(
   entry: AppointmentEntry,
@@ -57,7 +57,7 @@ export function appointmentResource(
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Resource;
 }
 
-/** It does not take place, and stays readable. */
+/** Marks an appointment as cancelled; it remains readable. */
 export const cancelledAppointment = (before: Resource, now: string): Resource => ({
   ...before,
   meta: updated(before, now),
@@ -69,7 +69,7 @@ const updated = (before: Resource, now: string): JsonObject => ({
   lastUpdated: now,
 });
 
-/** FHIR wants both ends or none. */
+/** FHIR requires both start and end, or neither. */
 const timed = ({ start, minutes }: AppointmentEntry): JsonObject => ({
   start,
   end: new Date(Date.parse(start) + minutes * MINUTE_MS).toISOString(),
@@ -82,7 +82,7 @@ const actorTypeOf = ({ actor }: JsonObject): string => {
   return named ?? (reference === undefined ? '' : 'unknown');
 };
 
-/** The form has the first of several: the others stay. */
+/** The form edits only the first matching participant; the others are preserved. */
 function withActor(
   participants: readonly JsonObject[],
   types: readonly string[],
@@ -94,7 +94,7 @@ function withActor(
   return index === -1 ? [...participants, ...made] : participants.toSpliced(index, 1, ...made);
 }
 
-/** A stored appointment as the form can change it; undefined for any other resource. */
+/** Converts a stored Appointment to form values; undefined for any other resource. */
 export function toAppointmentEntry(resource: Resource): AppointmentEntry | undefined {
   if (resource.resourceType !== 'Appointment') return undefined;
   const [start, end] = [textOf(resource['start']) ?? '', textOf(resource['end']) ?? ''];

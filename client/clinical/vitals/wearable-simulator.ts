@@ -17,21 +17,24 @@ import type { VitalSignsObservation } from './vital-signs-profile.ts';
 export const WEARABLE_READINGS_MAX = 1_000_000;
 
 export interface WearableInit {
-  /** Same seed, same readings, same ids. */
+  /** The same seed gives the same readings and ids. */
   readonly seed: number;
   /** FHIR reference of the patient: `urn:uuid:...` or `Patient/...`. */
   readonly subject: string;
   /** FHIR reference of the device, if it is to be named. */
   readonly device?: string;
   readonly startMs: number;
-  /** First moment after the readings. */
+  /** The end of the readings, exclusive. */
   readonly endMs: number;
   readonly intervalMs: number;
   /** How hard the wearer sometimes exercises, from 0 to 1 (the default, which reaches urgent heart rates). */
   readonly effortMax?: number;
 }
 
-/** mulberry32: 32 bits of state, enough to draw plausible readings; never for keys. */
+/**
+ * mulberry32, with 32 bits of state. It is good enough for simulated readings, and must never be used for
+ * keys.
+ */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

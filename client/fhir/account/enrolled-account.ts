@@ -6,24 +6,24 @@ import { tryParseStoredResource, unprovenChartView, type ChartViews } from './ch
 import type { FhirCaller } from '../request-response.ts';
 import type { StoredResource } from './resource-view.ts';
 
-/** Written here and remembered for each patient, so that the same sent again soon asks the ledger nothing. */
+/** Recent writes remembered for each patient, so that a resend needs no ledger request. */
 const REMEMBERED_MAX = 2_000;
 
 /** A patient who has given a system writer kits. */
 export interface PatientEnrolment {
-  /** What the hospital calls her by. */
+  /** The hospital's number for the patient. */
   readonly number: string;
   readonly patient: Uint8Array;
-  /** Of the keys that she enrolled. */
+  /** A client with the keys that the patient enrolled. */
   readonly client: PhrClient;
 }
 
-/** What such a system may do: its keys open nothing. */
+/** The scopes of such a system. It can only create, since its keys decrypt nothing. */
 export const ENROLLED_SCOPES = 'system/*.c';
 
 /**
- * An account that writes for many patients and can read of none: what it knows of a record is what it wrote itself. Each
- * patient enrolled it with keys of its own.
+ * A write-only account for many patients, which knows only the records that it wrote itself. Each patient
+ * enrolled it with separate keys.
  */
 export class EnrolledAccount implements FhirAccount {
   readonly #enrolments: ReadonlyMap<string, PatientEnrolment>;
@@ -32,7 +32,7 @@ export class EnrolledAccount implements FhirAccount {
   /** The network's term when the first of them was written. */
   #term: number | undefined;
 
-  /** @param numberSystem of the identifiers that the numbers are values of */
+  /** @param numberSystem the identifier system of the patient numbers */
   constructor(enrolments: readonly PatientEnrolment[], numberSystem?: string) {
     this.#enrolments = new Map(enrolments.map((one) => [toHex(one.patient), one]));
     this.#numberSystem = numberSystem;
@@ -83,14 +83,17 @@ export class EnrolledAccount implements FhirAccount {
     return (await this.#anyClient.head(options)).time;
   }
 
-  /** For what is asked about nobody. */
+  /** A client for requests that concern no particular patient. */
   get #anyClient(): PhrClient {
     const [enrolment] = this.#enrolments.values();
     if (enrolment === undefined) throw new Error('an account without a patient');
     return enrolment.client;
   }
 
-  /** An id is made of what is written, so the ledger says whether it is there; nothing has to be opened. */
+  /**
+   * Ids are derived from the content, so the ledger can tell whether a record exists without anything being
+   * opened.
+   */
   async unanchored(
     patient: string,
     records: readonly UploadRecord[],
@@ -105,7 +108,7 @@ export class EnrolledAccount implements FhirAccount {
       for (let i = 0; i < attempt; i += 1) nonce = prf(DOMAIN.contentId, root, nonce);
       return { record: { ...record, nonce }, recordId: recordIdOf(owner, id, nonce) };
     });
-    // The same twice in one request is one record.
+    // Duplicates within one request become one record.
     const named = [...new Map(all.map((one) => [toHex(one.recordId), one])).values()];
     const ids = named.map(({ recordId }) => recordId);
     const found = await client.records.anchored(ids, options);

@@ -19,11 +19,14 @@ import { ExportFiles, type ExportFile } from './export-files.ts';
 /** How long an export can be fetched after it has finished. */
 const KEPT_MS = HOUR_MS;
 const RUNNING_MAX = 4;
-/** Finished exports that are kept; the oldest gives way. */
+/** Maximum number of finished exports kept; the oldest is evicted. */
 const KEPT_MAX = 128;
 const NDJSON = 'application/fhir+ndjson';
 const FORMATS = new Set([NDJSON, 'application/ndjson', 'ndjson']);
-/** How exports are asked for; the rest of the guide's parameters is refused, or ignored where the caller wants that. */
+/**
+ * The supported export parameters. The guide's others are refused, or ignored if the caller asks for lenient
+ * handling.
+ */
 const PARAMETERS = new Set(['_outputFormat', '_since', '_type', '_elements', 'patient']);
 
 interface ExportJob {
@@ -50,7 +53,7 @@ interface ExportParameters {
   readonly warnings: readonly string[];
 }
 
-/** Exports of whole records in the background, as files: https://hl7.org/fhir/uv/bulkdata/export.html */
+/** Exports whole records to files in the background: https://hl7.org/fhir/uv/bulkdata/export.html */
 export class BulkExports {
   /** Whether the caller who started an export is still allowed in. */
   isAllowed: (access: AccessScopes) => boolean = () => true;
@@ -62,7 +65,7 @@ export class BulkExports {
     this.#repository = repository;
   }
 
-  /** Begins one. @throws FhirError */
+  /** Starts an export. @throws FhirError */
   async start(request: FhirRequest): Promise<FhirResponse> {
     if (!/respond-async/.test(request.header('prefer') ?? ''))
       throw fhirError(400, 'invalid', 'an export requires the header Prefer: respond-async');
@@ -182,7 +185,7 @@ export class BulkExports {
     }
   }
 
-  /** Its state, one of its files, or its end. @throws FhirError 404 */
+  /** Returns an export's status or one of its files, or deletes the export. @throws FhirError 404 */
   async answer(request: FhirRequest): Promise<FhirResponse> {
     const [, id = '', file, ...rest] = request.path.split('/');
     const job = this.#jobs.get(id);
@@ -211,7 +214,7 @@ const deletionBundle = ({ key }: ResourceView): Resource => ({
   entry: [{ request: { method: 'DELETE', url: key } }],
 });
 
-/** An element of one type is named with it: `Patient.name`. */
+/** An element can be limited to one type by a prefix, as in `Patient.name`. */
 const elementsOf = (type: string, all: readonly string[]): string[] =>
   all.flatMap((element) => {
     const [first = '', second] = element.split('.');

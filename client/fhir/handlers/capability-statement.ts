@@ -8,7 +8,7 @@ import { capabilitySecurity } from '../auth/discovery.ts';
 import { GROUP_PARAMETERS } from './group.ts';
 
 interface CapabilityInit {
-  /** The most that anybody may do here. */
+  /** The widest access that any caller can have. */
   readonly most: AccessScopes;
   readonly startedMs: number;
   readonly version: string;
@@ -16,7 +16,7 @@ interface CapabilityInit {
   readonly isSignedIn: boolean;
 }
 
-/** What can be done with one resource, and the scope that it takes. */
+/** The interactions on a resource, and the scope that each requires. */
 const INTERACTIONS: readonly (readonly [code: string, scope: ScopeInteraction, documentation?: string])[] = [
   ['read', 'r'],
   ['vread', 'r'],
@@ -29,7 +29,7 @@ const INTERACTIONS: readonly (readonly [code: string, scope: ScopeInteraction, d
   ['delete', 'd', 'The patient deletes permanently; other writers mark the resource as entered in error'],
 ];
 
-/** What this server does, and nothing else: http://hl7.org/fhir/R4/capabilitystatement.html */
+/** Describes exactly what this server supports: http://hl7.org/fhir/R4/capabilitystatement.html */
 export function capabilityStatement(
   base: string,
   { most, startedMs, version, isSignedIn }: CapabilityInit,

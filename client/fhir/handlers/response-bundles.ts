@@ -6,7 +6,10 @@ import type { FhirSearchQuery } from '../search/query-parser.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 import { encodeSummary, type Resource } from '#client/clinical';
 
-/** How far an answer is proven, for whoever relies on what is not in it. */
+/**
+ * The tag system that says whether a response is proven complete, for callers who rely on the absence of a
+ * result.
+ */
 const PROOF_SYSTEM = 'urn:phr-mesh:search';
 
 type Place = Pick<FhirRequest, 'base' | 'path' | 'query'>;
@@ -17,7 +20,7 @@ const entryOf = (base: string, { key }: ResourceView, resource: Resource, mode: 
   search: { mode },
 });
 
-/** The answer to a search: http://hl7.org/fhir/R4/bundle.html#searchset */
+/** Builds a search response: http://hl7.org/fhir/R4/bundle.html#searchset */
 export function searchBundle(
   place: Place,
   query: FhirSearchQuery,
@@ -53,7 +56,7 @@ export function searchBundle(
   };
 }
 
-/** The whole answer to a search of resources that are in no record. */
+/** A complete search response for resources that are not part of any record. */
 export function searchset(matches: readonly { fullUrl: string; resource: Resource }[]): FhirResponse {
   const entry = matches.map((match) => ({ ...match, search: { mode: 'match' } }));
   return {
@@ -111,7 +114,7 @@ export function historyBundle(place: Place, query: FhirSearchQuery, page: Page):
   };
 }
 
-/** A version as the request that made it. */
+/** A version, with the request that created it. */
 export function historyEntry(
   base: string,
   { key, resource, kept, isDeleted }: ResourceView,
@@ -140,7 +143,7 @@ export function patientSummaryBundle(
     );
   const entries = chart.all.map(({ key, resource }) => ({
     fullUrl: `${base}/${key}`,
-    // Who reads values wants numbers, not how they were written.
+    // The summary needs plain numbers rather than their written form.
     resource: JSON.parse(JSON.stringify(resource)) as Resource,
   }));
   const fullUrl = `${base}/Patient/${patient}`;

@@ -21,28 +21,28 @@ interface Application {
   isAccepted?: boolean;
 }
 
-/** For whoever hands the patient her code. */
+/** The details for the person who gives the patient her recovery code. */
 export interface RegisteredPatient {
   readonly id: string;
   readonly name: string;
   readonly birthDate: string;
-  /** Opens the account. */
+  /** The code that signs in to the account. */
   readonly recoveryCode: string;
 }
 
 export interface PatientRegistrationInit {
-  /** In charge of whoever comes. */
+  /** The doctor who is put in charge of each new patient. */
   readonly doctor: PhrClient;
-  /** Of the doctor's institution. */
+  /** An administrator of the doctor's institution. */
   readonly administrator: PhrClient;
   clientOf(keys: PersonKeys): PhrClient;
-  /** Keeps the code, on the disk when this returns: nobody else has it. */
+  /** Stores the recovery code, of which there is no other copy. It must be on disk when this returns. */
   keep(patient: RegisteredPatient): void;
 }
 
 /**
- * Registers whom a program of the hospital creates, as its office would: with an account of her own, whose keys are
- * forgotten here as soon as her Patient is stored.
+ * Registers the patients that a hospital system creates, as the hospital's office would. Each gets her own
+ * account, whose keys are discarded here as soon as her Patient resource is stored.
  */
 export class PatientRegistration implements Registrar {
   readonly #init: PatientRegistrationInit;
@@ -90,7 +90,7 @@ export class PatientRegistration implements Registrar {
     return applications.map(({ client }) => toHex(client.keys.id));
   }
 
-  /** Forgets their keys, once their records say who they are. */
+  /** Discards the applicants' keys once their Patient resources are stored. */
   finish(applicants: readonly Applicant[]): void {
     for (const applicant of applicants) this.#unfinished.delete(keyOf(applicant));
   }
@@ -230,10 +230,10 @@ function keyOf(applicant: Applicant): string {
 /** The check across institutions needs a given name and a full date of birth. */
 const isCheckable = ({ birthDate, given }: Profile): boolean => birthDate !== '' && given !== NO_NAME;
 
-/** Of who has one name alone. */
+/** Placeholder for a person who has only one name. */
 const NO_NAME = '-';
 
-/** What an administrator would see of an application. */
+/** The application's profile, as an administrator would see it. */
 function profileOf({ resource, place, numbers }: Applicant): Profile {
   const names = objectsOf(resource['name']);
   const name = names.find(({ use }) => use === 'official') ?? names[0] ?? {};
@@ -249,7 +249,7 @@ function profileOf({ resource, place, numbers }: Applicant): Profile {
   return {
     family,
     given: other.join(' ').trim() || NO_NAME,
-    // A year alone is no date of an application.
+    // An application needs a full date, not just a year.
     birthDate: birthDate.length === 10 ? birthDate : '',
     sex: sex ?? '',
     number: number.slice(0, 60),

@@ -23,10 +23,10 @@ const POLL_MS = 10_000;
 const RECHECK_MS = 90_000;
 const ANSWER_MS_MAX = 10_000;
 const ANSWER_MS_MAX_AT_END = 2_000;
-/** Of one notification. */
+/** Maximum events in one notification. */
 const EVENTS_MAX = 100;
 
-/** Knows who is still allowed in. */
+/** Decides which principals still have access. */
 export interface SubscriptionAuthorizer {
   readonly owner: AccessScopes;
   /** What is left today of access that was granted earlier; undefined when its principal is gone. */
@@ -38,7 +38,7 @@ type OffReason = 'ended' | 'subscriber-removed' | 'endpoint-not-allowed';
 
 export interface SubscriptionManagerInit {
   readonly repository: FhirRepository;
-  /** To which notifications may go, besides this machine. */
+  /** The origins to which notifications may be sent, in addition to this machine. */
   readonly origins?: readonly string[] | undefined;
   readonly store?: SubscriptionStore | undefined;
   readonly pollMs?: number | undefined;
@@ -47,7 +47,7 @@ export interface SubscriptionManagerInit {
   onFailure(error: unknown): void;
 }
 
-/** Tells other programs what is new in the records, each thing until it is taken. */
+/** Notifies subscribers of changes to records, retrying each notification until it is accepted. */
 export class SubscriptionManager {
   readonly #init: SubscriptionManagerInit;
   readonly #all = new Map<string, StoredSubscription>();
@@ -57,7 +57,7 @@ export class SubscriptionManager {
   readonly #reported = new WeakSet<StoredSubscription>();
   #authority: SubscriptionAuthorizer | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** Block time at which there was nothing more to tell. */
+  /** The block time up to which there was nothing left to deliver. */
   #seenMs = 0;
   /** When to look once more even if no block has come. */
   #recheckMs = Number.POSITIVE_INFINITY;
@@ -77,7 +77,11 @@ export class SubscriptionManager {
     this.#wait();
   }
 
-  /** http://hl7.org/fhir/R4/subscription.html: created, read, listed and deleted. @throws FhirError */
+  /**
+   * Creates, reads, lists and deletes subscriptions: http://hl7.org/fhir/R4/subscription.html
+   *
+   * @throws FhirError
+   */
   async answer(request: FhirRequest): Promise<FhirResponse> {
     const { method, access, path, base } = request;
     const [, id, what, ...rest] = path.split('/');
@@ -141,18 +145,18 @@ export class SubscriptionManager {
       count: 0,
       status: 'requested',
     };
-    // Who does not answer now is asked again with what comes.
+    // An endpoint that does not answer now is tried again with the next notification.
     kept.status = (await this.#send(kept, plan, [])) ? 'active' : 'error';
     this.#all.set(kept.id, kept);
     this.#keep();
     return resourceResponse(this.#toResource(kept), 201, { location: addressOf(request.base, kept) });
   }
 
-  /** Ends with the process; what was not taken is sent when the next one starts. */
+  /** Stops delivery. Unacknowledged notifications are sent after the next start. */
   async stop(): Promise<void> {
     this.#stopped.abort();
     clearTimeout(this.#timer);
-    // Who is being told may still say that she has it; else she would hear it twice.
+    // Give a delivery in progress time to be acknowledged, or the subscriber would receive it twice.
     const cut = setTimeout(() => this.#cut.abort(), ANSWER_MS_MAX_AT_END);
     await this.#turn;
     clearTimeout(cut);
@@ -220,7 +224,7 @@ export class SubscriptionManager {
     return typeof this.#allowed(kept) === 'string' ? 'off' : kept.status;
   }
 
-  /** Without the headers: a receiver's password is not for whoever lists subscriptions. */
+  /** Omits the headers, which may contain the receiver's password. */
   #toResource(kept: StoredSubscription): Resource {
     const { id, resource, sinceMs } = kept;
     const { header: _, ...channel } = isObject(resource['channel']) ? resource['channel'] : {};
@@ -244,7 +248,8 @@ export class SubscriptionManager {
       const charts = await records.searchable([patient]).catch(unlessRefused);
       records.reload(patient);
       const chart = charts?.get(patient);
-      // What may be missing now would be older than what was told by then.
+      // Skip an incomplete view: records that arrive later would be older than the delivered position, and be
+      // missed.
       if (charts === undefined || !(chart?.isComplete === true || chart?.lacksKeys === true)) {
         isCaughtUp = false;
         continue;
@@ -333,7 +338,7 @@ function unlessRefused(error: unknown): undefined {
   throw error;
 }
 
-/** What came in one block has one time, so it is told together. */
+/** Changes in one block share a timestamp, so they are delivered together. */
 function blocksOf(changed: readonly ResourceView[]): ResourceView[][] {
   const parts: ResourceView[][] = [];
   for (const view of changed) {

@@ -5,10 +5,10 @@ import type { ListedGuardianship } from '#client/sdk';
 /** How long before the end of a guardianship the pages suggest renewing it. */
 const RENEWAL_REMINDER_MS = 30 * 86_400_000;
 
-/** `over`: its time is up, and nobody ended it. */
+/** `over` means that it expired without anybody ending it. */
 export type GuardianshipState = GuardianshipAt['status'] | 'over';
 
-/** One guardianship, as far as everybody can read it. Ids are hex. */
+/** The public details of a guardianship. Ids are hex. */
 export interface GuardianshipRow {
   patient: string;
   guardian: string;

@@ -37,7 +37,7 @@ async function listenOn(server: Server, port = 0): Promise<number> {
 }
 const close = (server: Server): Promise<void> => new Promise((done) => void server.close(() => done()));
 
-/** North's node directory in a genesis of four, all on ports of this machine that nothing holds. */
+/** North's node directory in a genesis of four nodes, all on free local ports. */
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'phr-doctor-'));
   config = join(directory, 'north', 'config.json');
@@ -75,7 +75,7 @@ const change = (fields: object): void =>
     JSON.stringify({ ...(JSON.parse(readFileSync(config, 'utf8')) as object), ...fields }),
   );
 
-/** What north's node says when all is well. */
+/** The status of north's node when it is healthy. */
 function soundStatus(): NodeStatus {
   const genesis = decodeGenesis(new Uint8Array(readFileSync(join(directory, 'north', 'genesis.cbor'))));
   const validators = genesis.institutions.map(({ id, name }) => {
@@ -105,7 +105,7 @@ function soundStatus(): NodeStatus {
     rules: { inForce: 4, known: 4, next: null, coming: null },
   };
 }
-/** Answers as a node does: under its own names only. */
+/** Responds as a node does: only to its own host names. */
 const answering = (status: NodeStatus): Promise<number> =>
   listenOn(
     createHttpServer((request, response) => {
@@ -246,7 +246,7 @@ describe('phr doctor', () => {
     ]);
   });
 
-  it('warns of a clock from where proposals are refused', async () => {
+  it('warns when the clock is off by enough for proposals to be refused', async () => {
     const status = soundStatus();
     await answering(status);
     for (const [othersAheadMs, state] of [
@@ -280,7 +280,7 @@ describe('phr doctor', () => {
     ]);
   });
 
-  it('finds a node that runs among its members well, and says so in a line for each point', async () => {
+  it('reports a healthy running node, with one line for each check', async () => {
     await answering(soundStatus());
     expect((await doctor()).of('backup')).toMatchObject([
       { state: 'warning' },
@@ -299,7 +299,7 @@ describe('phr doctor', () => {
     expect(out.trimEnd().split('\n')).toHaveLength(points.length);
   });
 
-  it('tells before the first start which ports are free and which members answer', async () => {
+  it('reports before the first start which ports are free and which members respond', async () => {
     await listenOn(createServer(), ports['east']);
     change({
       peers: [{ node: 'ab'.repeat(32), peerId: 'x', addresses: [`/dns4/${'x'.repeat(64)}.invalid/tcp/1`] }],
@@ -317,7 +317,7 @@ describe('phr doctor', () => {
     expect(member('abab')).toMatchObject({ state: 'failed', text: expect.stringContaining('not resolve') });
   });
 
-  it('tells a port that another program holds, and a node of another key, from its own', async () => {
+  it('distinguishes its own ports from those of another program or a node with another key', async () => {
     await listenOn(createServer(), ports['north']);
     const taken = await doctor();
     expect(taken.of('ports')[0]).toMatchObject({
@@ -330,7 +330,7 @@ describe('phr doctor', () => {
     expect(other.code).toBe(4);
   });
 
-  it('sees that the node runs under another configuration than it is shown', async () => {
+  it('notices that the node runs with a different configuration from the one given', async () => {
     const data = join(directory, 'north', 'data');
     const release = lockDirectory(data);
     const { code, of } = await doctor();
@@ -344,7 +344,7 @@ describe('phr doctor', () => {
     expect((await doctor()).of('api')[0]?.text).toContain('no node answers');
   });
 
-  it('hears from the running node that clock, release and rules are off, and who is away', async () => {
+  it("relays the running node's problems with clock, release and rules, and which members are down", async () => {
     const status = soundStatus();
     const rules = { inForce: 5, known: 4, next: null, coming: null };
     const validators = status.validators.map((one) =>
@@ -358,7 +358,7 @@ describe('phr doctor', () => {
     expect(code).toBe(3);
   });
 
-  it('finds a public name that leads nowhere, and a proxy without one', async () => {
+  it('reports an unreachable public name, and a proxy without one', async () => {
     await answering(soundStatus());
     change({ api: { host: '0.0.0.0', port: ports['api'], behindProxy: true } });
     expect((await doctor()).of('pages')[1]).toMatchObject({
@@ -376,7 +376,7 @@ describe('phr doctor', () => {
     expect(code).toBe(3);
   });
 
-  it('warns in time of the end of the certificate, and so do status and check', async () => {
+  it('warns before the certificate expires, as do status and check', async () => {
     const days = (count: number): number => Date.now() + count * 86_400_000 + 60_000;
     const said = new Map([
       [days(15), /^certificate +valid for 15 days$/m],
@@ -401,7 +401,7 @@ describe('phr doctor', () => {
     });
   });
 
-  it('looks at the certificate that the node itself serves', async () => {
+  it('checks the certificate that the node itself serves', async () => {
     const pairs = [
       ['sound', 'sound', 'phr.hospital.example', /valid for/],
       ['sound', 'sound', 'phr.clinic.example', /does not cover the name/],
@@ -420,7 +420,7 @@ describe('phr doctor', () => {
     }
   });
 
-  it('answers 1 for what keeps a node from starting, and looks at the rest all the same', async () => {
+  it('exits with 1 for a problem that prevents a start, and still runs the other checks', async () => {
     const key = join(directory, 'north', 'node.key');
     chmodSync(key, 0o644);
     const exposed = await doctor();
@@ -438,7 +438,7 @@ describe('phr doctor', () => {
     expect(await doctor()).toMatchObject({ code: 1, points: [{ part: 'config', state: 'failed' }] });
   });
 
-  it('finds a configuration that others can change', async () => {
+  it('reports a configuration that other users can change', async () => {
     mkdirSync(join(directory, 'north', 'data'));
     expect((await doctor()).of('rights')[0]).toMatchObject({ state: 'ok' });
     chmodSync(config, 0o666);

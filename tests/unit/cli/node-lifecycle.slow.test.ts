@@ -62,7 +62,10 @@ beforeAll(async () => {
   return () => rmSync(ceremony, { recursive: true, force: true });
 });
 
-/** The entries with somebody as administrator everywhere: the ceremony needs one at least in each institution. */
+/**
+ * The entries with one person as administrator everywhere, since the ceremony needs at least one per
+ * institution.
+ */
 function entries(change: (entry: Record<string, unknown>, index: number) => void = () => undefined): {
   cwd: string;
   files: string[];
@@ -149,7 +152,7 @@ describe('keys, init and genesis', () => {
     expect((await phr(genesisWords(files, 'a'), { cwd })).code).toBe(1);
   });
 
-  it('refuses entries that do not fit: too few, twice the same, no administrator, false keys, devnet among real', async () => {
+  it('refuses invalid entries: too few, duplicates, no administrator, bad keys, or devnet mixed with real', async () => {
     const { cwd, files } = entries();
     expect((await phr(genesisWords(files.slice(0, 3)), { cwd })).code).toBe(2);
     expect((await phr(genesisWords([...files.slice(0, 3), files[0]!]), { cwd })).err).toMatch(/same name/);
@@ -194,7 +197,7 @@ async function readyNode(): Promise<{ directory: string; config: string }> {
 }
 
 describe('start', () => {
-  it('starts the node with its parts, and stops it when it is told to', async () => {
+  it('starts the node with its inputs, and stops it on request', async () => {
     const { config } = await readyNode();
     const log: string[] = [];
     const stop = new AbortController();
@@ -214,7 +217,7 @@ describe('start', () => {
     expect(log).toEqual(['north', 'true', '32', 'start', 'stop']);
   });
 
-  it('stops what a failed start left, and answers 1 when the node fails later', async () => {
+  it('cleans up after a failed start, and exits with 1 if the node fails later', async () => {
     const { config } = await readyNode();
     let stopped = 0;
     const stop = async () => Promise.resolve(void (stopped += 1));
@@ -238,7 +241,7 @@ describe('start', () => {
     expect(stopped).toBe(2);
   });
 
-  it('refuses a development genesis before anything of the node is made', async () => {
+  it('refuses a development genesis before creating the node', async () => {
     const { config, directory } = await readyNode();
     const key = JSON.parse(readFileSync(join(directory, 'node.key'), 'utf8')) as object;
     writeFileSync(join(directory, 'node.key'), JSON.stringify({ ...key, devnet: true }));
@@ -251,7 +254,7 @@ describe('start', () => {
 });
 
 describe('check', () => {
-  it('finds a new node sound, a running one busy, and a damaged journal damaged', async () => {
+  it('reports a new node as sound, a running one as busy, and a damaged journal as damaged', async () => {
     const { config, directory } = await readyNode();
     expect(exitCodeForFindings(await checkNode(config, nobleBackend))).toBe(0);
 

@@ -99,7 +99,7 @@ describe('phr read', () => {
     }
   });
 
-  it('keeps a zero that was written, and moves no day', async () => {
+  it('keeps trailing zeros, and shifts no date', async () => {
     const inr = JSON.stringify(
       sampleObservation('INR', {
         effectiveDateTime: '2026-12-10T23:30:00-05:00',
@@ -118,7 +118,7 @@ describe('phr read', () => {
     ['a web page', '<!DOCTYPE html><html></html>', 'a web page'],
     ['an archive', 'PK\u0003\u0004', 'an archive'],
     ['other JSON', '{"a":1}', 'no FHIR resource'],
-  ])('says of a file that is %s what is wrong, and goes on', async (name, content, fault) => {
+  ])('reports the problem with a file that is %s, and continues', async (name, content, fault) => {
     const good = saved('good.json', text);
     const { code, out, err } = await phr(['read', '--as', 'list', saved(`${name}.json`, content), good]);
     expect(code).toBe(1);
@@ -126,7 +126,7 @@ describe('phr read', () => {
     expect(out).toContain(LINES[0]);
   });
 
-  it('shows what comes before a break, and where that is', async () => {
+  it('shows the records before a break in the file, and where the break is', async () => {
     const bundle = { resourceType: 'Bundle', type: 'collection', entry: [] };
     const entry = [sampleCondition('Gout'), sampleCondition('Asthma')].map((resource) => ({ resource }));
     const whole = JSON.stringify({ ...bundle, entry }, undefined, 2);
@@ -174,7 +174,7 @@ describe('phr read', () => {
     expect(err).toContain('1 of its records is about somebody else: Nils');
   });
 
-  it('names the lines that are no resource, and nothing of what stands there', async () => {
+  it('lists the lines that are not resources, without quoting them', async () => {
     const file = saved('some.ndjson', `${JSON.stringify(sampleCondition('Gout'))}\n{"secret\n\n[]\n`);
     const { code, out, err } = await phr(['read', '--as', 'list', file]);
     expect({ code, out }).toEqual({ code: 1, out: 'Gout\n' });

@@ -37,7 +37,7 @@ describe('text on a terminal', () => {
 });
 
 describe('a progress line', () => {
-  it('never fills the width of the terminal, or it could not be drawn over', () => {
+  it("never fills the terminal's width, which would prevent redrawing", () => {
     for (const columns of [1, 20, 80]) {
       let drawn = '';
       const io = { err: (text: string) => void (drawn += text), columns } as CliIo;
@@ -52,7 +52,7 @@ describe('a progress line', () => {
   });
 });
 
-describe('a command that ends before its time', () => {
+describe('a command that ends early', () => {
   const run = async (work: (signal: AbortSignal) => Promise<never>, columns?: number) => {
     const control = new AbortController();
     let err = '';
@@ -80,7 +80,7 @@ describe('a command that ends before its time', () => {
     return { code: await runCommandLine(line, ['work'], io), err };
   };
 
-  it('says that it was stopped, exit code 130, and hides no other failure behind that', async () => {
+  it('says that it was stopped and exits with 130, without hiding another failure', async () => {
     const stopped = await run((signal) => Promise.reject(signal.reason as Error));
     expect(stopped).toEqual({ code: EXIT.interrupted, err: 'x work: interrupted\n' });
     const failed = await run(() => Promise.reject(new Error('disk failed')));
@@ -88,13 +88,13 @@ describe('a command that ends before its time', () => {
     expect(failed.err).toBe(`x work: ${'a failure '.repeat(12)}\n`);
   });
 
-  it('folds what it says on a terminal alone', async () => {
+  it('wraps its message only on a terminal', async () => {
     const { err } = await run(() => Promise.reject(new Error('disk failed')), 80);
     for (const line of err.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
     expect(wordsOf(err)).toHaveLength(26);
   });
 
-  it('names the word that is missing', async () => {
+  it('names the missing argument', async () => {
     expect(await phr(['import'])).toMatchObject({
       code: EXIT.usage,
       err: expect.stringContaining("phr import: missing required argument 'files'\n") as string,
@@ -102,7 +102,7 @@ describe('a command that ends before its time', () => {
   });
 });
 
-it('says nothing of a file that steers the terminal', async () => {
+it('prints no control characters from a file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'phr-controls-'));
   const content =
     'time,pulse,\u001B]0;owned\u0007\u001B[2Jnote\n2026-02-03T07:00:00Z,62,x\n2026-02-04T07:00:00Z,64,\n';

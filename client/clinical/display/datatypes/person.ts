@@ -5,7 +5,7 @@ import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 
-/** By which she is called today before what she was called once (HumanName.use is a modifier). */
+/** Name uses in order of preference, current names before former ones (HumanName.use is a modifier). */
 const USES = ['official', 'usual', 'nickname', 'temp', 'anonymous', 'maiden', 'old'];
 
 /** DSTU2 has a list of family names too. */
@@ -15,14 +15,17 @@ const nameParts = (parts: unknown): string =>
     .flatMap((part) => nonEmptyText(part) ?? [])
     .join(' ');
 
-/** `MAIER, Eva`: family name first and in capitals, so that nobody takes one for the other. */
+/**
+ * Formats a name as `MAIER, Eva`. The family name comes first and in capitals, so that it is not mistaken for
+ * the given name.
+ */
 function humanName(name: JsonObject): string {
   const family = nameParts(name['family']).toLocaleUpperCase('en');
   const full = [family, nameParts(name['given'])].filter((part) => part !== '').join(', ');
   return full === '' ? (nonEmptyText(name['text']) ?? '') : full;
 }
 
-/** The name that counts now: official, then usual; one whose period is over comes last. */
+/** The current name: official is preferred, then usual. Expired names come last. */
 export function currentNameOf(person: JsonObject, nowMs: number): string {
   const rank = (name: JsonObject): number => {
     const place = USES.indexOf(firstConceptCode(name['use']));
@@ -38,7 +41,7 @@ export function currentNameOf(person: JsonObject, nowMs: number): string {
   );
 }
 
-/** The number by which the institution knows her: one of type MR or PI first. */
+/** The institution's number for the patient, preferring identifiers of type MR or PI. */
 export function medicalRecordNumber(person: JsonObject): string | undefined {
   const numbers = objectsOf(person['identifier']).filter(({ use }) => firstConceptCode(use) !== 'old');
   const record = numbers.find(({ type }) => conceptCodes(type).some((code) => /^(MR|PI)$/.test(code)));
@@ -48,11 +51,14 @@ export function medicalRecordNumber(person: JsonObject): string | undefined {
 export interface Age {
   readonly unit: 'd' | 'wk' | 'mo' | 'a';
   readonly count: number;
-  /** In years, with fractions: for limits by age. */
+  /** Age in fractional years, for age-dependent limits. */
   readonly years: number;
 }
 
-/** Age at a time: in days to four weeks, in weeks to three months, in months to two years. */
+/**
+ * The age at a given time: in days up to four weeks, in weeks up to three months, and in months up to two
+ * years.
+ */
 export function ageOf(birthDate: unknown, atMs: number): Age | undefined {
   const written = textOf(birthDate);
   const bornMs = fhirDateStartMs(written);
@@ -81,7 +87,7 @@ export const ageInYears = (birthDate: unknown, atMs: number): number | undefined
 export const ageText = ({ unit, count }: Age): Phrase =>
   keyedPhrase(`length.${unit}` as DisplayMessageKey, { count });
 
-/** Null: alive as far as the record says. */
+/** Returns null if the record does not report a death. */
 export function deathOf(person: JsonObject): { date: string | null } | null {
   const date = nonEmptyText(person['deceasedDateTime']);
   if (date !== undefined) return { date };
@@ -103,17 +109,17 @@ export function sexText(person: JsonObject): Phrase {
   return word === undefined ? '' : keyedPhrase(word);
 }
 
-/** Another record took the place of this one, or nobody keeps it any more. */
+/** Notes that the patient record was replaced by another or is inactive. */
 function stateOf(person: JsonObject): Phrase {
   if (objectsOf(person['link']).some(({ type }) => firstConceptCode(type) === 'replaced-by'))
     return keyedPhrase('replaced-record');
   return person['active'] === false ? keyedPhrase('inactive-record') : '';
 }
 
-/** Made by a program for programs: nobody tells two people apart by it. */
+/** Machine-generated identifiers, which do not help a reader to tell patients apart. */
 const TECHNICAL = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
-/** Sex, birth with age, death, number. */
+/** Phrases for sex, date of birth with age, death and record number. */
 export function demographicPhrases(person: JsonObject, nowMs: number): Phrase[] {
   const death = deathOf(person);
   const born = nonEmptyText(person['birthDate']);

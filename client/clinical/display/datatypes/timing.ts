@@ -11,7 +11,7 @@ import { choiceText, fhirPeriodText, quantityText } from './value.ts';
 const once = (period: number, periodUnit: string): JsonObject => ({ frequency: 1, period, periodUnit });
 const daily = (frequency: number): JsonObject => ({ frequency, period: 1, periodUnit: 'd' });
 
-/** Codes of GTSAbbreviation, which stand in `Timing.code`, as the schedules that they mean. */
+/** The schedules denoted by the GTSAbbreviation codes in `Timing.code`. */
 const ABBREVIATIONS: Readonly<Record<string, JsonObject>> = {
   QD: daily(1),
   BID: daily(2),
@@ -38,7 +38,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 const unitMs = (unit: unknown): number | undefined => lookupOwn(UNIT_MS, textOf(unit) ?? '');
 
-/** FHIR R4, EventTiming: those for which we have words. */
+/** The FHIR R4 EventTiming codes for which we have display text. */
 const WHEN = /^((MORN|AFT|EVE)(\.early|\.late)?|NOON|NIGHT|P?HS|WAKE|[AP]?C[MDV]?)$/;
 const DAYS = /^(mon|tue|wed|thu|fri|sat|sun)$/;
 
@@ -47,7 +47,7 @@ interface Span {
   readonly to: number;
 }
 
-/** A number, or a lower and an upper one; undefined when that is not what was written. */
+/** Reads a number or a range; undefined if it is malformed. */
 function spanOf(repeat: JsonObject, member: string): Span | undefined {
   const from = decimalOf(repeat[member]);
   const to = repeat[`${member}Max`] === undefined ? from : decimalOf(repeat[`${member}Max`]);
@@ -61,12 +61,12 @@ const timesText = (span: Span): Phrase =>
   span.from === 2 && span.to === 2 ? keyedPhrase('twice') : keyedPhrase('times', { count: numberOf(span) });
 
 /**
- * Notes members that break a rule of FHIR or contradict others. They say nothing that anybody may act on, and stand as
- * they were written.
+ * Reports members that violate a FHIR rule or contradict each other. They are shown as written and not
+ * interpreted.
  */
 type Unclear = (...members: string[]) => Phrase;
 
-/** How often in how long; a frequency that nobody wrote is one (FHIR R4, Timing.repeat.frequency). */
+/** How many times per period. A missing frequency defaults to one (FHIR R4, Timing.repeat.frequency). */
 interface Frequency {
   readonly times: Span;
   readonly period: Span;
@@ -74,7 +74,10 @@ interface Frequency {
 }
 const RHYTHM = ['frequency', 'frequencyMax', 'period', 'periodMax', 'periodUnit'];
 
-/** Undefined when a part of it is missing: neither `3 times` nor `a week` is a rhythm (tim-2, tim-5, tim-6). */
+/**
+ * Undefined if a part is missing: neither `3 times` nor `a week` is a complete frequency (tim-2, tim-5,
+ * tim-6).
+ */
 function parseFrequency(repeat: JsonObject): Frequency | undefined {
   const period = spanOf(repeat, 'period');
   const isUsual = repeat['frequency'] === undefined && repeat['frequencyMax'] === undefined;
@@ -96,13 +99,13 @@ function frequencyText({ times, period, unit }: Frequency): Phrase {
 
 const rangeOf = (boundsRange: unknown): Phrase => choiceText({ boundsRange }, 'bounds', 'en');
 
-/** How many in a time. */
+/** The number of occurrences in the given length of time. */
 const countIn = ({ times, period, unit }: Frequency, lengthMs: number): Span => ({
   from: (times.from * lengthMs) / (period.to * (unitMs(unit) ?? DAY_MS)),
   to: (times.to * lengthMs) / (period.from * (unitMs(unit) ?? DAY_MS)),
 });
 
-/** How long it goes on, when a length or both ends say so. */
+/** The overall duration, if the bounds give a length or both ends. */
 function boundsMs({ boundsDuration, boundsPeriod }: JsonObject): number | undefined {
   if (isObject(boundsDuration)) {
     const [length, unit] = [decimalOf(boundsDuration['value']), unitMs(boundsDuration['code'])];
@@ -115,15 +118,15 @@ function boundsMs({ boundsDuration, boundsPeriod }: JsonObject): number | undefi
 }
 
 /**
- * How many in all (tim-8). Beside half a rhythm, or one that gives another number, nobody knows what was counted: many
- * write `count 1` for "one a day", which is not "once in all".
+ * The total count (tim-8). It is unclear if the frequency is incomplete or implies a different total: many
+ * systems write `count 1` for "one a day", which does not mean "once only".
  */
 function totalText(repeat: JsonObject, rhythm: Frequency | undefined, unclear: Unclear): Phrase {
   if (repeat['count'] === undefined && repeat['countMax'] === undefined) return '';
   const count = spanOf(repeat, 'count');
   const lengthMs = boundsMs(repeat);
   const among = rhythm && lengthMs !== undefined ? countIn(rhythm, lengthMs) : { from: 0, to: Infinity };
-  // The first and the last period need not be whole.
+  // The first and last periods may be partial.
   const slack = (rhythm?.times.to ?? 0) + among.to / 20;
   const isHalf = rhythm ? count?.to === 1 : RHYTHM.some((member) => repeat[member] !== undefined);
   return count === undefined || isHalf || count.to < among.from - slack || count.from > among.to + slack
@@ -131,7 +134,7 @@ function totalText(repeat: JsonObject, rhythm: Frequency | undefined, unclear: U
     : keyedPhrase('in-all', { times: timesText(count) });
 }
 
-/** How long each time (tim-1, tim-4, tim-7). */
+/** The duration of each occurrence (tim-1, tim-4, tim-7). */
 function lengthText(repeat: JsonObject, unclear: Unclear): Phrase {
   if (repeat['duration'] === undefined && repeat['durationMax'] === undefined) return '';
   const length = spanOf(repeat, 'duration');
@@ -144,7 +147,7 @@ function lengthText(repeat: JsonObject, unclear: Unclear): Phrase {
   });
 }
 
-/** At which event of her day, and how long before or after it (tim-9). */
+/** The daily event, such as a meal, and the offset before or after it (tim-9). */
 function whenText(repeat: JsonObject, unclear: Unclear): Phrase {
   const codes = conceptCodes(repeat['when']);
   const says = joinPhrases(
@@ -155,13 +158,13 @@ function whenText(repeat: JsonObject, unclear: Unclear): Phrase {
   if (count < 0 || codes.length === 0 || codes.some((code) => /^C[MDV]?$/.test(code)))
     return [says, unclear('offset')];
   const length = keyedPhrase('length.min', { count });
-  // "30 minutes before breakfast", but on waking it is 30 minutes later.
+  // The offset is before the event in "30 minutes before breakfast", but after it for events such as waking.
   return codes.every((code) => /^[AP]C/.test(code))
     ? [length, ' ', says]
     : [says, ', ', keyedPhrase('later', { length })];
 }
 
-/** The rhythm of the members, or of the code beside them; both, when they do not agree. */
+/** The frequency from the structured members or from the timing code; both if they disagree. */
 function scheduleText(
   { code, repeat }: JsonObject,
   rhythm: Frequency | undefined,
@@ -182,7 +185,7 @@ function scheduleText(
   return [frequencyText(rhythm), Math.abs(Number(own) / Number(other) - 1) > 0.01 ? unclear('code') : ''];
 }
 
-/** `count 1, period unit d`: as it stands in the record. */
+/** Shows members exactly as written, e.g. `count 1, period unit d`. */
 const writtenText = (holder: JsonObject, members: readonly string[]): Phrase =>
   joinPhrases(
     members.map((member) => {
@@ -192,7 +195,9 @@ const writtenText = (holder: JsonObject, members: readonly string[]): Phrase =>
     }),
   );
 
-/** The parts of a Timing in words: of a dose, an order, an activity. FHIR R4 names its rules tim-1 to tim-10. */
+/**
+ * Renders the Timing of a dose, order or activity as phrases. The rules tim-1 to tim-10 are those of FHIR R4.
+ */
 export function timingPhrases(timing: unknown, language: string): Phrase[] {
   if (!isObject(timing)) return [];
   const { when } = abbreviated(firstConceptCode(timing['code'])) ?? {};
@@ -210,7 +215,7 @@ export function timingPhrases(timing: unknown, language: string): Phrase[] {
   const bounds = [quantityText(repeat['boundsDuration']), rangeOf(repeat['boundsRange'])];
   const says = [
     scheduleText(timing, rhythm, language, unclear),
-    // "Once a day, on Monday" would be given every day.
+    // "Once a day, on Monday" could be misread as a daily dose.
     days.length === 0
       ? ''
       : keyedPhrase(rhythm?.unit === 'wk' ? 'on' : 'only-on', { days: joinPhrases(days) }),
@@ -231,7 +236,7 @@ export function timingPhrases(timing: unknown, language: string): Phrase[] {
   ];
 }
 
-/** What people wrote for a schedule; an abbreviation that we spell out needs no second name. */
+/** The free-text name of a schedule. It is omitted for abbreviations that are already spelled out. */
 function scheduleName(code: unknown, language: string): Phrase {
   const text = nonEmptyText(at(code, 'text'));
   if (abbreviated(firstConceptCode(code)) === undefined) return conceptName(code, language);

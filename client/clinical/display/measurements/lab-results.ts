@@ -29,7 +29,7 @@ export interface LabResult extends DatedResult {
   readonly value: number | undefined;
   /** Whether `value` was converted from the unit in `text`. */
   readonly isConverted: boolean;
-  /** The value is a limit: what was measured lies below or above it. */
+  /** Set if the value is only a bound, and the true value lies below or above it. */
   readonly bound: '<' | '>' | undefined;
   readonly flags: readonly ResultFlag[];
   /** Set if it was not checked for urgent values. */
@@ -40,7 +40,7 @@ export interface LabResult extends DatedResult {
 
 /** The results of one test. Results in a unit that cannot be converted form another series of the same test. */
 export interface LabResultSeries {
-  /** The same for the same test in any record and unit. */
+  /** Identifies the test across records and units. */
   readonly test: string;
   /** A search for any of these finds every record with this test. */
   readonly keywords: readonly string[];

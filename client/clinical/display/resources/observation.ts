@@ -34,10 +34,13 @@ const OTHER_DAY_MS = DAY_MS;
 /** The form of LOINC's long names: `Cholesterol in LDL [Mass/volume] in Serum or Plasma`. */
 const LOINC_NAME = /\[[^\]]+\]| in (Serum|Blood|Platelet poor plasma)\b|^LOINC /;
 
-/** Our name of a sign or an analyte where the record's own says no more; what people wrote stays otherwise. */
+/**
+ * Uses our name for a vital sign or analyte when the record's name adds nothing, and the record's name
+ * otherwise.
+ */
 export function observationTitle(part: JsonObject, language: string): Phrase {
   const name = conceptName(part['code'], language);
-  // What LOINC calls a panel is for those who fill one in.
+  // LOINC's name for the panel is too technical for readers.
   if (name === BLOOD_PRESSURE_PANEL.display) return keyedPhrase('sign.85354-9');
   const sign = vitalSignOfPart(part);
   if (typeof name !== 'string') return name;
@@ -59,13 +62,13 @@ const SIDE_NAMES: Readonly<Record<Side, RegExp>> = {
   mean: /^mean\b|\bmean (arterial|blood)|mitteldruck/i,
 };
 
-/** Which part of a blood pressure it is: by its code, or by its name when it has none. */
+/** Identifies a blood pressure component by its code, or by its name if it has no code. */
 export function bloodPressureComponent(part: JsonObject): Side | undefined {
   const sign = vitalSignOfPart(part);
   if (sign === SYSTOLIC || sign === DIASTOLIC) return sign === SYSTOLIC ? 'systolic' : 'diastolic';
   if (conceptCodes(part['code']).some((code) => code === '8478-0' || code === '76536-2')) return 'mean';
   const name = conceptName(part['code'], 'en');
-  // The points that a score gives for a pressure are none.
+  // Points that a score assigns for a blood pressure are not a pressure.
   if (typeof name !== 'string' || /\b(score|points)\b/i.test(name)) return undefined;
   return (Object.keys(SIDE_NAMES) as Side[]).find((side) => SIDE_NAMES[side].test(name));
 }
@@ -73,7 +76,10 @@ export function bloodPressureComponent(part: JsonObject): Side | undefined {
 const isSide = (part: JsonObject): boolean =>
   /^(systolic|diastolic)$/.test(bloodPressureComponent(part) ?? '');
 
-/** `120/80 mmHg`; `–/60 mmHg` when one part was not measured. Undefined when it is no pressure. */
+/**
+ * Formats `120/80 mmHg`, or `–/60 mmHg` if one component was not measured. Undefined if it is not a blood
+ * pressure.
+ */
 export function pressureText(parts: readonly JsonObject[]): string | undefined {
   const [upper, lower] = (['systolic', 'diastolic'] as const).map((side) =>
     parts.find((part) => bloodPressureComponent(part) === side),
@@ -83,7 +89,7 @@ export function pressureText(parts: readonly JsonObject[]): string | undefined {
     const quantity = isObject(part?.['valueQuantity']) ? part['valueQuantity'] : {};
     const value = decimalOf(quantity['value']);
     const unit = quantityUnitText(quantity);
-    // Whole millimetres are what a cuff measures; kilopascals have one place.
+    // A cuff measures whole millimetres of mercury; kilopascals keep their decimal.
     const text =
       value === undefined
         ? '–'
@@ -101,7 +107,10 @@ const samplesOf = (part: JsonObject): TimedSample[] =>
     ? []
     : decodeSamples(0, part['valueSampledData']);
 
-/** A row of samples of a sign by its lowest and highest: "below 2.2" is the news of the night. */
+/**
+ * Summarises sampled data by its lowest and highest values, so that an extreme such as "below 2.2" is
+ * visible.
+ */
 function rowText(part: JsonObject): Phrase {
   const sampled = part['valueSampledData'];
   const samples = samplesOf(part);
@@ -119,7 +128,7 @@ function rowText(part: JsonObject): Phrase {
   return unit === '' ? range : [range, ' ', unit];
 }
 
-/** `below 2.2` for what lies under the limit of a sensor. */
+/** Formats a value outside a sensor's range, e.g. `below 2.2`. */
 export const boundedText = (number: string, bound: '<' | '>' | undefined): Phrase =>
   bound === undefined
     ? number
@@ -238,7 +247,7 @@ function partsOf(
       value: resultOf(part, context.language),
       flags: measurements.find((one) => one.part === part)?.flags ?? [],
     }));
-  // A panel that points to its results instead of holding them.
+  // A panel may refer to its results instead of containing them.
   const members = referencedResults(observation['hasMember'], observation, context);
   return [...parts, ...members].filter(({ value }) => !isEmptyPhrase(value));
 }
@@ -258,7 +267,7 @@ export const observationRule: DisplayRule = (observation, context) => {
     .flatMap((one): readonly ResultFlag[] => one.flags);
   const parts = partsOf(observation, context, screened);
   const unchecked = uncheckedOf(observation, screened);
-  // Some laboratories leave `registered` standing beside the first result.
+  // Some laboratories leave the status `registered` after adding the first result.
   const isEarly = status.standing === 'planned' && (!isEmptyPhrase(own) || parts.length > 0);
   return {
     kind: 'measurement',

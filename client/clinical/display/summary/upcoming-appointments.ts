@@ -7,21 +7,21 @@ import { joinPhrases, type Phrase } from '../phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import type { RecordContext } from '../record-context.ts';
 
-/** An appointment that lies ahead. */
+/** An upcoming appointment. */
 export interface UpcomingAppointment {
   readonly resource: Resource;
   readonly what: Phrase;
-  /** With whom, where, and what to bear in mind: as every list of the record says it. */
+  /** Participants, location and notes, worded as in other lists of the record. */
   readonly aside: Phrase;
   /** `Booked`, `Cancelled`. */
   readonly status: Phrase;
-  /** It does not take place. */
+  /** Whether the appointment was called off. */
   readonly isOff: boolean;
   /** FHIR date, as it was written. */
   readonly start: string;
 }
 
-/** Appointments of the record that are not over, the next first. What has no time is in the record alone. */
+/** The appointments that have not ended, soonest first. Those without a time are left out. */
 export function upcomingAppointments(context: RecordContext): UpcomingAppointment[] {
   return context.resources
     .filter((one) => resourceTypeOf(one) === 'Appointment' && !context.isSuperseded(one))
@@ -34,7 +34,7 @@ function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppoint
   if (time === undefined || time.endMs < context.nowMs) return undefined;
   const display = displayResource(resource, context);
   const { standing, labels, statement } = display;
-  // Somebody entered it by mistake, or it has taken place before its time.
+  // It was entered in error, or has already taken place ahead of schedule.
   if (standing === 'void' || standing === 'ended') return undefined;
   return {
     resource,
@@ -46,7 +46,7 @@ function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppoint
   };
 }
 
-/** The period that was asked for counts as long as there is no other. */
+/** The requested period is used until a time is booked. */
 function timeOf(appointment: JsonObject): { start: string; endMs: number } | undefined {
   const period =
     appointment['start'] === undefined ? objectsOf(appointment['requestedPeriod'])[0] : appointment;

@@ -1,7 +1,7 @@
 /** What a file's name says about it: a title, a media type and perhaps a date. */
 import { DAY_MS, MINUTE_MS } from '#base';
 
-/** Characters of a title, as JavaScript counts them. */
+/** Maximum title length in UTF-16 code units. */
 export const FILE_TITLE_LENGTH_MAX = 120;
 
 const MEDIA_TYPES: Readonly<Record<string, string>> = {
@@ -55,7 +55,7 @@ export function fileTitle(text: string | undefined): string | undefined {
 
 export const titleFromPath = (path: string): string => fileTitle(baseName(path)) ?? 'Document';
 
-/** The media type that the extension says. */
+/** The media type for a file's extension. */
 export const mediaTypeFromPath = (path: string): string =>
   MEDIA_TYPES[/\.[^.]+$/.exec(baseName(path))?.[0].toLowerCase() ?? ''] ?? 'application/octet-stream';
 
@@ -66,7 +66,7 @@ export function calendarDay(time: string | undefined): string | undefined {
     ?.slice(1)
     .join('-');
   const ms = Date.parse(day ?? '');
-  // A day of tolerance, for time zones. The epoch is what a clock shows that was never set.
+  // Allow a day for time zones. The epoch indicates a clock that was never set.
   const isPossible = ms !== 0 && ms <= Date.now() + DAY_MS;
   return isPossible && new Date(ms).toISOString().slice(0, 10) === day ? day : undefined;
 }
@@ -77,7 +77,7 @@ export function dayInName(path: string): string | undefined {
   return calendarDay(`${year}${month}${day}`);
 }
 
-/** The day of a modification time in this device's zone; today for one that cannot be right. */
+/** The day of a modification time in this device's zone, or today if the time is implausible. */
 export function localDay(timeMs: number): string {
   const date = new Date(timeMs > 0 && timeMs < Date.now() ? timeMs : Date.now());
   return new Date(date.getTime() - date.getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 10);

@@ -1,14 +1,14 @@
 import { DAY_MS } from '#base';
 import { formatUtcOffset, parseTimeZone, utcOffsetsAtLocalTime, type ImportTimeZone } from './time-zone.ts';
 
-/** Which of the numbers of `03/04/2026` is the day. */
+/** The possible orders of year, month and day in a date such as `03/04/2026`. */
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
 export interface TimeCellOptions {
-  /** Of times that name none. */
+  /** The zone for times that have none. */
   readonly zone?: ImportTimeZone | undefined;
-  /** Of dates in which day and month could be either. */
+  /** The order for dates in which day and month are ambiguous. */
   readonly order?: DateOrder | undefined;
 }
 
@@ -19,9 +19,9 @@ export interface Clock {
   readonly fraction: string;
 }
 
-/** What somebody wrote into a cell for a time, taken apart; the zone is whatever text stood behind it. */
+/** The parsed parts of a time cell. The zone comes from the text that follows the time. */
 export interface TimeCell {
-  /** Year, month and day; of a date in figures whose order is open the three as they stand. */
+  /** Year, month and day. For a numeric date of ambiguous order, the three numbers as written. */
   readonly date?: readonly [number, number, number];
   readonly isOpen?: boolean;
   readonly clock?: Clock;
@@ -31,10 +31,10 @@ export interface TimeCell {
 
 export type TimeCellError = 'bad-time' | 'zone-missing' | 'date-order-missing';
 
-/** Nobody's measurement is older, and a clock that is more than a year ahead is wrong. */
+/** No measurement is older than this, and a time more than a year ahead comes from a wrong clock. */
 const YEAR_MIN = 1900;
 const AHEAD_MS_MAX = 366 * DAY_MS;
-/** Seconds and milliseconds of the years 2001 to 2286 have so many digits. */
+/** Unix timestamps from 2001 to 2286 have 10 digits in seconds and 13 in milliseconds. */
 const UNIX_SECONDS = /^\d{10}(?:\.\d+)?$/;
 const UNIX_MILLISECONDS = /^\d{13}$/;
 
@@ -42,8 +42,8 @@ const CLOCK =
   /(?:^|[\sT,])(\d{1,2})(?:[:.]|\s?h\s?)(\d{2})(?:[:.](\d{2})(?:[.,:](\d{1,9}))?)?\s*([ap]\.?\s?m\b\.?)?\s*(Z|(?:UTC|GMT)?\s*[+-]\d{1,2}(?::?\d{2})?|UTC|GMT|[A-Z][A-Za-z_]+\/[A-Za-z_+/-]+|[A-Z]{2,4}T|MES?Z)?(?:\s*(?:uhr|h))?$/i;
 
 /**
- * Minutes ahead of UTC of letters behind a time that have one meaning: Europe's, and those of RFC 5322, 4.3, but for
- * CST, which is China's as well. Where others were written the person says.
+ * UTC offsets in minutes of unambiguous zone abbreviations: the European ones, and those of RFC 5322, 4.3,
+ * except CST, which China also uses. For any other, the user is asked.
  */
 const LETTERS = new Map<string, number>(
   Object.entries({
@@ -65,7 +65,7 @@ const LETTERS = new Map<string, number>(
   }),
 );
 
-/** The zone that a heading or a cell names: an offset, a place, or letters with one meaning. */
+/** Parses a time zone in a heading or cell: an offset, an IANA name or an unambiguous abbreviation. */
 export const parseZoneName = (text: string): ImportTimeZone | undefined =>
   LETTERS.get(text.trim().toUpperCase()) ?? parseTimeZone(text);
 
@@ -128,7 +128,7 @@ function dateWithoutWeekday(text: string): WrittenDate | undefined {
   if (written) return { date: [Number(written[1]), Number(written[2]), Number(written[3])] };
   const figures = /^(\d{1,2})\s?[-./]\s?(\d{1,2})\s?[-./]\s?(\d{4}|\d{2})$/.exec(text);
   if (figures) return { date: [Number(figures[1]), Number(figures[2]), Number(figures[3])], isOpen: true };
-  // Words such as "de" between the parts say nothing.
+  // Ignore filler words such as "de" between the parts.
   const [first = '', second = '', ...others] = text.match(/\d+/g) ?? [];
   if (second === '' || others.length > 0) return undefined;
   const [month, ...otherMonths] = new Set(
@@ -145,7 +145,7 @@ const CLOCK_FIRST = /^(\d{1,2}:\d{2}(?::\d{2})?(?: ?[ap]\.? ?m\b\.?)?),? (?!\D*$
 const MERIDIEM_FIRST = /(?:(\bAM|上午|午前|오전)|\bPM|下午|午後|오후) ?(\d{1,2}:\d{2}(?::\d{2})?)$/i;
 const HOUR_ALONE = /(?<=^| )(\d{1,2})(?= ?[ap]\.? ?m\.?$)/i;
 
-/** The same time with its parts in the order date, clock, AM or PM. */
+/** Reorders a time's parts as date, time of day, AM or PM. */
 const inUsualOrder = (text: string): string =>
   text
     .replace(CLOCK_FIRST, '$2 $1')
@@ -153,23 +153,23 @@ const inUsualOrder = (text: string): string =>
     .replace(HOUR_ALONE, '$1:00')
     .trim();
 
-/** No way of writing a time is longer. */
+/** Longer than any time format. */
 const TIME_LENGTH_MAX = 100;
 
 const yearOf = (figures: number): number => (figures < 100 ? 2000 + figures : figures);
 
-/** Takes apart what a cell says of a time: date, clock, zone, or seconds since 1970. Undefined when it says none. */
+/** Parses a cell into date, time of day and zone, or a Unix timestamp. Undefined if it holds no time. */
 export function parseTimeCell(cell: string): TimeCell | undefined {
   if (cell.length > TIME_LENGTH_MAX) return undefined;
   const text = inUsualOrder(cell.trim().replaceAll(/[\s\u202F\u00A0]+/g, ' '));
   if (UNIX_MILLISECONDS.test(text)) return { epochMs: Number(text) };
   if (UNIX_SECONDS.test(text)) return { epochMs: Math.round(Number(text) * 1000) };
-  // `930` and `1905`, as people write a clock beside a date.
+  // Times written without a separator, such as `930` and `1905`.
   const [, hours, minutes] = /^(\d{1,2})([0-5]\d)$/.exec(text) ?? [];
   if (hours !== undefined && Number(hours) < 24)
     return { clock: { hour: Number(hours), minute: Number(minutes), second: 0, fraction: '' } };
   const found = CLOCK.exec(text);
-  // 13.03.26 is a date; with points alone only a clock of two parts stands by itself.
+  // 13.03.26 is a date. On its own, a dotted value is a time only if it has two parts.
   const match = found && (found.index > 0 || found[0].includes(':') || found[3] === undefined) ? found : null;
   const before = (match ? text.slice(0, match.index) : text).replace(/,$/, '').trim();
   const date = before === '' ? undefined : dateOf(before);
@@ -184,23 +184,26 @@ export function parseTimeCell(cell: string): TimeCell | undefined {
   return { ...date, clock, ...(zone === undefined ? {} : { zone }) };
 }
 
-/** The order that a date in figures shows by itself: its day is above 12. */
+/** The order that a numeric date reveals by having a day above 12. */
 export function inferDateOrder({ date, isOpen }: TimeCell): DateOrder | undefined {
   if (date === undefined || isOpen !== true) return undefined;
   const [first, second, year] = date;
-  // Of 26-03-13 the first could be the year as well.
+  // In 26-03-13 the first number could also be the year.
   if (first === second || (year < 20 && first > 12)) return undefined;
   return first > 12 ? 'dmy' : second > 12 ? 'mdy' : undefined;
 }
 
-/** Year, month, day; null when the order is open. No day at all when it contradicts the order. */
+/**
+ * Returns year, month and day, or null if the order is ambiguous. A date that contradicts the order gives an
+ * invalid day.
+ */
 function calendarOf({ date, isOpen }: TimeCell, order: DateOrder | undefined, nowMs: number) {
   const [a, b, c] = date ?? [0, 0, 0];
   if (isOpen !== true) return [a, b, c] as const;
   if (order === 'ymd') return [yearOf(a), b, c] as const;
   const thisYear = new Date(nowMs).getUTCFullYear();
   const isRecent = (year: number): boolean => year <= thisYear + 1 && year > thisYear - 5;
-  // 26-03-13 is of 2013, unless the year came first.
+  // 26-03-13 is in 2013, unless the year comes first.
   if (order === undefined && c < 32 && isRecent(2000 + a) && !isRecent(yearOf(c))) return null;
   const sure = inferDateOrder({ date: [a, b, c], isOpen }) ?? order ?? (a === b ? 'dmy' : undefined);
   if (sure === undefined) return null;
@@ -215,15 +218,16 @@ const two = (value: number): string => String(value).padStart(2, '0');
 
 export interface FhirTime {
   readonly iso: string;
-  /** The clock on the wall, as if it were UTC. */
+  /** The local wall-clock time, expressed as if it were UTC. */
   readonly localMs: number;
   /** The later of the two moments, for a time in the hour that repeats when clocks are set back. */
   readonly repeatedIso?: string;
 }
 
 /**
- * The time as FHIR writes it: with its zone, or a day alone where no clock was written.
- * @param nowMs what lies more than a year behind it is no measurement
+ * Converts to a FHIR dateTime with its zone, or to a date if no time of day was written.
+ *
+ * @param nowMs times more than a year after this are rejected
  */
 export function toFhirDateTime(
   written: TimeCell,

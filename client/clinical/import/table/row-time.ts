@@ -25,9 +25,9 @@ const BAD_TIME = { fault: 'bad-time' } as const;
 /** The day of the rows above, for diaries that name each day once. */
 interface CurrentDay {
   readonly day: TimeCell;
-  /** It stands alone above its readings, or in the title or file name. */
+  /** Whether the day is in a row of its own above its readings, or in the title or file name. */
   readonly isHeading: boolean;
-  /** The last clock on this day, in minutes. */
+  /** The last time of day seen on this day, in minutes. */
   minutes?: number | undefined;
 }
 
@@ -37,7 +37,7 @@ export class RowTimeReader {
   readonly #nowMs: number;
   #current: CurrentDay | undefined;
 
-  /** @param day of the whole table, where it has no column for the date */
+  /** @param day the date of the whole table, if it has no date column */
   constructor(group: TimeGroup, layout: TableLayout, nowMs: number, day: TimeCell | undefined) {
     this.group = group;
     this.#layout = layout;
@@ -86,7 +86,7 @@ export class RowTimeReader {
     return { ...current.day, ...(exact && { clock: exact }), ...(zone === undefined ? {} : { zone }) };
   }
 
-  /** Whether a row without a date belongs to the day above. A clock that goes back may be of the next day. */
+  /** Whether a row without a date belongs to the day above. An earlier time of day may mean the next day. */
   #continues(current: CurrentDay, minutes: number | undefined, row: TableRow): boolean {
     if (this.group.date === undefined) return true;
     const words = row.cells.map(normalizeHeading);
@@ -115,7 +115,7 @@ export class RowTimeReader {
   }
 }
 
-/** Undefined if the clock contradicts the half of the day. */
+/** Undefined if the time contradicts the half of the day. */
 function inHalf(clock: Clock, half: Meridiem): Clock | undefined {
   const { hour } = clock;
   // 00:30 and 1:30 "in the evening" are after midnight.
@@ -124,7 +124,7 @@ function inHalf(clock: Clock, half: Meridiem): Clock | undefined {
   return hour === 0 ? undefined : { ...clock, hour: (hour % 12) + 12 };
 }
 
-/** The day whose midnight it is, wherever that was. */
+/** The day that begins at this midnight, in whichever time zone that was. */
 function dayOf(time: TimeCell): TimeCell {
   const { clock: _, zone: __, epochMs, ...day } = time;
   if (epochMs === undefined) return day;

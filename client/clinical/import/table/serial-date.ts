@@ -1,20 +1,23 @@
 import { DAY_MS } from '#base';
 
-/** The year from whose beginning a spreadsheet counts days; 1904 in files that began on an old Mac. */
+/** The epochs from which spreadsheets count days. Files created on an old Mac use 1904. */
 export const SPREADSHEET_EPOCHS = [1900, 1904] as const;
 export type SpreadsheetEpoch = (typeof SPREADSHEET_EPOCHS)[number];
 
-/** Days of the years 1982 to 2068, whichever way they are counted. */
+/** Serial dates for the years 1982 to 2068, in either epoch. */
 const DAY_NUMBER = /^[345]\d{4}(?:[.,]\d+)?$/;
 export const isSerialDate = (cell: string): boolean => DAY_NUMBER.test(cell);
 
 const DAYS_BETWEEN = 1_462;
 
-/** The moment that a count of days means, as if it were UTC, to the second. */
+/** Converts a serial date to milliseconds, as if it were UTC, rounded to the second. */
 const msOfDays = (days: number, since: SpreadsheetEpoch): number =>
   Date.UTC(1899, 11, 30) + Math.round((days + (since === 1904 ? DAYS_BETWEEN : 0)) * 86_400) * 1000;
 
-/** `2026-03-13`, with the clock where the count has a fraction; a clock alone has no day. */
+/**
+ * Formats as `2026-03-13`, with the time of day if the number has a fraction. A fraction alone gives only a
+ * time.
+ */
 export function formatSerialDate(days: number, since: SpreadsheetEpoch, hasClock = days % 1 !== 0): string {
   const iso = new Date(msOfDays(days, since)).toISOString();
   if (days < 1) return iso.slice(11, 19);
@@ -23,7 +26,9 @@ export function formatSerialDate(days: number, since: SpreadsheetEpoch, hasClock
 
 export const parseSerialDate = (cell: string): number => Number(cell.replace(',', '.'));
 
-/** The one way to count that puts none of these days into the future; undefined when both do, or there are none. */
+/**
+ * The only epoch that puts none of these days in the future; undefined if both qualify or there are no dates.
+ */
 export function inferSpreadsheetEpoch(cells: readonly string[], nowMs: number): SpreadsheetEpoch | undefined {
   const days = cells.filter(isSerialDate).map(parseSerialDate);
   const isPast = (since: SpreadsheetEpoch): boolean =>

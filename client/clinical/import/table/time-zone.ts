@@ -1,11 +1,14 @@
 import { HOUR_MS, MINUTE_MS } from '#base';
 
-/** Where local times were written: minutes ahead of UTC, or a place whose summer time counts. */
+/** The zone of local times: a UTC offset in minutes, or an IANA zone with its daylight saving rules. */
 export type ImportTimeZone = number | string;
 
 const OFFSET = /^(?:utc|gmt)?\s*(?:([+-])\s?(\d{1,2})(?::?(\d{2}))?)?$/i;
 
-/** `+01:00`, `UTC+0100`, `UTC`, `Z` or an IANA name such as `Europe/Berlin`; undefined when it is none. */
+/**
+ * Parses `+01:00`, `UTC+0100`, `UTC`, `Z` or an IANA name such as `Europe/Berlin`; undefined for anything
+ * else.
+ */
 export function parseTimeZone(text: string): ImportTimeZone | undefined {
   const written = text.trim();
   if (written === '') return undefined;
@@ -15,7 +18,7 @@ export function parseTimeZone(text: string): ImportTimeZone | undefined {
     const minutes = Number(match[2] ?? 0) * 60 + Number(match[3] ?? 0);
     return minutes > 14 * 60 ? undefined : match[1] === '-' ? -minutes : minutes;
   }
-  // Names alone, with the place: what "CET" or "EST" means depends on who says it.
+  // Only Area/Location names are accepted, because abbreviations such as "CET" or "EST" are ambiguous.
   if (!/^[a-z_]+\/[a-z_+/-]+$/i.test(written)) return undefined;
   try {
     new Intl.DateTimeFormat('en', { timeZone: written });
@@ -25,7 +28,7 @@ export function parseTimeZone(text: string): ImportTimeZone | undefined {
   }
 }
 
-/** As a person answers: also by the city alone after which a zone is called. */
+/** Parses a zone that the user entered, which may be just the city in an IANA name. */
 export function resolveTimeZoneInput(answer: string): ImportTimeZone | undefined {
   const city = `/${answer.trim().toLowerCase().replaceAll(' ', '_')}`;
   return (
@@ -38,7 +41,10 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 const known = new Map<string, number>();
 const KNOWN_MAX = 10_000;
 
-/** Minutes ahead of UTC at a moment. Asked for whole hours, so that a table of years asks little. */
+/**
+ * The UTC offset in minutes at an instant. It is cached by the hour, so that a table covering years needs few
+ * look-ups.
+ */
 function offsetAt(place: string, timeMs: number): number {
   const hour = Math.floor(timeMs / HOUR_MS);
   const key = `${place} ${hour}`;
@@ -56,8 +62,9 @@ function offsetAt(place: string, timeMs: number): number {
 }
 
 /**
- * Minutes ahead of UTC of a local time, given as if it were UTC. A time in the hour that repeats when clocks are set back
- * has two offsets, the earlier moment first. A time that was skipped keeps the offset before it (RFC 5545, 3.3.5).
+ * The UTC offsets in minutes of a local time, which is given as if it were UTC. A time in the hour that
+ * repeats when clocks go back has two offsets, the earlier instant first. A skipped time keeps the preceding
+ * offset (RFC 5545, 3.3.5).
  */
 export function utcOffsetsAtLocalTime(zone: ImportTimeZone, localMs: number): readonly [number, number?] {
   if (typeof zone === 'number') return [zone];

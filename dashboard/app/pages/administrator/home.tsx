@@ -13,14 +13,14 @@ const ROLES = ['patient', 'doctor', 'staff', 'researcher', 'auditor', 'administr
 interface StatTile {
   label: string;
   value: number;
-  /** Somebody waits for the reader. */
+  /** Whether somebody is waiting for the user to act. */
   isWaiting?: boolean;
-  /** Where to see what was counted. */
+  /** The page that lists the counted items. */
   to?: string;
   note?: ComponentChildren;
 }
 
-/** What waits for the administrator, and who belongs to the institution. */
+/** The administrator's pending tasks, and the institution's people. */
 export function Page() {
   const home = useCall('administrator.home', undefined);
   const tasks = useCall('administrator.home-tasks', undefined);
@@ -120,7 +120,7 @@ function peopleTiles(tasks: OutputOf<'administrator.home-tasks'>): StatTile[] {
   });
 }
 
-/** Who belongs to the institution. */
+/** Counts of the institution's people. */
 function People({ now }: { now: OutputOf<'administrator.home'> }) {
   return (
     <Panel title={t('administrator.home.people')}>
@@ -145,7 +145,7 @@ function People({ now }: { now: OutputOf<'administrator.home'> }) {
   );
 }
 
-/** Numbers, each with what it counts. */
+/** A row of labelled counts. */
 function StatTiles({ tiles }: { tiles: readonly StatTile[] }) {
   return (
     <ul class="figures">

@@ -9,14 +9,14 @@ import { t } from '../../i18n/translate.ts';
 export const isLockedOut = (state: CallState<unknown>): boolean =>
   state.kind === 'failed' && state.error.reason === 'keyring-shut';
 
-/** Shows what was asked for when it is there; until then that it comes, or why it does not. */
+/** Renders a call's result, or a loading indicator or error until there is one. */
 export function CallResult<T>({
   state,
   what,
   children,
 }: {
   state: CallState<T>;
-  /** What is being done, when the work itself does not say. */
+  /** The loading text, for calls that report no progress. */
   what?: string;
   children: (value: T) => ComponentChildren;
 }) {

@@ -10,7 +10,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 type Row = OutputOf<'contact.people'>[number];
 
-/** With whom somebody writes. */
+/** The people with whom the user can exchange messages. */
 export function ContactsPage({ chart }: { chart: ChartLocation }) {
   const now = session.value;
   const role = now.kind === 'signed-in' && now.person.role === 'doctor' ? 'doctor' : 'patient';

@@ -15,10 +15,10 @@ import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 
 type Conversation = OutputOf<'contact.conversation'>;
 
-/** Messages that are opened at first, and with each look further back. */
+/** The number of messages opened initially, and added with each request for more. */
 const SHOWN = 50;
 
-/** What a patient and a doctor wrote to each other, for either of them. */
+/** The messages between a patient and a doctor, for either of them. */
 export function ConversationPage({ chart, person }: { chart: ChartLocation; person: string }) {
   const { patient } = chart.chartRef;
   const [count, setCount] = useState(SHOWN);
@@ -66,13 +66,13 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
   );
 }
 
-/** The newest message, when the other wrote it. */
+/** The newest message, if the other party wrote it. */
 function answeredBy({ messages }: Conversation): string {
   const newest = messages.at(-1);
   return newest === undefined || newest.isOwn ? '' : newest.message;
 }
 
-/** What stands on a screen that somebody looks at is read, and the count in the menu says so at once. */
+/** Marks messages as read while they are on a visible page, and updates the menu's count at once. */
 function useMarkRead(person: string, patient: string, state: CallState<Conversation>): void {
   const height = state.kind === 'ready' && !state.isReloading ? state.value.height : undefined;
   useEffect(() => {

@@ -82,7 +82,7 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
   );
 }
 
-/** By what they are: a number says nothing of what somebody has read. */
+/** Lists the records by description, since an id does not tell the patient what was read. */
 function Records({ patient, ids }: { patient: string; ids: readonly string[] }) {
   const state = useCall('record.some', { patient, ids: ids.slice(0, RECORDS_SHOWN_MAX) });
   return (

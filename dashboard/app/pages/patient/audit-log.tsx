@@ -165,7 +165,7 @@ function Entries({ rows }: { rows: readonly AuditEntryView[] }) {
   );
 }
 
-/** Whose name does not say where they work. */
+/** Roles whose names do not say where they work. */
 const ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 
 /** One audit entry, or a visit's entries under their summary. */

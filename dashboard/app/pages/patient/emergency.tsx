@@ -65,7 +65,10 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-/** What was written for an emergency. It is looked for in the whole record: nobody waits for it to end an access. */
+/**
+ * The emergency summary. Finding it searches the whole record, so it loads separately and never delays ending
+ * an access.
+ */
 function Written({ patient }: { patient: string }) {
   const state = useCall('patient.emergency-summary', { patient });
   if (state.kind === 'ready' && state.value === null) return null;
@@ -114,7 +117,7 @@ function Choice({ patient, view, reload }: SectionProps) {
       <ErrorMessage error={error} />
       <CommitNotice height={height} />
       <div class="actions">
-        {/* Who is reading now reads with what was prepared before. */}
+        {/* An access that is already open uses what was prepared before. */}
         {kind === 'live' ||
         (isOn && view.accesses.some(({ phase }) => phase === 'waiting' || phase === 'open')) ? null : (
           <Button

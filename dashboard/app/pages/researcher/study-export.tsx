@@ -24,7 +24,7 @@ type Shared = OutputOf<'researcher.studies'>[number]['shared'][number];
 
 const DATES = ['years', 'moved', 'times'] as const;
 
-/** Opens what is shared through the institutions, takes away what Safe Harbor names, and counts k. */
+/** Opens the shared records through the institutions, removes Safe Harbor identifiers, and computes k. */
 export function StudyExportPanel({ protocol, live }: { protocol: string; live: readonly Shared[] }) {
   const run = useAction('researcher.export');
   const [made, setMade] = useState<Exported>();

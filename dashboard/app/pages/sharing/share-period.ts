@@ -9,7 +9,7 @@ const PERIODS_NAMED_MAX = 6;
 /** The categories to which `ShareInit.includeCurrent` applies. */
 const WHOLE: ReadonlySet<string> = new Set(['allergy', 'condition', 'medication', 'immunization']);
 
-/** `November 2026 to December 2026`, of months as the ledger has them; empty when there is none. */
+/** Formats ledger months as `November 2026 to December 2026`; empty if there are none. */
 export function monthRangeText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
   const [first = '', last = ''] = [dated[0], dated.at(-1)].map((month) => monthText(month ?? ''));
@@ -18,7 +18,10 @@ export function monthRangeText(months: readonly string[]): string {
 
 const numberOf = (month: string): number => 12 * Number(month.slice(0, 4)) + Number(month.slice(5));
 
-/** The same with the gaps between them: who reads `2021 to 2026` takes an empty year for one without findings. */
+/**
+ * Like `monthRangeText`, but shows the gaps. With only `2021 to 2026`, an unshared year would look like one
+ * without findings.
+ */
 export function exactMonthsText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
   const runs = Map.groupBy(dated, (month, i) => numberOf(month) - i);
@@ -26,7 +29,7 @@ export function exactMonthsText(months: readonly string[]): string {
   return listText([...[...runs.values()].map(monthRangeText), ...undated]);
 }
 
-/** From when a share is, with what goes along from before. */
+/** Describes a share's period, and any earlier entries that it includes. */
 export function sharePeriodText(
   share: {
     months: readonly string[];

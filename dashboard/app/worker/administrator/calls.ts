@@ -13,9 +13,9 @@ import * as untagged from './untagged.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
 
-/** What an administrator's pages ask of the worker. */
+/** The worker calls for an administrator's pages. */
 export const administratorCalls = {
-  /** How much waits for the person, by the page where it is. */
+  /** The number of pending tasks, by page. */
   'administrator.waiting': countProfessionalTasks,
 
   'administrator.home': home.getAdministratorHome,
@@ -49,7 +49,9 @@ export const administratorCalls = {
     await context.signedIn().client.account.endSessionsOf(parseHexId(id), callOptions(context));
     return true;
   },
-  /** What was backed up of the node, and which release of its pages the institution declared: hex, empty while none. */
+  /**
+   * The node's backups, and the hex hash of the pages' release that the institution declared (empty if none).
+   */
   'administrator.backups': async (context: WorkerContext) => {
     const { client, options } = callerOf(context);
     const backups = await client.consortium.backups(options);
@@ -66,7 +68,7 @@ export const administratorCalls = {
     const institutions = currentInstitutions(client);
     return {
       ...client.genesis.parameters,
-      // Institutions that must sign for having a record, f + 1: one of them is honest.
+      // The number of institutions that must sign for a record: f + 1, so that at least one is honest.
       receiptsNeeded: Math.floor((institutions.length - 1) / 3) + 1,
       institutions: institutions.map(({ id, name, administrators }) => ({
         id: toHex(id),

@@ -25,7 +25,7 @@ import { listAllTeams } from '../team/teams.ts';
 /** What a patient does with her own record, her teams and her card. */
 export const patientCalls = {
   'patient.home': home.getPatientHome,
-  /** How much waits for her, by the page where it is. */
+  /** The number of pending tasks, by page. */
   'patient.waiting': home.countPatientTasks,
   'patient.add-reading': addObservations,
   'patient.add-document': uploads.uploadDocument,

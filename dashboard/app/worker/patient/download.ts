@@ -9,9 +9,12 @@ export interface RecordDownload {
   mediaType: string;
   file: Blob;
   records: number;
-  /** Attached files whose contents are in it. */
+  /** The number of attached files whose contents are included. */
   files: number;
-  /** Attached files that are too large for one text, or not there any more: in it by name alone. */
+  /**
+   * The number of attached files that are included only by name, because they are too large or no longer
+   * available.
+   */
   filesLeft: number;
   isComplete: boolean;
 }
@@ -38,7 +41,7 @@ export async function downloadAll(context: WorkerContext, whose?: WriteTarget): 
   };
 }
 
-/** As many as one text takes, the newest first. */
+/** As many files as fit into one JSON text, newest first. */
 function inlineOf(found: AttachedFiles['found']): AttachedFiles['found'] {
   let bytes = 0;
   return found.filter(({ stored }) => {

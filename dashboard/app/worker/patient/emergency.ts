@@ -21,19 +21,19 @@ export interface EmergencyView {
     id: string;
     doctorName: string;
     reason: string;
-    /** What the doctor wrote; null when it does not open. */
+    /** The doctor's reason; null if it cannot be decrypted. */
     text: string | null;
     phase: string;
     timeMs: number;
     expiresAtMs: number | null;
-    /** One review against it counts. */
+    /** A single negative review decides the verdict. */
     verdict: string;
-    /** It is over, and she has not said yet what she thinks of it. */
+    /** The access has ended, and she has not reviewed it yet. */
     mayReview: boolean;
   }[];
 }
 
-/** What a stranger would read; null when none was written. It may take all that was ever written to find it. */
+/** The emergency summary; null if there is none. Finding it may require reading the whole log. */
 export async function getEmergencySummary(
   context: WorkerContext,
   whose?: WriteTarget,
@@ -122,7 +122,7 @@ export async function disableEmergencyAccess(
   return { height };
 }
 
-/** What the patient thinks of an access that is over; beside what institutions say, and instead of none of them. */
+/** The patient's review of an ended access. It is recorded in addition to the institutions' reviews. */
 export const reviewEmergency = transaction(
   ({ client, options }, input: { id: string; verdict: EmergencyVerdict }) =>
     client.emergencies.review(parseHexId(input.id), input.verdict, options),

@@ -6,17 +6,19 @@ import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 
-/** Who may act for me. */
+/** One of the user's guardians. */
 export interface GuardianRow extends GuardianshipRow {
   guardianName: string;
-  /** `none`: nothing was sealed to him; `newest`: he opens what is written now, `older`: what was written before. */
+  /**
+   * `none`: he was given no keys. `newest`: he can open new records. `older`: he can open only earlier ones.
+   */
   keys: 'none' | 'newest' | 'older';
 }
 
-/** For whom I may act. */
+/** One of the user's wards. */
 export interface DependantRow extends GuardianshipRow {
   patientName: string;
-  /** Her keys are there: without them nothing opens. */
+  /** Whether the guardian has her keys, without which nothing opens. */
   hasKeys: boolean;
 }
 
@@ -75,7 +77,10 @@ export async function listGuardians(context: WorkerContext): Promise<GuardiansVi
 
 const isRunning = ({ state }: GuardianshipRow): boolean => state !== 'ended' && state !== 'over';
 
-/** What somebody holds of a patient's keys: every new generation counts the serial up, and leaves out who is not in charge. */
+/**
+ * Which of a patient's keys a guardian holds. Each new generation increments the serial and excludes anybody
+ * who is no longer in charge.
+ */
 async function keysOf({ client, options }: ChartAccess, row: GuardianshipRow): Promise<GuardianRow['keys']> {
   const [patient, holder] = [fromHex(row.patient), fromHex(row.guardian)];
   return await followState(
@@ -94,7 +99,7 @@ async function keysOf({ client, options }: ChartAccess, row: GuardianshipRow): P
   );
 }
 
-/** The guardian acts no more. */
+/** Ends the user's own guardianship. */
 export const resignAsGuardian = departure(({ client, options }, { patient }: { patient: string }) =>
   client.guardians.end(parseHexId(patient), client.keys.id, options),
 );

@@ -13,14 +13,14 @@ import { countWardTasks } from './ward-tasks.ts';
 
 export interface PatientHome {
   proof: ProofView;
-  /** Waiting for her: requests to see something, and doctors who were proposed. */
+  /** Her pending tasks: access requests and proposed doctors. */
   requests: number;
   assignments: number;
   /** Emergency accesses that wait for a second person or are open now. */
   emergencies: number;
-  /** The newest lines of who has seen her data. */
+  /** The newest entries of her access history. */
   accesses: AuditEntryView[];
-  /** No older line is left that could be of somebody else. */
+  /** Whether there are no older entries that could be by somebody else. */
   isWhole: boolean;
 }
 
@@ -55,7 +55,7 @@ export async function getPatientHome(context: WorkerContext, whose?: WriteTarget
   };
 }
 
-/** What waits for her. */
+/** The patient's pending tasks. */
 async function waitingFor(
   chart: ChartAccess,
 ): Promise<Pick<PatientHome, 'requests' | 'assignments' | 'emergencies'>> {

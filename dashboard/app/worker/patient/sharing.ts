@@ -27,7 +27,7 @@ export interface RequestRow {
   fromRole: string;
   /** Who else was asked; null when the reader can answer it. */
   asked: { id: string; name: string } | null;
-  /** Institution of who asks. */
+  /** The requester's institution. */
   home: string;
   status: string;
   timeMs: number;
@@ -61,7 +61,7 @@ export async function grantRows(
   }));
 }
 
-/** The newest requests to see something, answered ones too, and those that went to her doctors. */
+/** The newest access requests, including answered ones and those sent to her doctors. */
 export async function listPatientRequests(
   context: WorkerContext,
   { limit, patient }: WriteTarget & { limit: number },

@@ -29,23 +29,23 @@ export interface StudyExportInput {
   dates?: ResearchDates;
 }
 
-/** What left for research, and what did not. */
+/** The exported file, and counts of what was left out. */
 export interface StudyExportResult {
   name: string;
   bytes: Uint8Array;
-  /** The measured numbers of it: summed up, and one by one as CSV. */
+  /** The numeric measurements: summarised, and listed individually as CSV. */
   rows: CohortRow[];
   csv: Uint8Array;
   /** Patients whose grants were used. */
   patients: number;
-  /** Records that were opened: each is a line that its patient sees. */
+  /** The number of records opened, each of which appears in its patient's audit list. */
   opened: number;
   written: number;
-  /** By type: left out because nothing of the type may pass. */
+  /** Counts of the resources left out because their type cannot be exported. */
   leftOut: { type: string; count: number }[];
-  /** Refused by the second look. */
+  /** The number rejected by the Safe Harbor check. */
   refused: number;
-  /** Records that are no FHIR resource. */
+  /** The number of records that are not FHIR resources. */
   notFhir: number;
   persons: number;
   k: number;
@@ -60,8 +60,10 @@ export interface StudyExportResult {
 }
 
 /**
- * Opens everything of a study through the proxies and writes what may pass, with pseudonyms drawn anew.
- * Everything happens here; no node sees a record. @throws ClientError `no-access` when nothing is shared now
+ * Opens all records of a study through the proxies, and exports them de-identified with new pseudonyms. It
+ * all happens in this worker, so no node sees a record.
+ *
+ * @throws ClientError `no-access` if nothing is currently shared
  */
 export async function exportStudy(
   context: WorkerContext,
@@ -145,8 +147,8 @@ async function exportShares(client: PhrClient, grants: ReadonlySet<string>, opti
 }
 
 /**
- * The resource under one name for its patient: records of a patient name her in different ways (a chart's number, the
- * gateway's identifier), and all of them become one pseudonym.
+ * Normalises the resource's patient reference. A patient's records refer to her in different ways (a chart
+ * number, the gateway's identifier), which must all become one pseudonym.
  */
 function resourceOf({ hit, resource, mediaType }: RecordContent): Resource[] {
   if (mediaType !== FHIR) return [];

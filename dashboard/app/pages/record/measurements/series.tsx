@@ -19,7 +19,7 @@ import { ShareReceipts } from '../receipts.tsx';
 import { backToChart, chartLocation, formPath } from '../chart-location.ts';
 import { RecordAccessGuard } from '../access-guard.tsx';
 
-/** Days back from now; 0 for a whole life. */
+/** Days back from now; 0 for all time. */
 const PERIOD_DAYS = { day: 1, week: 7, month: 31, year: 366, all: 0 } as const;
 type Period = keyof typeof PERIOD_DAYS;
 const PERIODS = Object.keys(PERIOD_DAYS) as Period[];
@@ -51,7 +51,9 @@ export function Page({ parameters }: PageProps) {
           <Results
             page={page}
             addTo={
-              chart.reader === 'patient' || chart.reader === 'guardian' ? formPath(chart.base, 'reading') : undefined
+              chart.reader === 'patient' || chart.reader === 'guardian'
+                ? formPath(chart.base, 'reading')
+                : undefined
             }
             onEmpty={() => setChosen(chosen ?? 'year')}
           />
