@@ -122,6 +122,15 @@ export function categoriesOfType(resourceType: string): Category[] {
   return [categoryAsWritten({ resourceType }), ...(isFiledByCode ? Object.values(BY_CODE) : [])];
 }
 
+/** The code of the List in which a clinician confirms the medication. It is filed with the medicines. */
+export const CONFIRMATION_CODE = { system: 'urn:phr-mesh:list', code: 'confirmed-medication' };
+
+export const isMedicationConfirmation = (resource: unknown): boolean =>
+  resourceTypeOf(resource) === 'List' &&
+  codingsOf(at(resource, 'code')).some(
+    ({ system, code }) => system === CONFIRMATION_CODE.system && code === CONFIRMATION_CODE.code,
+  );
+
 /** The category without converting other versions of FHIR, which is where earlier releases filed the resource. */
 export function categoryAsWritten(resource: unknown): Category {
   const type = resourceTypeOf(resource);
@@ -131,6 +140,7 @@ export function categoryAsWritten(resource: unknown): Category {
     const codings = isObject(resource) ? codingsOf(resource['code']) : [];
     return codings.some((c) => c.system === LOINC && VITAL_SIGN_CODES.has(c.code)) ? 'vital-signs' : 'other';
   }
+  if (isMedicationConfirmation(resource)) return 'medication';
   if (type === 'DiagnosticReport') return categoryByCode(resource) ?? 'document';
   if (type === 'DocumentReference' && isObject(resource)) {
     // An original HL7 message is filed with its results, so that sharing documents does not reveal them.

@@ -15,7 +15,28 @@ export {
   type Category,
 } from './category.ts';
 export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
-export { correctionOrigin, findVersions, versionKeyOf } from './identity/versions.ts';
+export { correctionOrigin, findVersions, isBareWithdrawal, versionKeyOf } from './identity/versions.ts';
+export {
+  authorshipOf,
+  isByClinician,
+  isClinicianKind,
+  markCorrection,
+  NON_CLINICAL_CATEGORIES,
+  readEntryAuthorship,
+  withAuthorship,
+  type AuthorKind,
+  type Authorship,
+} from './identity/authorship.ts';
+export { changedResource, type ChangeAction, type ClinicalChange } from './fhir/clinical-change.ts';
+export { authorNamePhrase, authorsPhrase, type LineAuthor } from './display/authorship.ts';
+export { confirmationResource } from './display/summary/confirmation.ts';
+export {
+  attributedLinePhrase,
+  attributionPhrase,
+  type KeyInformationGroup,
+} from './display/summary/key-information.ts';
+export { isOpenMedication } from './display/summary/medication-list.ts';
+export { ownEntries } from './display/summary/entry.ts';
 export { EarlierRecords } from './hl7/earlier-records.ts';
 export { HL7_ID_PREFIX, isOriginal as isHl7Original } from './hl7/names.ts';
 export { findHl7Sources, HL7_SOURCE_KEYWORDS } from './hl7/sources.ts';

@@ -1,6 +1,6 @@
 import { BoundedMap } from '#base';
 import { useSha256, type Backend, type PersonKeys } from '#crypto';
-import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
+import { chainIdOf, decodeGenesis, type Genesis, type Person } from '#consensus/ledger';
 import type { LocalCodes, UnmappedCode } from '#client/clinical';
 import type { CallOptions } from './transport/call-options.ts';
 import { BlockClient } from './transport/block-client.ts';
@@ -98,6 +98,8 @@ export class Connection {
   readonly blocks: BlockClient;
   /** Hex ids of the records that this client erased or found erased. Searches leave them out. */
   readonly erased = new Set<string>();
+  /** The roles of the writers that this client has met, by hex id. See `readRoles`. */
+  readonly roles = new Map<string, Person['role']>();
   readonly submission: TransactionSubmitter;
   /** Nonces of uploads that got no answer, by a hash of their content. */
   readonly unansweredNonces: Map<string, Uint8Array>;

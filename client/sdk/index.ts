@@ -98,7 +98,9 @@ export {
   correctionChains,
   currentRecords,
   isReplaced,
+  findCorrections,
   parseRecordResource,
+  recordAuthorship,
   successorOf,
   type RecordContent,
 } from './chart/versions.ts';

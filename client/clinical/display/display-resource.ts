@@ -1,6 +1,8 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { HL7_REPLACED_URL } from '../hl7/names.ts';
 import { isStaffEntry } from '../staff-entry.ts';
+import { authorshipOf, hasCorrectionTag } from '../identity/authorship.ts';
+import { changePhrase } from './authorship.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   conceptName,
@@ -92,6 +94,13 @@ function spaced(phrase: Phrase): string {
 const isSaidBy = (statement: Phrase, label: Phrase): boolean =>
   isKind(label) && spaced(statement).includes(spaced(label));
 
+function correctionPhrase(resource: JsonObject, context: RecordContext): Phrase {
+  if (context.correctedEntry(resource) === undefined && !hasCorrectionTag(resource)) return '';
+  return keyedPhrase(
+    authorshipOf(resource)?.kind === 'guardian' ? 'guardian-correction' : 'patient-correction',
+  );
+}
+
 /** What a person reads of a resource. Without a record around it nothing is known of other versions, age and sex. */
 export function displayResource(
   resource: unknown,
@@ -140,6 +149,7 @@ export function displayResource(
       isVoid ? '' : statusRuleOf(json).aside,
       isStaffEntry(json) ? keyedPhrase('staff-entry') : '',
       ...(draft.qualifiers ?? []),
+      correctionPhrase(json, context),
       ...warnings,
     ].filter((one): one is Phrase => !isEmptyPhrase(one)),
     value: unsaid(
@@ -150,7 +160,12 @@ export function displayResource(
     parts,
     note: unsaid(
       joinPhrases(
-        [notesPhrase(json['note']), ...remarksOf(json, context.language), isSaid ? '' : more],
+        [
+          changePhrase(json),
+          notesPhrase(json['note']),
+          ...remarksOf(json, context.language),
+          isSaid ? '' : more,
+        ],
         '; ',
       ),
     ),

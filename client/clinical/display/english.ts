@@ -344,6 +344,29 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'replaced-prescription': 'replaced by a later prescription',
   'supply-request': 'supply request only',
 
+  // Who stated an entry, and what was done to it.
+  'patient-correction': 'patient’s correction, not confirmed by a clinician',
+  'guardian-correction': 'guardian’s correction, not confirmed by a clinician',
+  'stated-by': 'stated by {who}',
+  'imported-by': 'imported by {who}',
+  'confirmed-by': 'confirmed by {who}',
+  'author.doctor': 'a doctor',
+  'author.staff': 'clinical staff',
+  'author.patient': 'the patient',
+  'author.guardian': 'a guardian',
+  'author.device': 'a device',
+  'author.named-doctor': '{name} (doctor)',
+  'author.named-staff': '{name} (staff)',
+  'author.named-guardian': '{name} (guardian)',
+  'changed.dose': 'dose changed on {date}',
+  'changed.resolve': 'resolved on {date}',
+  'changed.refute': 'ruled out on {date}',
+  'former-dose': 'before: {dose}',
+  'list-confirmed': 'medication list reviewed on {date}',
+  'unchanged-since': 'no changes since',
+  'changed-since': 'changed since: {changes}',
+  'no-longer-listed': '{count} no longer listed',
+
   // What a summary leaves out.
   'not-shown': 'not shown: {counts}',
   'omitted.unreadable': {

@@ -47,6 +47,8 @@ export interface RecordContext {
   isSomebodyElse(reference: unknown, from?: JsonObject): boolean;
   /** A newer version of the same resource is there. */
   isSuperseded(resource: unknown): boolean;
+  /** For a patient's or guardian's correction: the clinician's entry that it stands beside. */
+  correctedEntry(resource: unknown): Resource | undefined;
   /** A short name for the hospital, server or file that a resource came from; undefined when that is not known. */
   sourceOf(resource: unknown): string | undefined;
   doubtsAbout(resource: JsonObject): IdentityDoubts;
@@ -66,7 +68,7 @@ export const isSameReference = (a: unknown, b: unknown): boolean =>
 /** Reads a whole record once: who it is about, what replaces what. Imported resources come `withOrigin`. */
 export function createRecordContext(resources: readonly unknown[], init: RecordContextInit): RecordContext {
   const all = resources.map(toR4).filter((one): one is Resource => resourceTypeOf(one) !== '');
-  const { superseded, clashing } = findVersions(all);
+  const { superseded, clashing, corrections } = findVersions(all);
   const resolver = new ReferenceResolver(all, superseded);
   for (const [url, resource] of init.urls ?? []) resolver.add(url, toR4(resource));
   const subjects = new Subjects(all, resolver, init);
@@ -90,6 +92,7 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     candidatesFor: (reference, from) => resolver.resolve(reference, from).targets,
     isSomebodyElse: (reference, from) => subjects.of(reference, from) === 'other',
     isSuperseded: (resource) => superseded.has(toR4(resource)),
+    correctedEntry: (resource) => corrections.get(toR4(resource)),
     sourceOf: sourceNameOf,
     doubtsAbout: (resource) => ({
       isSubjectUnsure: subjects.of(resourceSubject(resource), resource) === 'unsure',

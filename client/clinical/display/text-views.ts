@@ -2,7 +2,7 @@
 import type { Resource } from '../resource.ts';
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessages } from './english.ts';
-import { buildKeyInformation, sectionLines } from './summary/key-information.ts';
+import { attributedLinePhrase, buildKeyInformation, sectionLines } from './summary/key-information.ts';
 import { renderDisplayLine, uncheckedPhrase } from './line.ts';
 import { keyedPhrase, renderPhraseInline } from './phrase.ts';
 import { displayResource } from './display-resource.ts';
@@ -31,8 +31,8 @@ export function resourceListLines(context: RecordContext, words: DisplayMessages
 /** The key information, each line under the name of its section. */
 export const keyInformationLines = (context: RecordContext, words: DisplayMessages): string[] =>
   buildKeyInformation(context).flatMap((group) =>
-    sectionLines(group).map(({ text }) =>
-      renderPhraseInline([keyedPhrase(`section.${group.section}`), ': ', text], words),
+    sectionLines(group).map((line) =>
+      renderPhraseInline([keyedPhrase(`section.${group.section}`), ': ', attributedLinePhrase(line)], words),
     ),
   );
 

@@ -1,4 +1,5 @@
 import { utf8 } from '#crypto';
+import { authorshipExtension } from '../identity/authorship.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
 import { originOf } from '../identity/origin.ts';
 import { RecordsError } from '../records-error.ts';
@@ -31,10 +32,14 @@ export function encodeSummary(init: SummaryInit): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
 }
 
-/** The origin of a summary's entry, without its full URL: references in the document use the entry's own. */
+/** The author and origin of a summary's entry, without its full URL: references in the document use the entry's own. */
 function envelopeOf(resource: object, anyRecord: string | undefined): JsonObject {
   const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
   const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };
   const values = { ...origin, ...copy };
-  return Object.keys(values).length === 0 ? {} : { extension: originExtension(values) };
+  const extension = [
+    ...(Object.keys(values).length === 0 ? [] : originExtension(values)),
+    ...authorshipExtension(resource),
+  ];
+  return extension.length === 0 ? {} : { extension };
 }

@@ -2,6 +2,7 @@ import { createRecordContext, resourceSubject, type RecordContext } from '../dis
 import { resourceName } from '../display/datatypes/element.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../display/english.ts';
 import { renderPhrase } from '../display/phrase.ts';
+import { authorshipOf, withAuthorship } from '../identity/authorship.ts';
 import { originOf, withOrigin } from '../identity/origin.ts';
 import { referencesIn } from '../identity/reference.ts';
 import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
@@ -39,7 +40,7 @@ function mapReferences(
     const text = textOf(value['reference']);
     return text === undefined || text.startsWith('#') ? copy : replace(copy, text);
   };
-  return withOrigin(map(resource) as Resource, originOf(resource));
+  return withAuthorship(withOrigin(map(resource) as Resource, originOf(resource)), authorshipOf(resource));
 }
 
 /** The text of the reference to a resource's subject, if that is the patient beyond doubt. */

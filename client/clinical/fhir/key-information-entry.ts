@@ -67,7 +67,7 @@ export function keyInformationResource(
     ...(before === undefined ? firstWords(entry, by) : { text: undefined, meta: updated(before, by) }),
     ...(isChanged('name', 'isNone') ? named(entry) : {}),
     ...(isChanged('isOver') ? stated(entry) : {}),
-    ...(isChanged('since') ? begun(entry) : {}),
+    ...(isChanged('since') || (was?.isOver && !entry.isOver) ? begun(entry) : {}),
     ...(isChanged('detail', 'severity') ? detailed(entry, before) : {}),
     ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
   };
@@ -111,7 +111,7 @@ function named({ kind, name, isNone }: KeyInformationEntry): JsonObject {
 }
 
 function stated({ kind, isOver }: KeyInformationEntry): JsonObject {
-  if (kind === 'drug') return { status: isOver ? 'completed' : 'active' };
+  if (kind === 'drug') return { status: isOver ? 'completed' : 'active', statusReason: undefined };
   const system = kind === 'allergy' ? 'allergyintolerance-clinical' : 'condition-clinical';
   const ended = { abatementDateTime: undefined, abatementPeriod: undefined, abatementString: undefined };
   return { clinicalStatus: coded(system, isOver ? 'resolved' : 'active'), ...(isOver ? {} : ended) };

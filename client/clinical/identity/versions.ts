@@ -1,7 +1,12 @@
 /**
  * Which resources with one type and id are versions of each other. On one server they all are, and across servers none
  * is. Where a server is unknown, a resource is replaced only on evidence; otherwise both stay, as a clash.
+ *
+ * A patient's or guardian's version never replaces a clinician's. It stands beside it, as a correction.
  */
+import { categoryOf } from '../category.ts';
+import { changeOf } from '../fhir/clinical-change.ts';
+import { authorshipOf, NON_CLINICAL_CATEGORIES, yieldsTo } from './authorship.ts';
 import { conceptCodes } from '../display/datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../display/datatypes/date.ts';
 import { decimalOf } from '../display/datatypes/decimal.ts';
@@ -20,24 +25,76 @@ export interface Versions {
   readonly superseded: ReadonlySet<unknown>;
   /** These share their id with another resource that may or may not be a version of them. */
   readonly clashing: ReadonlySet<unknown>;
+  /** The patient's and guardians' corrections, each with the clinician's entry that it stands beside. */
+  readonly corrections: ReadonlyMap<unknown, Resource>;
 }
 
 export function findVersions(all: readonly Resource[]): Versions {
   const [superseded, clashing] = [new Set<Resource>(), new Set<Resource>()];
-  for (const [key, namesakes] of Map.groupBy(all, versionKeyOf)) {
-    if (key === undefined || namesakes.length === 1) continue;
-    const sorted = [...new Set(namesakes)].toSorted(byVersion);
-    for (const [older, newer] of pairsOf(sorted)) if (replaces(newer, older)) superseded.add(older);
+  const links = ledgerCorrections(all);
+  const supersede = (older: Resource, newer: Resource): void => {
+    if (standsBeside(newer, older)) links.push([newer, older]);
+    else if (!isLinked(older, newer) && !outlasts(older, newer)) superseded.add(older);
+  };
+  const groups = [...Map.groupBy(all, versionKeyOf)].flatMap(([key, namesakes]) =>
+    key === undefined || namesakes.length === 1 ? [] : [[...new Set(namesakes)].toSorted(byVersion)],
+  );
+  for (const sorted of groups) {
+    for (const [older, newer] of pairsOf(sorted)) if (replaces(newer, older)) supersede(older, newer);
     const standing = sorted.filter((one) => !superseded.has(one));
     for (const withdrawal of standing.filter(isBareWithdrawal)) {
       const [only, ...more] = standing.filter((one) => one !== withdrawal && !areDistinct(one, withdrawal));
-      if (only !== undefined && more.length === 0 && byVersion(only, withdrawal) < 0) superseded.add(only);
+      if (only !== undefined && more.length === 0 && byVersion(only, withdrawal) < 0)
+        supersede(only, withdrawal);
     }
-    for (const pair of pairsOf(standing.filter((one) => !superseded.has(one))))
-      if (!areDistinct(...pair)) for (const one of pair) clashing.add(one);
   }
-  return { superseded, clashing };
+  const current = links.filter(([, entry]) => !superseded.has(entry));
+  for (const [correction, entry] of current)
+    if (isAnswered(correction, entry) || contentOf(correction) === contentOf(entry))
+      superseded.add(correction);
+  const corrections = new Map(current.filter(([correction]) => !superseded.has(correction)));
+  for (const sorted of groups)
+    for (const pair of pairsOf(sorted.filter((one) => !superseded.has(one) && !corrections.has(one))))
+      if (!areDistinct(...pair)) for (const one of pair) clashing.add(one);
+  return { superseded, clashing, corrections };
 }
+
+/** The corrections that name their clinician's entry on the ledger, each with that entry. */
+function ledgerCorrections(all: readonly Resource[]): [Resource, Resource][] {
+  const corrections = all.filter((one) => authorshipOf(one)?.corrects !== undefined);
+  if (corrections.length === 0) return [];
+  const byRecord = new Map(all.map((one) => [authorshipOf(one)?.record, one]));
+  return corrections.flatMap((one): [Resource, Resource][] => {
+    const entry = byRecord.get(authorshipOf(one)?.corrects);
+    return entry ? [[one, entry]] : [];
+  });
+}
+
+function isLinked(correction: Resource, entry: Resource): boolean {
+  const corrects = authorshipOf(correction)?.corrects;
+  return corrects !== undefined && corrects === authorshipOf(entry)?.record;
+}
+
+const standsBeside = (newer: Resource, older: Resource): boolean =>
+  yieldsTo(newer, older) &&
+  older.resourceType !== 'Appointment' &&
+  !NON_CLINICAL_CATEGORIES.includes(categoryOf(older));
+
+/** A clinician who revises the entry after a correction has answered it, whichever dates the two resources claim. */
+function isAnswered(correction: Resource, entry: Resource): boolean {
+  const [hers, theirs] = [authorshipOf(correction), authorshipOf(entry)];
+  return theirs?.previous !== undefined && hers !== undefined && theirs.timeMs > hers.timeMs;
+}
+
+/** A source does not know that a medicine was stopped or changed here, so its next export cannot undo that. Both stay. */
+const outlasts = (older: Resource, newer: Resource): boolean =>
+  authorshipOf(newer)?.isImported === true &&
+  changeOf(older) !== undefined &&
+  changeOf(newer) === undefined &&
+  !yieldsTo(older, newer);
+
+/** A copy that only adds a study label, or that undoes a withdrawal, corrects nothing. */
+const contentOf = ({ meta: _meta, text: _text, ...content }: Resource): string => JSON.stringify(content);
 
 /** The type and id that all versions of a resource share. */
 export function versionKeyOf(resource: Resource): string | undefined {
@@ -99,7 +156,7 @@ function membersOf(resource: Resource, names: RegExp): string | undefined {
 export const topicOf = (resource: Resource): string | undefined => membersOf(resource, TOPIC);
 
 /** A source may withdraw a resource by sending little more than its id. */
-const isBareWithdrawal = (resource: Resource): boolean =>
+export const isBareWithdrawal = (resource: Resource): boolean =>
   isEnteredInError(resource) && topicOf(resource) === undefined;
 
 /** Business identifiers as `system|value`. */
@@ -120,7 +177,7 @@ function replaces(newer: Resource, older: Resource): boolean {
   const isCorrection = ['corrected', 'amended'].includes(textOf(newer['status']) ?? '');
   if (versionOf(newer) > versionOf(older) && versionOf(older) > 0) return true;
   if (topic === undefined) return false;
-  if (isCorrection || isEnteredInError(newer)) return true;
+  if (isCorrection || isEnteredInError(newer) || changeOf(newer) !== undefined) return true;
   const time = membersOf(newer, TIME);
   const isSameEvent = time !== undefined && time === membersOf(older, TIME);
   return writtenMs(newer) > writtenMs(older) && (isSameEvent || isSameFile(originOf(newer), originOf(older)));

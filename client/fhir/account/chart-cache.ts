@@ -5,13 +5,16 @@ import {
   exportEntriesOf,
   isObject,
   markStaffEntry,
+  originOf,
   textOf,
+  withAuthorship,
   withOrigin,
   type Resource,
 } from '#client/clinical';
 import {
   correctionChains,
   isReplaced,
+  recordAuthorship,
   type CallOptions,
   type Hit,
   type OpenedRecord,
@@ -163,7 +166,7 @@ export class ChartCache {
     const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
     const isOpen = await this.#open(fresh, options);
     const complete = isListed && isOpen;
-    const kept = groupVersions(hits, this.#opened);
+    const kept = groupVersions(hits, this.#opened, await this.#client.records.writerRoles(hits, options));
     for (const [i, one] of kept.entries())
       if (hasDeskNumber(one)) kept[i] = await this.#deskNumbers.qualify(one, options);
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
@@ -305,27 +308,45 @@ export function tryParseStoredResource(bytes: Uint8Array): Resource | undefined 
   }
 }
 
+/** The patient's versions of a clinician's entry are a resource of their own. */
+function splitAtUpheld(chain: readonly Hit[]): (readonly Hit[])[] {
+  const end = chain.findIndex(({ upheld }) => upheld !== undefined) + 1;
+  return end === 0 ? [chain] : [chain.slice(0, end), chain.slice(end)];
+}
+
 /** The resources behind these hits: records that replace one another are versions of one resource. */
 function groupVersions(
   hits: readonly Hit[],
   opened: ReadonlyMap<string, readonly Resource[]>,
+  roles: ReadonlyMap<string, OpenedRecord['writerRole']>,
 ): StoredResource[] {
-  return correctionChains(hits).flatMap((chain) => {
-    const versions = chain.flatMap((hit) => {
-      const { recordId, timeMs } = hit;
-      const resources = opened.get(toHex(recordId));
-      return resources === undefined ? [] : [{ id: toHex(recordId), resources, timeMs, hit }];
+  return correctionChains(hits)
+    .flatMap(splitAtUpheld)
+    .flatMap((chain) => {
+      const versions = chain.flatMap((hit) => {
+        const { recordId, timeMs } = hit;
+        const resources = opened.get(toHex(recordId));
+        return resources === undefined ? [] : [{ id: toHex(recordId), resources, timeMs, hit }];
+      });
+      const [first, last] = [versions[0], versions.at(-1)];
+      if (first === undefined || last === undefined || isReplaced(last.hit)) return [];
+      // A document that is no FHIR comes as its description and its bytes.
+      return last.resources.map((_, part) => ({
+        id: first.id,
+        versions: versions.flatMap(({ id: recordId, resources, timeMs, hit }) => {
+          const resource = resources[part];
+          if (resource === undefined) return [];
+          const origin = Object.keys(originOf(resource)).length > 0 && { origin: originOf(resource) };
+          const author = recordAuthorship({ hit, ...origin, writerRole: roles.get(toHex(hit.writer)) });
+          return [
+            {
+              resource: withAuthorship(resource, author),
+              timeMs,
+              recordId,
+              ...(resources.length === 1 ? { hit } : {}),
+            },
+          ];
+        }),
+      }));
     });
-    const [first, last] = [versions[0], versions.at(-1)];
-    if (first === undefined || last === undefined || isReplaced(last.hit)) return [];
-    // A document that is no FHIR comes as its description and its bytes.
-    return last.resources.map((_, part) => ({
-      id: first.id,
-      versions: versions.flatMap(({ id: recordId, resources, timeMs, hit }) => {
-        const resource = resources[part];
-        if (resource === undefined) return [];
-        return [{ resource, timeMs, recordId, ...(resources.length === 1 ? { hit } : {}) }];
-      }),
-    }));
-  });
 }

@@ -2,6 +2,7 @@ import {
   createRecordContext,
   isObject,
   isSamePerson,
+  markCorrection,
   objectsOf,
   originOf,
   parseReference,
@@ -73,6 +74,7 @@ export function buildResourceViews(
   // An import may reuse an id, but it does not replace a Patient or any other resource that only clients have written.
   const isMaintained = (kept: StoredResource): boolean =>
     wasWrittenHere(kept) &&
+    newestVersion(kept).hit?.corrects === undefined &&
     (newestResource(kept).resourceType === 'Patient' ||
       Object.keys(originOf(newestResource(kept))).length === 0) &&
     (kept.versions.length > 1 || clientAssignedId(newestResource(kept)) !== undefined);
@@ -84,7 +86,13 @@ export function buildResourceViews(
   const link = createLinker(keys, self, context);
   const views = [...keys]
     .filter(([kept]) => !duplicates.includes(kept))
-    .map(([kept, key]) => buildResourceView({ patient, key, kept, link }));
+    .map(([kept, key]) => {
+      const isCorrection = context.correctedEntry(newestResource(kept)) !== undefined;
+      const served = isCorrection ? (stored: Resource) => markCorrection(link(stored)) : link;
+      const view = buildResourceView({ patient, key, kept, link: served });
+      // A guardian's deletion is a correction too, which readers must see.
+      return isCorrection ? { ...view, isDeleted: false } : view;
+    });
   return person === undefined ? [placeholderPatient(patient), ...views] : views;
 }
 

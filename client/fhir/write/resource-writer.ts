@@ -7,12 +7,12 @@ import {
   type UploadedRecord,
   type UploadRecord,
 } from '#client/sdk';
-import { correctionOrigin, type Resource } from '#client/clinical';
+import { correctionOrigin, isByClinician, type Resource } from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
 import type { Applicant } from '../registrar/registrar.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
 import { isPlaceholder, newestVersion, NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
-import { FhirError, fhirError, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
+import { FhirError, fhirError, operationOutcome, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { shouldReturnResource, type FhirRequest } from '../request-response.ts';
 import { requireAtomic } from './atomicity.ts';
 import { eraseResource } from './erase-resource.ts';
@@ -188,6 +188,11 @@ export class ResourceWriter {
   /** What became of a draft after `commit`. */
   async resultOf({ results }: PreparedWrite, draft: ResourceDraft): Promise<WriteResult> {
     const write = results.get(draft);
+    const correction = write && (await this.#correctionBy(write));
+    if (correction)
+      return draft.method === 'DELETE'
+        ? { status: 204, outcome: standsBeside(correction) }
+        : { status: 201, view: correction };
     if (draft.method === 'DELETE')
       return { status: 204, outcome: write?.current && this.#erasureOutcomes.get(write.current) };
     const view = write && locate(write, await this.#records.chart(write.patient));
@@ -196,6 +201,17 @@ export class ResourceWriter {
     const wasAbsent = current === undefined || current.isDeleted || isPlaceholder(current);
     const isCreated = isNeeded && wasAbsent && draft.replaces === undefined && !this.#repeated.has(write);
     return { status: isCreated ? 201 : 200, view: underId(view, draft.id) };
+  }
+
+  /** The resource that a write became, if it is a patient's or guardian's version of a clinician's entry. */
+  async #correctionBy(write: PlannedWrite): Promise<ResourceView | undefined> {
+    const { current, patient } = write;
+    if (!this.#progress.has(write) || !current || !isByClinician(newestVersion(current.kept).resource))
+      return undefined;
+    const chart = await this.#records.chart(patient);
+    const entry = locate(write, chart);
+    const upheld = entry && newestVersion(entry.kept).hit?.upheld;
+    return upheld && chart?.all.find(({ kept }) => newestVersion(kept).recordId === toHex(upheld.recordId));
   }
 
   /** An answer that has more than the caller sent is a disclosure. */
@@ -291,6 +307,15 @@ export class ResourceWriter {
     }
   }
 }
+
+const standsBeside = ({ key }: ResourceView): Resource =>
+  operationOutcome([
+    {
+      severity: 'warning',
+      code: 'informational',
+      diagnostics: `a clinician wrote this resource, so it stays; ${key} says that it was entered in error`,
+    },
+  ]);
 
 const erased = (place: string): FhirError =>
   fhirError(410, 'deleted', `${place}: the patient has erased this resource`, place);

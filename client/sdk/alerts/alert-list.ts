@@ -41,7 +41,7 @@ export interface Alert {
   readonly resource: Resource;
   /** When that value was measured. */
   readonly timeMs: number;
-  /** The record that holds it. If its `amendedBy` is set, it has been corrected or withdrawn since. */
+  /** The record that holds it. If its `amendedBy` is set and it is not `upheld`, it has been corrected or withdrawn since. */
   readonly hit: Hit;
   /** All records of the run, oldest first; pass their ids to `acknowledge`. */
   readonly hits: readonly Hit[];
@@ -99,7 +99,7 @@ export class AlertLister {
     // A corrected value must not stand for a run of values that still hold.
     const runs = Map.groupBy(
       results,
-      ({ run, hit, acknowledgement }) => `${run}/${hit.amendedBy === null}/${acknowledgement?.timeMs}`,
+      ({ run, hit, acknowledgement }) => `${run}/${isReplaced(hit)}/${acknowledgement?.timeMs}`,
     );
     const alerts = [...runs.values()].map((run): Alert => {
       const { resource, timeMs, hit, acknowledgement } = run.reduce((a, b) =>

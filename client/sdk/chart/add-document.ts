@@ -18,6 +18,7 @@ import {
 import { fileNameOf, toFileSource, type FileInput } from '../files/file-input.ts';
 import { FILE_BYTES_MAX } from '../files/manifest.ts';
 import type { FileUpload, UploadedFile } from '../files/upload.ts';
+import { isDate } from '../records/resources.ts';
 import type { UploadedRecord } from '../records/seal-and-upload.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { patientToChange, type ChartContext } from './context.ts';
@@ -45,7 +46,6 @@ export interface AddedDocument extends Pick<UploadedFile, 'recordId' | 'height' 
   readonly text?: TextCoverage;
 }
 
-const DATE = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))?$/;
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
 export async function addDocument(
@@ -78,12 +78,6 @@ export async function addDocument(
   const { recordId, height, holders } =
     upload ?? (await storeInline(client, description, await source.read(0, source.size), options));
   return { recordId, height, holders, ...(upload && { upload }), ...(text && { text: text.coverage }) };
-}
-
-/** `Date.parse` alone accepts 30 February. */
-function isDate(date: string): boolean {
-  const day = date.slice(0, 10);
-  return DATE.test(date) && !Number.isNaN(Date.parse(date)) && new Date(day).toISOString().startsWith(day);
 }
 
 /** The id and date of each document that got no answer. With them a repeat has the same bytes, which are stored only once. */

@@ -6,6 +6,7 @@ import { ClientError } from '#node/api';
 import type { Checkpoint, Checkpoints, CheckpointState } from '../checkpoint/checkpoints.ts';
 import type { PhrClient } from '../client.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
+import type { Records } from '../records/records.ts';
 import { withTextMatches } from '../search/document-text.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -74,7 +75,8 @@ export class ChartRecords {
   async #search(query: RecordQuery, options: CallOptions): Promise<FoundRecords> {
     const found = await this.source.search(query, options);
     this.#hasWholeLog ||= query.sinceMs === undefined && query.isFirstLook !== true;
-    for (const { previous, recordId } of found.hits) if (previous) this.noteCorrection(previous, recordId);
+    for (const hit of found.hits) if (hit.previous) this.noteCorrection(hit.previous, hit);
+    for (const hit of found.hits) if (hit.amendedBy) this.#revise(hit.recordId, hit);
     return found;
   }
 
@@ -180,9 +182,23 @@ export class ChartRecords {
     for (const record of records) this.#opened.set(toHex(record.hit.recordId), record);
   }
 
-  noteCorrection(previous: Uint8Array, amendedBy: Uint8Array): void {
-    const known = this.#opened.get(toHex(previous));
-    if (known) this.remember([{ ...known, hit: { ...known.hit, amendedBy } }]);
+  /** Tells the cache of a new version. */
+  noteCorrection(previous: Uint8Array, next: Pick<Hit, 'recordId' | 'header' | 'corrects'>): void {
+    const { recordId, header, corrects } = next;
+    const answered = this.#opened.get(toHex(previous))?.hit.corrects;
+    if (answered) this.#revise(answered, { upheld: undefined });
+    this.#revise(previous, { amendedBy: recordId, upheld: undefined });
+    if (corrects) this.#revise(corrects, { upheld: { recordId, header, isErased: false } });
+  }
+
+  #revise(id: Uint8Array, { amendedBy, upheld }: Partial<Hit>): void {
+    const known = this.#opened.get(toHex(id));
+    if (known) this.remember([{ ...known, hit: { ...known.hit, ...(amendedBy && { amendedBy }), upheld } }]);
+  }
+
+  /** See `Records.writerRoles`. */
+  async writerRoles(...args: Parameters<Records['writerRoles']>): ReturnType<Records['writerRoles']> {
+    return await this.#client.records.writerRoles(...args);
   }
 
   /** Opens one record of any version. @throws ClientError `not-found` if it is erased or out of reach */
@@ -200,7 +216,11 @@ export class ChartRecords {
     if (!known && (this.share || this.#hasWholeLog)) return await search({});
     const entry = readRecord((await this.#client.read([stateKeys.record(id)], options)).get, id);
     if (!known) return await search({ ...(entry && { sinceMs: entry.timeMs }) });
-    if (entry?.erasedHeight === null) return [{ ...known.hit, amendedBy: entry.amendedBy }];
+    // Only a search tells whether a newer version replaces the record or stands beside it.
+    if (entry?.erasedHeight === null)
+      return entry.amendedBy === null || isReplaced(known.hit)
+        ? [known.hit]
+        : await search({ sinceMs: entry.timeMs });
     this.#opened.delete(toHex(id));
     return [];
   }

@@ -11,8 +11,10 @@ import { throwUnreachable } from '../transport/on-demand.ts';
 import type { FileInput } from '../files/file-input.ts';
 import type { AccessList } from './access/access-list.ts';
 import type { AddDocumentOptions, AddedDocument } from './add-document.ts';
+import type { ChangeInit, ChangeRequest } from './actions.ts';
+import { readRemovedEntries, type RemovedEntries } from './removed.ts';
 import type { ChartRecords } from './chart-records.ts';
-import { checkShare, patientToChange, type ChartContext } from './context.ts';
+import { checkShare, noteNewVersion, patientToChange, type ChartContext } from './context.ts';
 import { readEmergency, searchEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
 import { eraseEntry, type ErasureResult } from './erase/erase.ts';
@@ -128,6 +130,7 @@ export class Chart {
 
   /**
    * Stores a new version of an entry. It keeps the entry's readers and study labels, and the old version stays in the history.
+   * A patient's or guardian's version of a clinician's entry stands beside that entry instead; see `ChartEntry.corrects`.
    *
    * @example
    * await chart.update(entry, { ...entry.resource, status: 'stopped' });
@@ -140,13 +143,116 @@ export class Chart {
   ): Promise<UploadedRecord> {
     const patient = await patientToChange(this.#context, options);
     const { hit } = await this.records.get(recordIdOf(entry), options);
+    // A correction that the caller has not seen must not be overwritten, and the ledger refuses the outdated hit.
+    const isUnseen =
+      hit.upheld?.isErased === false &&
+      !isId(entry) &&
+      'hit' in entry &&
+      at(entry, 'hit', 'amendedBy') === null;
     const written = await createResource(this.#context.client, resource, {
       ...options,
       patient,
-      amends: hit,
+      amends: isUnseen ? { ...hit, upheld: undefined } : hit,
     });
-    this.records.noteCorrection(hit.recordId, written.recordId);
+    await noteNewVersion(this.#context, hit, written, options);
     return written;
+  }
+
+  /**
+   * Stops a medicine, with every open entry on its line of the medication list. Give a name instead of an entry for a
+   * medicine that only a document lists. A patient's or guardian's stop of a clinician's entry stands beside that entry.
+   *
+   * @example
+   * await chart.stopMedication(entry, { reason: 'Potassium 7.2' });
+   * @throws ClientError `input-invalid`, `not-found`, `no-access`; `refused` (`previous-amended`) if it has a newer version
+   */
+  async stopMedication(
+    medicine: EntryRef | string,
+    change: ChangeInit = {},
+    options: CallOptions = {},
+  ): Promise<UploadedRecord[]> {
+    return await this.#change(medicine, { ...change, action: 'stop' }, options);
+  }
+
+  /** Gives a medicine a new dose, such as `2 at night`. See `stopMedication`. */
+  async changeDose(
+    medicine: EntryRef | string,
+    change: ChangeInit & { readonly dose: string },
+    options: CallOptions = {},
+  ): Promise<UploadedRecord[]> {
+    return await this.#change(medicine, { ...change, action: 'dose' }, options);
+  }
+
+  /** Records that a condition or an allergy is over. See `stopMedication`. */
+  async resolve(
+    entry: EntryRef,
+    change: ChangeInit = {},
+    options: CallOptions = {},
+  ): Promise<UploadedRecord[]> {
+    return await this.#change(recordIdOf(entry), { ...change, action: 'resolve' }, options);
+  }
+
+  /** Records that a condition or an allergy was ruled out. See `stopMedication`. */
+  async refute(
+    entry: EntryRef,
+    change: ChangeInit = {},
+    options: CallOptions = {},
+  ): Promise<UploadedRecord[]> {
+    return await this.#change(recordIdOf(entry), { ...change, action: 'refute' }, options);
+  }
+
+  async #change(
+    target: EntryRef | string,
+    change: ChangeRequest,
+    options: CallOptions,
+  ): Promise<UploadedRecord[]> {
+    const { changeEntry } = await loadActions();
+    return await changeEntry(
+      this.#context,
+      typeof target === 'string' ? target : recordIdOf(target),
+      change,
+      options,
+    );
+  }
+
+  /**
+   * Makes the patient's or a guardian's correction the clinician's own entry.
+   * @throws ClientError `no-access` unless the caller is a clinician; `input-invalid` if it is no open correction
+   */
+  async acceptCorrection(correction: EntryRef, options: CallOptions = {}): Promise<UploadedRecord> {
+    return await (await loadActions()).answerCorrection(this.#context, recordIdOf(correction), true, options);
+  }
+
+  /** Restates the clinician's entry, and moves the correction into its history. See `acceptCorrection`. */
+  async rejectCorrection(correction: EntryRef, options: CallOptions = {}): Promise<UploadedRecord> {
+    return await (
+      await loadActions()
+    ).answerCorrection(this.#context, recordIdOf(correction), false, options);
+  }
+
+  /**
+   * Records that the signed-in clinician has checked the medication list. `keyInformation` then says who did, and what has
+   * changed since. With `seen`, it confirms only these entries, so that a newer one counts as a change.
+   * @throws ClientError `no-access` unless the caller is a doctor or nurse who can read the whole list
+   */
+  async confirmMedication(
+    { seen }: { readonly seen?: readonly EntryRef[] } = {},
+    options: CallOptions = {},
+  ): Promise<UploadedRecord> {
+    return await (await loadActions()).confirmMedication(this.#context, seen?.map(recordIdOf), options);
+  }
+
+  /**
+   * Lists the clinicians' entries that the patient or a guardian has erased, newest erasure first. Nothing of their content
+   * is left. A delegate gets those within her share. The patient's own entries leave no trace here.
+   */
+  async removedEntries(
+    scope: Pick<ChartQuery, 'categories' | 'months'> = {},
+    options: CallOptions = {},
+  ): Promise<RemovedEntries> {
+    checkQuery(scope);
+    await checkShare(this.#context, options);
+    return await readRemovedEntries(this.#context, scope, options);
   }
 
   /**
@@ -174,7 +280,7 @@ export class Chart {
   /**
    * Permanently erases an entry with all its versions, its files, its HL7 originals and the emergency summaries that may
    * quote it. A guardian's call requests the erasure, and the same call completes it after the waiting period. Repeat a
-   * call that was interrupted.
+   * call that was interrupted. Erasing a correction leaves the clinician's entry; see also `removedEntries`.
    *
    * @example
    * const { waiting, kept } = await chart.erase(entry);
@@ -283,6 +389,8 @@ export class Chart {
     return { entries: [...entries.values()], complete, missing };
   }
 }
+
+const loadActions = () => import('./actions.ts').catch(throwUnreachable);
 
 function recordIdOf(entry: EntryRef): Uint8Array {
   const id: unknown = isId(entry) ? entry : (at(entry, 'recordId') ?? at(entry, 'id'));

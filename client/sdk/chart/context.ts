@@ -1,7 +1,11 @@
 /** The state that a chart's jobs share, and how it follows from the way in which the reader has access. */
+import { toHex } from '#crypto';
+import { isClinicianKind } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import { isId, resolvePatient } from '../records/resources.ts';
+import type { UploadedRecord } from '../records/seal-and-upload.ts';
+import type { Hit } from '../search/search.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { ChartRecords, type ChartBorrower } from './chart-records.ts';
@@ -77,6 +81,22 @@ export async function checkShare(
     throw errorFor('share-over');
   }
   return share;
+}
+
+/** Call after writing a new version of a record, so that the cache does not go on showing the old one as current. */
+export async function noteNewVersion(
+  { client, records }: ChartContext,
+  { recordId, writer, upheld, corrects }: Hit,
+  written: UploadedRecord,
+  options: CallOptions,
+): Promise<void> {
+  const me = client.keys.id;
+  const isOwn = toHex(writer) === toHex(me);
+  const roles = isOwn ? undefined : await records.writerRoles([{ writer }, { writer: me }], options);
+  const isClinician = (id: Uint8Array): boolean => isClinicianKind(roles?.get(toHex(id)));
+  const beside = isClinician(me) ? undefined : isClinician(writer) ? recordId : corrects;
+  records.noteCorrection(recordId, { ...written, corrects: beside });
+  if (upheld) records.noteCorrection(upheld.recordId, { ...written, corrects: beside });
 }
 
 /** Call before each change. It returns the patient. @throws ClientError `no-access` for a delegate */

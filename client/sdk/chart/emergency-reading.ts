@@ -7,6 +7,7 @@ import {
   isInRangesOf,
   isObject,
   objectsOf,
+  readEntryAuthorship,
   readEntryOrigin,
   searchTermsOf,
   textOf,
@@ -87,7 +88,14 @@ function quotedRecords(summary: OpenedRecord): QuotedRecord[] {
     const [{ fullUrl, resource }, { origin }] = [entry, readEntryOrigin(entry)];
     if (!isObject(resource)) return [];
     const bytes = utf8(JSON.stringify(resource));
-    return { ...summary, resource: bytes, fullUrl: textOf(fullUrl) ?? '', ...(origin && { origin }) };
+    const author = { writerRole: undefined, quotedAuthorship: readEntryAuthorship(entry) };
+    return {
+      ...summary,
+      ...author,
+      resource: bytes,
+      fullUrl: textOf(fullUrl) ?? '',
+      ...(origin && { origin }),
+    };
   });
 }
 

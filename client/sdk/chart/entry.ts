@@ -1,7 +1,7 @@
 /** Entries as a chart returns them: a resource with its author and time. */
 import { toHex } from '#crypto';
 import { readPerson, stateKeys, type Person } from '#consensus/ledger';
-import type { Resource } from '#client/clinical';
+import { authorshipOf, type AuthorKind, type Resource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import { uniqueIds } from '../collections.ts';
 import { readableProfile } from '../people/readable-profile.ts';
@@ -10,12 +10,14 @@ import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import { isQuoted } from './emergency-reading.ts';
-import { parseRecordResource } from './versions.ts';
+import { authorKindOf, findCorrections, parseRecordResource } from './versions.ts';
 
 /** The account that signed a record. The ledger proves its id and role, whatever the resource claims. */
 export interface ChartAuthor {
   readonly id: Uint8Array;
   readonly role: Person['role'];
+  /** The author's relation to the patient. */
+  readonly kind: AuthorKind;
   /** Undefined if the reader may not open the author's profile. */
   readonly name: string | undefined;
 }
@@ -28,10 +30,39 @@ export interface ChartEntry {
   readonly resource: Resource;
   /** Undefined for an entry that is quoted from the emergency summary, whose id and time it then has. */
   readonly author: ChartAuthor | undefined;
+  /** The author took it from a file or another server. */
+  readonly isImported: boolean;
+  /** For the patient's or a guardian's correction: the id of the clinician's entry that it stands beside. */
+  readonly corrects?: Uint8Array;
   /** When the network committed it. */
   readonly timeMs: number;
   /** Its record, for the calls of `client.records` and `client.files`. */
   readonly hit: Hit;
+}
+
+/** Returns the author of any of these records. */
+export async function readAuthors(
+  client: PhrClient,
+  hits: readonly Hit[],
+  options: CallOptions,
+): Promise<(hit: Hit) => ChartAuthor | undefined> {
+  const writers = uniqueIds(hits.map(({ writer }) => writer));
+  const { get } = await client.read(writers.map(stateKeys.person), options);
+  const people = writers.flatMap((id) => readPerson(get, id) ?? []);
+  const authors = new Map(
+    await mapConcurrently(people, async (person) => {
+      const { id, role } = person;
+      const profile = await readableProfile(client, person, options);
+      return [
+        toHex(id),
+        { id, role, name: profile ? `${profile.given} ${profile.family}` : undefined },
+      ] as const;
+    }),
+  );
+  return (hit) => {
+    const author = authors.get(toHex(hit.writer));
+    return author && { ...author, kind: authorKindOf(hit, author.role) };
+  };
 }
 
 /** Makes an entry of each record that holds a FHIR resource, keyed by the resource that `parseRecordResource` returns. */
@@ -40,27 +71,27 @@ export async function entriesOf(
   records: readonly OpenedRecord[],
   options: CallOptions,
 ): Promise<Map<Resource, ChartEntry>> {
-  const writers = uniqueIds(records.map(({ hit }) => hit.writer));
-  const { get } = await client.read(writers.map(stateKeys.person), options);
-  const people = writers.flatMap((id) => readPerson(get, id) ?? []);
-  const authors = new Map(
-    await mapConcurrently(people, async (person): Promise<[string, ChartAuthor]> => {
-      const { id, role } = person;
-      const profile = await readableProfile(client, person, options);
-      return [toHex(id), { id, role, name: profile ? `${profile.given} ${profile.family}` : undefined }];
-    }),
+  const authorOf = await readAuthors(
+    client,
+    records.map(({ hit }) => hit),
+    options,
   );
+  const corrections = findCorrections(records);
   return new Map(
     records.flatMap((record) => {
       const [{ hit }, resource] = [record, parseRecordResource(record)];
       if (resource === undefined) return [];
-      const author = isQuoted(record) ? undefined : authors.get(toHex(hit.writer));
-      return [
-        [
-          resource,
-          { id: hit.recordId, resource: structuredClone(resource), author, timeMs: hit.timeMs, hit },
-        ],
-      ];
+      const corrects = corrections.get(record)?.hit.recordId ?? hit.corrects;
+      const entry: ChartEntry = {
+        id: hit.recordId,
+        resource: structuredClone(resource),
+        author: isQuoted(record) ? undefined : authorOf(hit),
+        isImported: authorshipOf(resource)?.isImported ?? false,
+        ...(corrects && { corrects }),
+        timeMs: hit.timeMs,
+        hit,
+      };
+      return [[resource, entry]];
     }),
   );
 }

@@ -6,7 +6,13 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { completenessOf, recordGaps, searchGaps } from './gaps.ts';
 import { findPossibleVersions, type Reading } from './read-current.ts';
-import { areImportedVersions, correctionChains, currentRecords, oldestFirst } from './versions.ts';
+import {
+  areImportedVersions,
+  correctionChains,
+  currentRecords,
+  findCorrections,
+  oldestFirst,
+} from './versions.ts';
 
 /**
  * Opens every version of the entry that has a record with this id: the current one first, then the newest first.
@@ -34,7 +40,8 @@ export async function readHistory(
   const hits = [...new Set([id, ...imported.map(({ hit }) => hit.recordId)].flatMap(chainOf))];
   const newestFirst = hits.toSorted(oldestFirst).toReversed();
   const { records, unavailable } = await chart.openAvailable(newestFirst, options);
-  const [current] = currentRecords(records);
+  const corrections = findCorrections(records);
+  const current = currentRecords(records).find((record) => !corrections.has(record));
   const { erased } = chart;
   const isCut = hits.some(
     ({ previous }) => previous && !chains.has(toHex(previous)) && !erased.has(toHex(previous)),

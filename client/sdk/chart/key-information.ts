@@ -1,10 +1,12 @@
 /** Reads a chart's key information: allergies, medicines, conditions and whatever else a doctor needs first. */
 import {
+  attributedLinePhrase,
   buildKeyInformation,
   ENGLISH_DISPLAY_MESSAGES,
   KEY_INFORMATION_CATEGORIES,
   renderPhraseInline,
   sectionLines,
+  type KeyInformationGroup,
   type KeyInformationSectionId,
 } from '#client/clinical';
 import { readKeyRecords } from '../checkpoint/checked-reading.ts';
@@ -17,6 +19,7 @@ import { readEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
 import { completenessOf, type Completeness } from './gaps.ts';
 import type { Reading } from './read-current.ts';
+import { readRemovedEntries, type RemovedEntry } from './removed.ts';
 import { buildDisplayContext } from './versions.ts';
 
 /** The options of `chart.keyInformation`. */
@@ -28,16 +31,28 @@ export interface KeyInformationOptions extends CallOptions {
 /** One section of the key information, such as `allergies`, `drugs` or `conditions`. */
 export interface KeyInformationSection {
   readonly id: KeyInformationSectionId;
-  /** The section in English as the pages show it, with quotes from documents and warnings. */
+  /** The section in English as the pages show it, with who stated each line, quotes from documents and warnings. */
   readonly lines: readonly string[];
   /** The entries behind the lines. Quotes from documents have none. */
   readonly entries: readonly ChartEntry[];
+}
+
+/** A clinician's confirmation of the medication list. */
+export interface MedicationConfirmation extends Pick<ChartEntry, 'author' | 'timeMs'> {
+  /** The entries of the lines that were added, changed, stopped or corrected since. */
+  readonly changed: readonly ChartEntry[];
+  /** How many confirmed entries were erased or marked as entered in error since. */
+  readonly goneCount: number;
 }
 
 /** The result of `chart.keyInformation`. */
 export interface KeyInformation extends Completeness {
   /** The allergies, conditions and drugs, and every other section that has something to say, the most urgent first. */
   readonly sections: readonly KeyInformationSection[];
+  /** Who last confirmed the medication list, and what has changed since. Absent if nobody has. */
+  readonly confirmation?: MedicationConfirmation;
+  /** The clinicians' entries that were erased; see `Chart.removedEntries`. Absent if there are none, and in an emergency. */
+  readonly removed?: readonly RemovedEntry[];
   /** Who made the checkpoint that this answer relies on, and up to which time it reaches. Absent if all sources were opened. */
   readonly checkpoint?: { readonly author: Uint8Array; readonly timeMs: number };
 }
@@ -62,16 +77,29 @@ export async function readKeyInformation(
   const groups = buildKeyInformation(
     buildDisplayContext(records, owner, { nowMs: now(), history, ...(urls && { urls }) }),
   );
+  const entriesIn = (items: KeyInformationGroup['items']): ChartEntry[] =>
+    items.flatMap((item) => item.entries.flatMap(({ resource }) => entries.get(resource) ?? []));
   const sections = groups.map((group) => ({
     id: group.section,
-    lines: sectionLines(group).map(({ text }) => renderPhraseInline(text, ENGLISH_DISPLAY_MESSAGES)),
-    entries: group.items.flatMap((item) =>
-      item.entries.flatMap(({ resource }) => entries.get(resource) ?? []),
+    lines: sectionLines(group).map((line) =>
+      renderPhraseInline(attributedLinePhrase(line), ENGLISH_DISPLAY_MESSAGES),
     ),
+    entries: entriesIn(group.items),
   }));
+  const confirmed = groups.find(({ section }) => section === 'drugs')?.confirmation;
+  const confirmation = confirmed && {
+    author: entries.get(confirmed.resource)?.author,
+    timeMs: confirmed.timeMs,
+    changed: entriesIn(confirmed.changed),
+    goneCount: confirmed.goneCount,
+  };
+  const hasErasures = !emergency && client.records.hasErasures(patient);
+  const removed = hasErasures ? (await readRemovedEntries(context, {}, options)).entries : [];
   const unshared = (await chart.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options)) ?? [];
   return {
     sections,
+    ...(confirmation && { confirmation }),
+    ...(removed.length > 0 && { removed }),
     ...(checkpoint && { checkpoint: { author: checkpoint.author, timeMs: checkpoint.timeMs } }),
     ...completenessOf(missing, unshared),
   };

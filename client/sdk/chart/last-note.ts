@@ -1,12 +1,11 @@
-import { equalBytes } from '#crypto';
-import { at } from '#client/clinical';
+import { at, isByClinician } from '#client/clinical';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { parseRecordResource } from './versions.ts';
 
 /** The newest note by a clinician. A note is plain text that was written here: files have a period, and imports an origin. */
 export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
   const notes = records.filter((record) => {
-    const { hit, origin } = record;
+    const { origin } = record;
     const resource = parseRecordResource(record);
     return (
       resource?.resourceType === 'DocumentReference' &&
@@ -14,7 +13,7 @@ export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undef
       resource['context'] === undefined &&
       at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
       origin?.fullUrl === undefined &&
-      !equalBytes(hit.writer, hit.patient)
+      isByClinician(resource)
     );
   });
   const timeOf = (record: OpenedRecord): number =>

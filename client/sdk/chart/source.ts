@@ -8,7 +8,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 /** A search by tags. Without `categories` or `months` it covers all that the reader can open. */
 export interface RecordQuery extends Pick<
   SearchInit,
-  'anyOf' | 'isByPeople' | 'sinceMs' | 'isFirstLook' | 'completeFromHeight'
+  'anyOf' | 'isByPeople' | 'isErased' | 'sinceMs' | 'isFirstLook' | 'completeFromHeight'
 > {
   readonly categories?: readonly string[];
   readonly months?: readonly string[];

@@ -3,12 +3,19 @@
  * and a later import repeats the id that the resource has at its source.
  *
  * A replaced version never becomes current again, even if its successor is erased or out of the reader's reach.
+ * A patient's or guardian's version does not replace a clinician's: both are current. `../search/upheld.ts` decides that for
+ * corrections on the ledger, and `findVersions` for imports.
  */
-import { toHex } from '#crypto';
+import { equalBytes, toHex, utf8 } from '#crypto';
 import {
   createRecordContext,
   findVersions,
   isObject,
+  markCorrection,
+  parseResource,
+  withAuthorship,
+  type AuthorKind,
+  type Authorship,
   parseJsonKeepingDecimals,
   toR4,
   withOrigin,
@@ -19,24 +26,58 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 
 /** A decrypted record without its keywords. */
-export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin'>;
+export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin' | 'writerRole'> & {
+  /** For an entry of the emergency summary, whose hit is the summary's. */
+  readonly quotedAuthorship?: Authorship | undefined;
+};
 
 /** The id of the correction that replaced a record, if there is one. */
-export const successorOf = ({ amendedBy }: Hit): Uint8Array | undefined => amendedBy ?? undefined;
+export const successorOf = ({ amendedBy, upheld }: Hit): Uint8Array | undefined =>
+  upheld ? undefined : (amendedBy ?? undefined);
 
 /** Whether a correction has replaced a record. Versions from imports only show once opened; see `currentRecords`. */
 export const isReplaced = (hit: Hit): boolean => successorOf(hit) !== undefined;
 
 export const oldestFirst = (a: Hit, b: Hit): number => a.height - b.height || a.sequence - b.sequence;
 
+/** How a writer with this role on the ledger is related to the patient. Only a guardian writes for another patient. */
+export function authorKindOf(
+  { writer, patient }: Pick<Hit, 'writer' | 'patient'>,
+  role: NonNullable<RecordContent['writerRole']>,
+): AuthorKind {
+  if (role === 'patient') return equalBytes(writer, patient) ? 'patient' : 'guardian';
+  return role === 'doctor' || role === 'device' ? role : 'staff';
+}
+
+/** Who stated what a record holds. It rests on the ledger, except that the writer says whether she imported it. */
+export function recordAuthorship(
+  record: Omit<RecordContent, 'mediaType' | 'resource'>,
+): Authorship | undefined {
+  const { hit, writerRole, origin, quotedAuthorship } = record;
+  if (writerRole === undefined) return quotedAuthorship;
+  const { previous, corrects, timeMs } = hit;
+  // A result that was not imported can have an origin too, for its local codes.
+  const hasSource = origin !== undefined && Object.keys(origin).join() !== 'local';
+  return {
+    kind: authorKindOf(hit, writerRole),
+    writer: toHex(hit.writer),
+    isImported: hasSource && previous === null,
+    record: toHex(hit.recordId),
+    timeMs,
+    ...(previous && { previous: toHex(previous) }),
+    ...(corrects && { corrects: toHex(corrects) }),
+  };
+}
+
 const parsed = new WeakMap<Uint8Array, Resource | null>();
 
 /** The resource in a record as FHIR R4, or undefined if it holds none. The object is shared, so do not change it. */
-export function parseRecordResource({ mediaType, resource, origin }: RecordContent): Resource | undefined {
+export function parseRecordResource(record: RecordContent): Resource | undefined {
+  const { mediaType, resource, origin } = record;
   const known = parsed.get(resource);
   if (known !== undefined) return known ?? undefined;
   const json = mediaType.includes('json') ? parse(resource) : undefined;
-  const found = json && withOrigin(json, origin);
+  const found = json && withAuthorship(withOrigin(json, origin), recordAuthorship(record));
   parsed.set(resource, found ?? null);
   return found;
 }
@@ -63,6 +104,35 @@ export function currentRecords<T extends RecordContent>(
 ): T[] {
   const { superseded } = findVersions(unreplacedResources([...records, ...others]));
   return records.filter((record) => !isReplaced(record.hit) && !superseded.has(parseRecordResource(record)));
+}
+
+/** The patient's and guardians' corrections among `records`, each with the clinician's record that it stands beside. */
+export function findCorrections<T extends RecordContent>(records: readonly T[]): Map<T, T> {
+  const { corrections } = findVersions(unreplacedResources(records));
+  if (corrections.size === 0) return new Map();
+  const byResource = new Map<unknown, T>(records.map((record) => [parseRecordResource(record), record]));
+  return new Map(
+    [...corrections].flatMap((pair): [T, T][] => {
+      const [correction, entry] = pair.map((one) => byResource.get(one));
+      return correction && entry ? [[correction, entry]] : [];
+    }),
+  );
+}
+
+/**
+ * A correction as a resource of its own, for an export or a summary. With the id of the clinician's entry, other systems
+ * would take it for the newer version.
+ */
+export function separateCorrection<T extends RecordContent>(record: T, corrects: Uint8Array): T {
+  if (parseRecordResource(record) === undefined) return record;
+  const resource = { ...markCorrection(parseResource(record.resource)), id: toHex(record.hit.recordId) };
+  const { fullUrl: _url, corrects: _version, ...origin } = record.origin ?? {};
+  return {
+    ...record,
+    hit: { ...record.hit, corrects },
+    resource: utf8(JSON.stringify(resource)),
+    ...(record.origin && { origin }),
+  };
 }
 
 /** The context for displaying these records, in which only current versions count. `known` is the patient. */
@@ -102,6 +172,8 @@ export function correctionChains(hits: readonly Hit[]): Hit[][] {
 
 /** Whether one of two records is a later import of the other. */
 export function areImportedVersions(a: OpenedRecord, b: OpenedRecord): boolean {
-  const resources = [a, b].flatMap((record) => parseRecordResource(record) ?? []);
-  return findVersions(resources).superseded.size > 0;
+  const { superseded, corrections } = findVersions(
+    [a, b].flatMap((record) => parseRecordResource(record) ?? []),
+  );
+  return superseded.size + corrections.size > 0;
 }

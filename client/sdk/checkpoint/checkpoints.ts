@@ -15,6 +15,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
 import { toSearchHit } from '../search/remote-search.ts';
 import type { Hit } from '../search/search.ts';
+import { APPOINTMENT_KEYWORD, markUpheld } from '../search/upheld.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import type { CheckpointContents, CheckpointList } from './format.ts';
@@ -115,11 +116,19 @@ export class Checkpoints {
     for (const { recordId, compartment } of entries) {
       const record = proven && readRecord(proven.get, recordId);
       if (record?.erasedHeight !== null || !equalBytes(record.patient, checkpoint.patient)) return undefined;
-      // A correction that the search did not see would make the entry vanish.
-      if (record.amendedBy !== null && !found.has(toHex(record.amendedBy))) return undefined;
       if (!found.has(toHex(recordId))) hits.push(toSearchHit(record, compartment));
     }
-    return hits;
+    // Keywords cannot be looked up without the whole log.
+    let needsLog = false;
+    const search = (keyword: string): Promise<Hit[]> => {
+      needsLog ||= keyword !== APPOINTMENT_KEYWORD;
+      return Promise.resolve(keyword === APPOINTMENT_KEYWORD && list === 'appointments' ? hits : []);
+    };
+    const marked = await markUpheld(this.#connection, hits, { search }, options);
+    // A correction that the search did not see would make the entry vanish.
+    const isLost = ({ amendedBy, upheld }: Hit): boolean =>
+      amendedBy !== null && upheld === undefined && !found.has(toHex(amendedBy));
+    return needsLog || marked.some(isLost) ? undefined : [...marked];
   }
 
   /**

@@ -90,7 +90,7 @@ const LISTS: Readonly<Record<Scope, readonly CheckpointList[]>> = {
 export const NO_HISTORY: CheckpointHistory = { counts: [], names: new Set(), pivots: new Set() };
 
 /** Raise this when a release shows something that earlier ones took for history. It then ignores their checkpoints. */
-const REVISION = 1;
+const REVISION = 2;
 let ownRules: Uint8Array | undefined;
 const rules = (): Uint8Array =>
   (ownRules ??= sha256(encode([REVISION, KEY_INFORMATION_KEYWORDS, HISTORY_REASONS])));

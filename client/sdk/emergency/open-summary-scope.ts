@@ -40,8 +40,10 @@ export async function openSummaryScope(
     (await records.search({ patient, categories, keywords }, options));
   const coveredHeight = access?.coverage?.height ?? 0;
   const hits = found.hits.filter(
-    ({ amendedBy, compartment, height }) =>
-      amendedBy === null && (compartment.category === category || height >= coveredHeight),
+    // An older release may have written the summary, and left out a clinician's entry that the patient corrected.
+    ({ amendedBy, upheld, compartment, height }) =>
+      upheld !== undefined ||
+      (amendedBy === null && (compartment.category === category || height >= coveredHeight)),
   );
   return {
     records: await records.openAll(hits, options),

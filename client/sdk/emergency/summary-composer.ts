@@ -6,11 +6,13 @@ import {
   objectsOf,
   summaryQuotes,
   textOf,
+  withAuthorship,
   withOrigin,
   type HistoryCount,
   type Resource,
   type SummaryEntry,
 } from '#client/clinical';
+import { currentRecords, findCorrections, recordAuthorship, separateCorrection } from '../chart/versions.ts';
 import { isOwner } from '../people/owner-resource.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { UploadRecord } from '../records/seal-and-upload.ts';
@@ -91,7 +93,11 @@ function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRec
 }
 
 function compose({ patient, sources, history, before, timeMs }: SummaryInit): Uint8Array {
-  const entries = sources.flatMap((record) => entryOf(record) ?? []);
+  const corrections = findCorrections(sources);
+  const entries = currentRecords(sources).flatMap((record) => {
+    const corrected = corrections.get(record)?.hit.recordId;
+    return entryOf(corrected ? separateCorrection(record, corrected) : record) ?? [];
+  });
   const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
   const owner = entries.find(({ resource }) => isOwner(resource, patient)) ?? {
     fullUrl: urlOf(patient),
@@ -130,7 +136,10 @@ function entryOf(record: OpenedRecord): SummaryEntry | undefined {
   if (textOf(resource?.['resourceType']) === undefined) return undefined;
   const id = textOf(resource?.['id']);
   const fullUrl = id !== undefined && UUID.test(id) ? `urn:uuid:${id}` : urlOf(record.hit.recordId);
-  return { fullUrl, resource: withOrigin(resource as Resource, record.origin) };
+  return {
+    fullUrl,
+    resource: withAuthorship(withOrigin(resource as Resource, record.origin), recordAuthorship(record)),
+  };
 }
 
 /** Makes a version 8 UUID (RFC 9562, for custom uses) from the first half of a random 32-byte id. */

@@ -70,7 +70,10 @@ export function noteRecords(
   { text, isSummaryScope, ...note }: Note,
 ): UploadRecord[] {
   const keywords = [...wordsOf(note.title), ...wordsOf(text)];
-  const records = inlineDocumentRecords(client, { ...note, contentType: 'text/plain' }, utf8(text), keywords);
+  // With its words in the reference, the key information can tell whether the note names an allergy.
+  const index = { coverage: 'all', words: [...new Set(keywords)] } as const;
+  const description = { ...note, contentType: 'text/plain', text: index };
+  const records = inlineDocumentRecords(client, description, utf8(text), keywords);
   return isSummaryScope ? records.map((record) => ({ ...record, category: 'emergency' })) : records;
 }
 

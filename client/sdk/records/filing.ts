@@ -28,6 +28,8 @@ import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { Hit, SearchInit } from '../search/search.ts';
+import { replacesKeyword } from '../search/upheld.ts';
+import { isReplaced } from '../chart/versions.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { OpenedRecord } from './open-record.ts';
@@ -84,8 +86,11 @@ export class Filing {
     return drafts.map((draft) => {
       const { record, idKeyword } = draft;
       const previous = record.amends && amended.get(toHex(record.amends.recordId));
-      if (previous !== undefined)
-        return placed(withSource(record, previous), correctionPlacement(draft, previous, nowMs));
+      if (previous !== undefined) {
+        const next = withSource(atEndOfChain(record), previous);
+        return placed(next, correctionPlacement(draft, previous, nowMs));
+      }
+      if (record.amends) return atEndOfChain(record);
       if (drugs.has(draft.resource))
         return placed(record, { ...draft.placement, months: [record.month, monthAt(nowMs)] });
       const versions = namesakes.get(idKeyword) ?? [];
@@ -129,7 +134,19 @@ export class Filing {
       listing ??= this.#find(patient, { categories: CATEGORIES }, options);
       return (await listing).filter(({ recordId }) => equalBytes(recordId, amends.recordId));
     });
-    return await this.#open(patient, hits.flat(), options);
+    const upheld = hits.flat().filter((hit) => hit.upheld?.isErased === false);
+    if (upheld.length > 0) listing ??= this.#find(patient, { categories: CATEGORIES }, options);
+    const corrections = ((await listing) ?? []).filter(
+      ({ corrects }) => corrects && upheld.some(({ recordId }) => equalBytes(recordId, corrects)),
+    );
+    const versions = await this.#open(patient, [...hits.flat(), ...corrections], options);
+    // The new version also replaces the patient's correction, whose readers it must keep.
+    for (const { recordId, corrects = recordId } of corrections) {
+      const [entry, added] = [versions.get(toHex(corrects)), versions.get(toHex(recordId))?.placement];
+      if (entry && added)
+        versions.set(toHex(corrects), { ...entry, placement: joined(entry.placement, added) });
+    }
+    return versions;
   }
 
   /** The versions that share a resource id with these drafts, including the drafts, by their id keyword. */
@@ -141,7 +158,7 @@ export class Filing {
     if (drafts.length === 0) return new Map();
     const anyOf = drafts.flatMap(({ idKeyword }) => idKeyword ?? []);
     const hits = await this.#find(patient, { categories: LIST_CATEGORIES, anyOf, isByPeople: true }, options);
-    const newest = hits.filter(({ amendedBy }) => amendedBy === null).toReversed();
+    const newest = hits.filter((hit) => !isReplaced(hit)).toReversed();
     const stored = await this.#open(patient, newest, options);
     const versions = [...stored.values(), ...drafts].filter(({ resource }) => idKeywordOf(resource));
     return Map.groupBy(versions, ({ resource }) => idKeywordOf(resource));
@@ -236,6 +253,22 @@ function prescribedDrugs(drafts: readonly Draft[], nowMs: number): Set<unknown> 
       .flatMap((entry) => context.candidatesFor(entry['medicationReference'], entry))
       .filter(({ resourceType }) => resourceType === 'Medication'),
   );
+}
+
+const joined = (a: Placement, b: Placement): Placement => ({
+  categories: distinct([...a.categories, ...b.categories]),
+  labels: distinct([...a.labels, ...b.labels]),
+  months: distinct([...a.months, ...b.months]),
+});
+
+/** Versions form one chain on the ledger, so the next version of an upheld record follows the patient's correction. */
+function atEndOfChain(record: QueuedRecord): QueuedRecord {
+  const { amends, ...rest } = record;
+  if (amends === undefined || !isHit(amends) || amends.upheld === undefined) return record;
+  const { isErased, ...last } = amends.upheld;
+  return isErased
+    ? { ...rest, keywords: fitKeywords([replacesKeyword(amends.recordId), ...rest.keywords], 1) }
+    : { ...rest, amends: last };
 }
 
 /** Gives a correction its predecessor's source, which resolves its references and links it to other imported versions. */

@@ -55,8 +55,7 @@ export interface AnchoredHeader {
   readonly header: RecordHeader;
   /** The opened slot, if a key for it was given. */
   readonly opened: OpenedSlot | undefined;
-  /** The writer's role on the ledger is `staff`. */
-  readonly isByStaff: boolean;
+  readonly writerRole: Person['role'];
   /** Reads the body, in a batch with the other small bodies of the same list. */
   readonly blocks: BlockReader;
 }
@@ -67,12 +66,14 @@ interface ProvenHit {
   readonly record: RecordEntry;
   /** The writer's keys at the anchor's height. She may have others by now. */
   readonly signKeys: readonly Uint8Array[];
-  readonly isByStaff: boolean;
+  readonly writerRole: Person['role'];
 }
 
 /** A decrypted record, with the search hit that led to it. */
 export interface OpenedRecord extends RecordContent {
   readonly hit: Hit;
+  /** The writer's role on the ledger. */
+  readonly writerRole?: Person['role'] | undefined;
 }
 
 /**
@@ -109,7 +110,7 @@ export async function fetchVerifiedHeaders(
 
 /** Compares the hits with the proven state, and leaves out the erased ones. */
 async function proveHits(
-  { state, erased }: Connection,
+  { state, erased, roles }: Connection,
   hits: readonly Hit[],
   options: CallOptions,
 ): Promise<ProvenHit[]> {
@@ -128,6 +129,7 @@ async function proveHits(
   const signKeysOf = memoize((id: Uint8Array) =>
     memoize((height: number) => readSignKeysAt(get, id, height)),
   );
+  for (const { id, role } of [...writers].flatMap((one) => personOf(one) ?? [])) roles.set(toHex(id), role);
   return hits.flatMap((hit) => {
     const [record, writer] = [readRecord(get, hit.recordId), personOf(hit.writer)];
     if (!isPresent(record, personOf(hit.patient))) {
@@ -144,7 +146,7 @@ async function proveHits(
       hit,
       record,
       signKeys: signKeysOf(hit.writer)(record.height),
-      isByStaff: writer.role === 'staff',
+      writerRole: writer.role,
     };
   });
 }
@@ -152,14 +154,21 @@ async function proveHits(
 /** Opens a record by its verified header; undefined when it was erased meanwhile. @throws ClientError */
 export async function openUnlessErased(
   connection: Connection,
-  { hit, header, isByStaff, blocks }: Omit<AnchoredHeader, 'opened'>,
+  { hit, header, writerRole, blocks }: Omit<AnchoredHeader, 'opened'>,
   key: OpeningKey | OpenedSlot,
   options: OpenOptions,
 ): Promise<OpenedRecord | undefined> {
   const open = (): Promise<RecordContent> =>
     openContent({ backend: connection.backend, blocks }, header, key, options);
   const content = await unlessErased(connection, hit, options, open);
-  return content && { ...content, hit, ...(isByStaff && { resource: markStaffEntry(content.resource) }) };
+  return (
+    content && {
+      ...content,
+      hit,
+      writerRole,
+      ...(writerRole === 'staff' && { resource: markStaffEntry(content.resource) }),
+    }
+  );
 }
 
 /**
@@ -197,7 +206,7 @@ function isPresent(record: RecordEntry | undefined, patient: Person | undefined)
 
 async function verifyHeader(
   { backend, chainId, signatures }: Connection,
-  { hit, record, signKeys, isByStaff }: ProvenHit,
+  { hit, record, signKeys, writerRole }: ProvenHit,
   bytes: Uint8Array,
   key: OpeningKey | undefined,
 ): Promise<Omit<AnchoredHeader, 'blocks'>> {
@@ -220,7 +229,7 @@ async function verifyHeader(
   if (!isItsOwn || !signKeys.some((signKey) => verifyRecordHeader(backend, header, signKey, opened))) {
     throw new ClientError('record-invalid', { what: 'header' });
   }
-  return { hit, header, opened, isByStaff };
+  return { hit, header, opened, writerRole };
 }
 
 /** Opens a verified header with a key, fetching body blocks by their links. @throws ClientError */

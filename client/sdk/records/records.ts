@@ -6,6 +6,7 @@ import {
   REPORT_RECORDS_MAX,
   STATE,
   stateKeys,
+  type Person,
   type RecordEntry,
   type ReportAction,
 } from '#consensus/ledger';
@@ -32,6 +33,7 @@ import {
   type OpenOptions,
 } from './open-record.ts';
 import { search, type Hit, type SearchInit, type SearchResult } from '../search/search.ts';
+import { readRoles } from '../search/upheld.ts';
 import { forgetSearches } from '../search/local-search.ts';
 import { isWrittenSince, withGap } from '../search/search-gaps.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
@@ -197,6 +199,7 @@ export class Records {
         | 'keywords'
         | 'anyOf'
         | 'isByPeople'
+        | 'isErased'
         | 'limit'
         | 'sinceMs'
         | 'isFirstLook'
@@ -280,6 +283,25 @@ export class Records {
   /** Returns the hex ids of the records that this client knows to be erased, so that a program can drop its copies. */
   knownErasures(): ReadonlySet<string> {
     return this.#connection.erased;
+  }
+
+  /** Whether the patient's log, as far as a search has fetched it, has any erasure. */
+  hasErasures(patient: Uint8Array): boolean {
+    const log = patientLogCacheFor(this.#connection).peek(patient);
+    // A search through the node's index has no log, and meets erased records among its hits.
+    return log?.lanes.size ? log.erased.length > 0 : this.#connection.erased.size > 0;
+  }
+
+  /** Returns the roles that the ledger gives the writers of these records, by hex id. */
+  async writerRoles(
+    hits: readonly Pick<Hit, 'writer'>[],
+    options: CallOptions = {},
+  ): Promise<ReadonlyMap<string, Person['role']>> {
+    return await readRoles(
+      this.#connection,
+      hits.map(({ writer }) => writer),
+      options,
+    );
   }
 
   /** Drops a patient's keys and search state from memory, for a program with many patients. A later call loads them again. */

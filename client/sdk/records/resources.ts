@@ -118,3 +118,11 @@ export async function resolvePatient(
 
 export const isId = (value: unknown): value is Uint8Array =>
   value instanceof Uint8Array && value.length === 32;
+
+const DATE = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))?$/;
+
+/** Whether a text is a day, or a time with its zone. `Date.parse` alone accepts 30 February. */
+export function isDate(date: string): boolean {
+  const day = date.slice(0, 10);
+  return DATE.test(date) && !Number.isNaN(Date.parse(date)) && new Date(day).toISOString().startsWith(day);
+}

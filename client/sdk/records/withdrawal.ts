@@ -7,6 +7,7 @@ import {
   type ImportItem,
   type Resource,
 } from '#client/clinical';
+import { isReplaced } from '../chart/versions.ts';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { OpenedRecord } from './open-record.ts';
@@ -49,7 +50,7 @@ export async function prepareWithdrawals(
   for (const [type, group] of withdrawn) {
     const init = { patient, categories: CATEGORIES, keywords: [`type:${type}`] };
     const { hits } = await client.records.search(init, options);
-    const current = hits.filter(({ amendedBy }) => amendedBy === null);
+    const current = hits.filter((hit) => !isReplaced(hit) && hit.corrects === undefined);
     const ids = new Set(group.map(({ id }) => id));
     const namesakes = new Map<Resource, OpenedRecord>();
     for await (const opened of client.records.openEach(current, options)) {
@@ -62,7 +63,9 @@ export async function prepareWithdrawals(
     );
     for (const [stored, opened] of namesakes) {
       const by = retracted.get(stored);
-      if (by) records.push(buildNextVersion(opened, enteredInErrorCopy(stored, by), author));
+      // The patient has withdrawn an upheld record before, or corrected it, and another file of hers changes nothing.
+      const isAnswered = opened.hit.upheld?.isErased === false && equalBytes(client.keys.id, patient);
+      if (by && !isAnswered) records.push(buildNextVersion(opened, enteredInErrorCopy(stored, by), author));
     }
   }
   return records;

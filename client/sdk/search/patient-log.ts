@@ -1,6 +1,7 @@
 import { toHex } from '#crypto';
 import { ERASURE_LANE, erasurePosition, assertProof, type LaneRange } from '#node/api';
-import { LaneLog, type SavedLane } from './lane-log.ts';
+import { LaneLog, type LogRecord, type SavedLane } from './lane-log.ts';
+import type { VersionLink } from './upheld.ts';
 
 /** A log as plain data, for the device's cache. Change `FORMAT` in `log-store.ts` with this shape. */
 export interface SavedLog extends Pick<PatientLog, 'devices' | 'streams' | 'erased' | 'height'> {
@@ -32,6 +33,8 @@ export class PatientLog {
   countedFromMs = Number.POSITIVE_INFINITY;
   /** The chart's head names the writer of every anchor after this block time that is not counted. Undefined without heads. */
   countedThroughMs: number | undefined;
+  readonly #byId = new Map<string, { readonly writer: Uint8Array; readonly record: LogRecord }>();
+  #indexedSize = 0;
 
   constructor(patient: Uint8Array) {
     this.patient = patient;
@@ -64,6 +67,19 @@ export class PatientLog {
     this.height = saved.height;
     this.countedFromMs = saved.countedFromMs ?? Number.POSITIVE_INFINITY;
     this.countedThroughMs = saved.countedThroughMs ?? undefined;
+  }
+
+  /** A fetched record by its id. The index is built on demand, because only corrected records need it. */
+  versionOf(id: Uint8Array): VersionLink | undefined {
+    const name = toHex(id);
+    if (!this.#byId.has(name) && this.#indexedSize !== this.size) {
+      this.#indexedSize = this.size;
+      for (const { writer, records, isDevice } of this.lanes.values())
+        for (const record of isDevice ? [] : Object.values(records))
+          this.#byId.set(toHex(record.id), { writer, record });
+    }
+    const found = this.#byId.get(name);
+    return found && { ...found.record, writer: found.writer, amendedBy: this.amendedBy.get(name) ?? null };
   }
 
   /** The number of records that were fetched. */

@@ -127,6 +127,11 @@ export class PatientLogCache {
     return lane;
   }
 
+  /** The log as far as it has been fetched. */
+  peek(patient: Uint8Array): PatientLog | undefined {
+    return this.#readings.get(toHex(patient))?.log;
+  }
+
   forget(patient: Uint8Array): void {
     this.#readings.delete(toHex(patient));
   }

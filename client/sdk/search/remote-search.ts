@@ -300,13 +300,14 @@ async function hitsOf(
     if (!equalBytes(record.patient, patient) || !equalBytes(record.writer, lane.writer)) {
       throw new ClientError('proof-invalid', { what: 'an index entry without its record' });
     }
-    return record.erasedHeight === null ? [toSearchHit(record, lane.compartment.name)] : [];
+    if (record.erasedHeight !== null) connection.erased.add(toHex(recordId));
+    return [toSearchHit(record, lane.compartment.name)];
   });
 }
 
 /** Builds a hit from a record's ledger entry and the compartment in which it was found. */
 export function toSearchHit(
-  record: Pick<RecordEntry, 'id'> & Omit<Hit, 'recordId' | 'compartment'>,
+  record: Pick<RecordEntry, 'id'> & Omit<Hit, 'recordId' | 'compartment' | 'upheld' | 'corrects'>,
   compartment: CompartmentName,
 ): Hit {
   const { id: recordId, patient, header, writer, sequence, previous, amendedBy, height, timeMs } = record;

@@ -7,6 +7,8 @@ import type { LogRecord } from './lane-log.ts';
 import type { SearchGap } from './search-gaps.ts';
 import type { SearchSeed } from './tag-match.ts';
 import { searchLocally } from './local-search.ts';
+import { patientLogCacheFor } from './record-log.ts';
+import { markUpheld, type VersionLookup } from './upheld.ts';
 import { searchRemotely } from './remote-search.ts';
 import { errorFor } from '#node/api';
 import { uniqueBy } from '../collections.ts';
@@ -25,6 +27,15 @@ export interface Hit {
   readonly previous: Uint8Array | null;
   /** The newer version, if there is one. */
   readonly amendedBy: Uint8Array | null;
+  /**
+   * Set on a clinician's record whose newer versions are all the patient's or a guardian's. It is still current. The value
+   * names the newest of those versions.
+   */
+  readonly upheld?:
+    | { readonly recordId: Uint8Array; readonly header: CID; readonly isErased: boolean }
+    | undefined;
+  /** Set on the patient's or a guardian's newest version of a clinician's record: the record that it stands beside. */
+  readonly corrects?: Uint8Array | undefined;
   readonly height: number;
   readonly timeMs: number;
   readonly compartment: CompartmentName;
@@ -85,6 +96,8 @@ export interface SearchInit {
   readonly anyOf?: readonly string[];
   /** Leaves out streaming devices, which write only measurements. */
   readonly isByPeople?: boolean;
+  /** Finds the erased records instead of the others. Their anchors and tags stay on the ledger. */
+  readonly isErased?: boolean;
   /** The maximum number of hits. Default: all. */
   readonly limit?: number;
   /** Only records anchored at or after this time, so that little of a long log has to be fetched. */
@@ -138,7 +151,18 @@ export async function search(
   const task = { ...init, terms: parseTerms(init), limit: init.limit ?? Number.POSITIVE_INFINITY };
   const found = await searchFor(connection, task, options);
   const { erased } = connection;
-  return { ...found, hits: found.hits.filter(({ recordId }) => !erased.has(toHex(recordId))) };
+  const hits = found.hits.filter(({ recordId }) => erased.has(toHex(recordId)) === (init.isErased === true));
+  if (init.isErased) return { ...found, hits };
+  const isLocal = (task.matching ?? connection.matching) === 'device';
+  const log = isLocal ? patientLogCacheFor(connection).peek(init.patient) : undefined;
+  const unlimited = { ...task, isByPeople: true, limit: Number.POSITIVE_INFINITY };
+  const lookup: VersionLookup = {
+    devices: log?.devices,
+    known: log && ((id) => log.versionOf(id)),
+    search: async (keyword) =>
+      (await searchFor(connection, { ...unlimited, terms: [[keyword]] }, options)).hits,
+  };
+  return { ...found, hits: await markUpheld(connection, hits, lookup, options) };
 }
 
 async function searchFor(

@@ -363,7 +363,10 @@ export class Sharing {
       grant: Uint8Array;
       categories?: readonly string[];
       months?: readonly string[];
-    } & Pick<SearchInit, 'keywords' | 'anyOf' | 'isByPeople' | 'limit' | 'sinceMs' | 'isFirstLook'>,
+    } & Pick<
+      SearchInit,
+      'keywords' | 'anyOf' | 'isByPeople' | 'isErased' | 'limit' | 'sinceMs' | 'isFirstLook'
+    >,
     options: CallOptions = {},
   ): Promise<SearchResult> {
     const { grant: id, categories, months, ...wanted } = init;

@@ -9,6 +9,7 @@ import { ClientError, errorFor } from '#node/api';
 import { chunks } from '../collections.ts';
 import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
 import { openAttached } from '../files/attachments.ts';
+import { isReplaced, separateCorrection } from '../chart/versions.ts';
 import type { Files, StoredFile } from '../files/files.ts';
 import type { FileSource } from '../files/manifest.ts';
 import type { FileDependencies } from '../files/upload.ts';
@@ -56,9 +57,7 @@ export async function copyDuplicate(
 
   const found = await records.search({ patient: duplicate, categories: CATEGORIES, keywords: '*' }, options);
   const previousOf = new Map(found.hits.map(({ recordId, previous }) => [toHex(recordId), previous]));
-  const current = found.hits
-    .filter(({ amendedBy }) => amendedBy === null)
-    .toSorted((a, b) => a.height - b.height);
+  const current = found.hits.filter((hit) => !isReplaced(hit)).toSorted((a, b) => a.height - b.height);
   const result = { copied: 0, present: 0, complete: found.complete };
   for (const [i, batch] of chunks(current, BATCH_RECORDS).entries()) {
     onProgress?.({ what: 'opened', done: i * BATCH_RECORDS, total: current.length });
@@ -67,7 +66,8 @@ export async function copyDuplicate(
     const { records: originals, unavailable } = await records.openAvailable(wanted, options);
     const copies: UploadRecord[] = [];
     for (const original of originals) {
-      const copy = copyOf(original, survivor);
+      const { corrects } = original.hit;
+      const copy = copyOf(corrects ? separateCorrection(original, corrects) : original, survivor);
       if (copy === undefined) continue;
       if (await copyAttachment(client.files, original, { survivor, copy }, options))
         copies.push({ ...copy, ...places.get(toHex(original.hit.recordId)) });

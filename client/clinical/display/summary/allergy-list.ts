@@ -12,6 +12,8 @@ import {
   groupByName,
   newestFirst,
   omit,
+  ownEntries,
+  partAuthorsPhrase,
   withoutHeadingLabels,
   type Entry,
   type Item,
@@ -35,7 +37,12 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
     const [main] = same;
     if (main === undefined || !isCurrent(main)) return [];
     const parts = groupByContent(same).map((group, i) => {
-      const entry = joinPhrases([contentPhrase(group[0].display), dayPhrase(group[0]), sourcesOf(group)]);
+      const entry = joinPhrases([
+        contentPhrase(group[0].display),
+        dayPhrase(group[0]),
+        sourcesOf(group),
+        partAuthorsPhrase(group, same),
+      ]);
       return i === 0 ? entry : keyedPhrase('another-entry', { entry });
     });
     const warning = same.every(isCurrent) ? '' : keyedPhrase('entries-disagree');
@@ -46,7 +53,8 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
 }
 
 /** The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reaction. */
-export function shortAllergyPhrase({ entries, ...main }: Item, language: string): Phrase {
+export function shortAllergyPhrase(main: Item, language: string): Phrase {
+  const entries = ownEntries(main);
   const current = entries.filter(isCurrent);
   const name = main.display.statement;
   const disputed = current.length < entries.length ? keyedPhrase('entries-disagree') : '';

@@ -1,5 +1,6 @@
 /** What all sections of a summary share: entries, the lines made of them, and the count of what was left out. */
 import { codingsOf, type Resource } from '../../resource.ts';
+import { authorsOf, authorsPhrase } from '../authorship.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../english.ts';
 import { headPhrase, timePhrase, valuePhrase } from '../line.ts';
@@ -18,6 +19,18 @@ export interface Item extends Entry {
   readonly text: Phrase;
   /** Every entry whose content the line shows, the main one first. */
   readonly entries: readonly Entry[];
+  /** Those of `entries` that are the patient's or a guardian's corrections. Each gets its own line below this one. */
+  readonly corrections?: readonly Entry[];
+}
+
+/** The entries of a line without the corrections that stand beside them. */
+export const ownEntries = ({ entries, corrections = [] }: Pick<Item, 'entries' | 'corrections'>): Entry[] =>
+  entries.filter((entry) => !corrections.includes(entry));
+
+/** Says who stated one part of a line, if the line's parts have different kinds of author. */
+export function partAuthorsPhrase(part: readonly Entry[], line: readonly Entry[]): Phrase {
+  const kinds = new Set(authorsOf(line).map(({ kind, isImported }) => `${kind} ${isImported}`));
+  return kinds.size > 1 && part.length < line.length ? authorsPhrase(authorsOf(part)) : '';
 }
 
 const OMISSION_REASONS = [

@@ -1,5 +1,6 @@
 /** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
 import { DAY_MS } from '#base';
+import { yieldsTo } from '../../identity/authorship.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import {
   comparable,
@@ -29,7 +30,7 @@ export function buildFindingList(
   nowMs: number,
 ): Listing {
   const sorted = entries.toSorted(newestFirst);
-  const newestMs = new Map<string, number>();
+  const newer = new Map<string, Entry[]>();
   const shown: Entry[] = [];
   const omitted = sorted.flatMap((entry) => {
     const { resource, display } = entry;
@@ -44,8 +45,10 @@ export function buildFindingList(
     // A status gives way to a later one of the same name. A blood group does not change, so it never does.
     if (resource.resourceType === 'Observation' && section !== 'blood-group' && timeMs !== undefined) {
       const name = comparable([display.statement, display.qualifiers]);
-      if (timeMs < (newestMs.get(name) ?? timeMs)) return [omit(entry, 'earlier')];
-      newestMs.set(name, timeMs);
+      const others = newer.get(name) ?? [];
+      if (others.some((one) => timeMs < (entryTimeMs(one) ?? timeMs) && !yieldsTo(one.resource, resource)))
+        return [omit(entry, 'earlier')];
+      newer.set(name, [...others, entry]);
     }
     shown.push(entry);
     return [];

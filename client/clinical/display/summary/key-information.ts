@@ -4,9 +4,14 @@
  * - A guess may add a line or a warning, but never hides, merges or negates an entry.
  * - Every resource that belongs to a section is shown or counted. Only older versions and entries made in error, which
  *   are no longer part of the record, are neither.
+ *
+ * A patient's correction of a clinician's entry gets a line below that entry, and has no say in where the entry is listed.
  */
 import { DAY_MS } from '#base';
+import { changeOf } from '../../fhir/clinical-change.ts';
 import { at, textOf, type Resource } from '../../resource.ts';
+import { authorNamePhrase, authorsOf, authorsPhrase, dayOf, type LineAuthor } from '../authorship.ts';
+import { confirmationPhrase, findConfirmation, type ListConfirmation } from './confirmation.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { displayResource } from '../display-resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
@@ -26,6 +31,7 @@ import {
   newestFirst,
   omissionPhrase,
   omit,
+  ownEntries,
   sourceNamer,
   type Entry,
   type Item,
@@ -72,6 +78,8 @@ export interface KeyInformationGroup extends Listing {
   } | null;
   /** A caution about the section as a whole, or ''. */
   readonly warning: Phrase;
+  /** On the section of current medication, if a clinician has confirmed the list. */
+  readonly confirmation?: ListConfirmation | undefined;
 }
 
 /** Sections whose silence would be taken for "none". */
@@ -98,7 +106,44 @@ type Materials = Readonly<Record<KeyInformationSectionId, Material>>;
 
 /** Every section, including the empty ones. */
 export function buildGroups(context: RecordContext): KeyInformationGroup[] {
-  const materials = collect(context);
+  const corrections = context.resources.filter((one) => context.correctedEntry(one) !== undefined);
+  let groups = buildGroupsWithout(new Set(corrections), context);
+  if (corrections.length > 0) {
+    // A correction of an entry that has ended is news, such as "I still take it", and is listed like any other entry.
+    const listed = new Set<unknown>(
+      openItems(groups).flatMap(({ entries }) => entries.map((one) => one.resource)),
+    );
+    const beside = corrections.filter((one) => listed.has(context.correctedEntry(one)));
+    if (beside.length < corrections.length) groups = buildGroupsWithout(new Set(beside), context);
+    groups = groups.map((group) => ({
+      ...group,
+      items: group.items.map((item) => withCorrections(item, beside, context)),
+    }));
+  }
+  const medication = groups.filter(({ section }) => MEDICATION_SECTIONS.some((one) => one === section));
+  const confirmation = findConfirmation(context, {
+    open: openItems(medication),
+    ended: medication.flatMap(({ section, items }) => (section === 'drugs-ended' ? items : [])),
+  });
+  return groups.map((group) =>
+    confirmation && group.section === 'drugs' ? { ...group, confirmation } : group,
+  );
+}
+
+const openItems = (groups: readonly KeyInformationGroup[]): Item[] =>
+  groups.flatMap(({ section, items }) => (section === 'drugs-ended' ? [] : items));
+
+function withCorrections(item: Item, all: readonly Resource[], context: RecordContext): Item {
+  const corrections = all
+    .filter((one) => item.entries.some(({ resource }) => resource === context.correctedEntry(one)))
+    .map((resource) => ({ resource, display: displayResource(resource, context) }));
+  return corrections.length === 0
+    ? item
+    : { ...item, entries: [...item.entries, ...corrections], corrections };
+}
+
+function buildGroupsWithout(left: ReadonlySet<Resource>, context: RecordContext): KeyInformationGroup[] {
+  const materials = collect(context, left);
   const sourcesOf = sourceNamer(context);
   const medication = buildMedicationList(materials.drugs.entries, context, sourcesOf);
   const listingOf = (section: KeyInformationSectionId): Listing => {
@@ -137,7 +182,7 @@ export function buildKeyInformation(context: RecordContext): KeyInformationGroup
   });
 }
 
-function collect(context: RecordContext): Materials {
+function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials {
   const materials = Object.fromEntries(
     KEY_INFORMATION_SECTIONS.map((section): [string, Material] => [
       section,
@@ -146,7 +191,7 @@ function collect(context: RecordContext): Materials {
   ) as Materials;
   const unread: Entry[] = [];
   for (const resource of context.resources) {
-    if (context.isSuperseded(resource) || isEnteredInError(resource)) continue;
+    if (left.has(resource) || context.isSuperseded(resource) || isEnteredInError(resource)) continue;
     const section = keyInformationSectionFor(resource);
     if (section === undefined && isUnclassifiedFinding(resource))
       materials.conditions.omitted.push({ reason: 'finding', resource });
@@ -402,7 +447,7 @@ export const quotePhrase = ({ source, text }: Pick<Quote, 'source' | 'text'>): P
 /** One line of a section, as plain data. */
 export interface KeyInformationLine {
   /** `entry` and `quote` are content; the others are about the section as a whole. */
-  readonly kind: 'entry' | 'quote' | 'absence' | 'warning' | 'omitted';
+  readonly kind: 'entry' | 'quote' | 'absence' | 'warning' | 'omitted' | 'confirmation';
   readonly text: Phrase;
   /** The name of an entry, with its qualifiers. `text` usually begins with it. */
   readonly head?: Phrase;
@@ -410,11 +455,64 @@ export interface KeyInformationLine {
   readonly isNote?: boolean;
   /** The resource to open for details. */
   readonly resource?: Resource;
+  /** Who stated it, according to the ledger. `text` does not say; see `attributionPhrase`. */
+  readonly authors?: readonly LineAuthor[];
+  /** Set on the patient's or a guardian's correction of the entry above it. */
+  readonly isCorrection?: boolean;
+}
+
+/** `stated by a doctor`; '' for a line without authors. */
+export const attributionPhrase = ({
+  kind,
+  authors = [],
+}: Pick<KeyInformationLine, 'kind' | 'authors'>): Phrase =>
+  kind === 'confirmation' && authors[0]
+    ? keyedPhrase('confirmed-by', { who: authorNamePhrase(authors[0]) })
+    : authorsPhrase(authors);
+
+/** A line with its authors, for views that are plain text. */
+export function attributedLinePhrase(line: KeyInformationLine): Phrase {
+  const attribution = attributionPhrase(line);
+  return isEmptyPhrase(attribution) ? line.text : [line.text, ' [', attribution, ']'];
+}
+
+/** A correction as a line. Its date is that of the entry above it, unless it says when a medicine was stopped. */
+export function correctionLinePhrase(entry: Entry): Phrase {
+  const change = changeOf(entry.resource);
+  const when =
+    change?.action === 'stop' ? keyedPhrase('until', { end: dayOf(change.date) }) : dayPhrase(entry);
+  return joinPhrases([contentPhrase(entry.display), when]);
+}
+
+function attributed(entries: Parameters<typeof authorsOf>[0]): Pick<KeyInformationLine, 'authors'> {
+  const authors = authorsOf(entries);
+  return authors.length === 0 ? {} : { authors };
+}
+
+function itemLines(item: Item): KeyInformationLine[] {
+  const lineOf = (
+    { resource, display }: Entry,
+    text: Phrase,
+    entries: readonly Entry[],
+  ): KeyInformationLine => ({
+    kind: 'entry',
+    text,
+    head: entryHeadPhrase(display),
+    resource,
+    ...attributed(entries),
+  });
+  return [
+    lineOf(item, item.text, ownEntries(item)),
+    ...(item.corrections ?? []).map((one) => ({
+      ...lineOf(one, correctionLinePhrase(one), [one]),
+      isCorrection: true,
+    })),
+  ];
 }
 
 /** The lines of one section; at least one. */
 export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {
-  const { items, quotes, absence, warning, omitted } = group;
+  const { items, quotes, absence, warning, omitted, confirmation } = group;
   const quoteLines = (isCount: boolean): KeyInformationLine[] =>
     quotes
       .filter((quote) => (quote.kind === 'count') === isCount)
@@ -423,18 +521,23 @@ export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {
         text: quotePhrase(quote),
         ...(quote.kind === 'note' && { isNote: true }),
         resource: quote.resource,
+        ...(!isCount && attributed([quote])),
       }));
   const lines: KeyInformationLine[] = [
-    ...items.map(({ text, display, resource }) => ({
-      kind: 'entry' as const,
-      text,
-      head: entryHeadPhrase(display),
-      resource,
-    })),
+    ...items.flatMap(itemLines),
     ...quoteLines(false),
     { kind: 'absence', text: absence?.text ?? '' },
     { kind: 'omitted', text: omissionPhrase(omitted) },
     ...quoteLines(true),
+    ...(confirmation
+      ? [
+          {
+            kind: 'confirmation' as const,
+            text: confirmationPhrase(confirmation),
+            ...attributed([confirmation]),
+          },
+        ]
+      : []),
     { kind: 'warning', text: warning },
   ];
   return lines.filter(({ text }) => !isEmptyPhrase(text));

@@ -3,6 +3,7 @@
  * line shows every different dose among its open entries. Stops are listed by name, so that none depends on a join.
  */
 import { DAY_MS } from '#base';
+import { yieldsTo } from '../../identity/authorship.ts';
 import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { isSaidIn } from '../datatypes/repetition.ts';
@@ -19,6 +20,7 @@ import {
   groupByContent,
   groupByName,
   omit,
+  partAuthorsPhrase,
   type Entry,
   type Item,
   type Omission,
@@ -94,7 +96,9 @@ export function buildMedicationList(
   const read = found.map((entry) => medicationEntry(entry, context.nowMs));
   const replaced = new Set(
     read.flatMap(({ resource, state }) =>
-      REPLACING.has(state) ? linksOf(resource, ['priorPrescription']) : [],
+      REPLACING.has(state)
+        ? linksOf(resource, ['priorPrescription']).filter((prior) => !yieldsTo(resource, prior))
+        : [],
     ),
   );
   const entries = read
@@ -170,6 +174,10 @@ export function isFinishedCourse(entry: Entry, nowMs: number): boolean {
   return read.state === 'over' && !isRecent(read, nowMs) && entry.resource['priorPrescription'] === undefined;
 }
 
+/** Whether an entry of the medication list can still be stopped, or have its dose changed. */
+export const isOpenMedication = (entry: Entry, nowMs: number): boolean =>
+  ['taken', 'paused', 'planned', 'supply', 'proposed'].includes(medicationEntry(entry, nowMs).state);
+
 type DrugItem = MedicationList['items'][number];
 
 /** The line for one name, from its entries, newest first; undefined if all of them are closed. */
@@ -240,7 +248,7 @@ function itemOf(
 ): DrugItem {
   const parts = [...Map.groupBy(entries, (one) => `${one.state} ${replaced.has(one.resource)}`).values()]
     .flatMap((same) => groupByContent(same))
-    .map((same, i) => entryPhrase(same, i === 0, sourcesOf));
+    .map((same, i) => joinPhrases([entryPhrase(same, i === 0, sourcesOf), partAuthorsPhrase(same, entries)]));
   return { resource, display, section, entries, text: joinPhrases([...parts, ...remarks], '; ') };
 }
 

@@ -1,6 +1,7 @@
 /** The current state of a prescription or medication statement, taken from its status. A calculation only adds a remark. */
 import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
+import { changeOf } from '../../fhir/clinical-change.ts';
 import { conceptCodes, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
@@ -169,9 +170,11 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   ]);
   const isFuture = (fhirDateStartMs(start) ?? 0) > nowMs;
   // History that was written down later dates from when the use ended.
-  const date = (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
+  const change = changeOf(resource);
+  const date =
+    change?.date ?? (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
   const changed = latest([date, validUntil(resource), at(resource, 'meta', 'lastUpdated')]);
-  const ended = statusChangeDate(resource) ?? end;
+  const ended = (change?.action === 'stop' ? change.date : statusChangeDate(resource)) ?? end;
   const isEndDated = (ended ?? resource['dateAsserted'] ?? at(resource, 'meta', 'lastUpdated')) !== undefined;
   const dates = { date, written, closed: ended ?? changed, isEndDated };
   const closed = closedState(entry, isElapsed);

@@ -1,7 +1,14 @@
 import type { DisplayMessages } from '../english.ts';
 import { shortAllergyPhrase } from './allergy-list.ts';
-import { omissionPhrase } from './entry.ts';
-import { buildKeyInformation, quotePhrase, type KeyInformationGroup, type Quote } from './key-information.ts';
+import { authorsOf, type LineAuthor } from '../authorship.ts';
+import { omissionPhrase, ownEntries } from './entry.ts';
+import {
+  buildKeyInformation,
+  correctionLinePhrase,
+  quotePhrase,
+  type KeyInformationGroup,
+  type Quote,
+} from './key-information.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
@@ -20,6 +27,8 @@ export interface PatientBannerData {
   readonly omittedDirectives: Phrase;
   /** The most dangerous first: `Penicillin (high risk: Anaphylaxis, severe)`. Then the allergy sections of documents. */
   readonly allergies: readonly Phrase[];
+  /** Who stated each of `allergies`, in the same order. */
+  readonly allergyAuthors?: readonly (readonly LineAuthor[])[];
   /** Texts from sections and entries that are coded as "none" or "no information". They are not allergies. */
   readonly allergyNotes: readonly Phrase[];
   /** In place of allergies: none known, or no information. '' when there are some. */
@@ -29,10 +38,11 @@ export interface PatientBannerData {
 }
 
 /** The quotes of one kind, without the rows that the banner shows as entries. */
+const shownQuotes = (group: KeyInformationGroup | undefined, kind: Quote['kind']): Quote[] =>
+  (group?.quotes ?? []).filter((quote) => quote.kind === kind && quote.rest !== '');
+
 const quotesIn = (group: KeyInformationGroup | undefined, kind: Quote['kind']): Phrase[] =>
-  (group?.quotes ?? [])
-    .filter((quote) => quote.kind === kind && quote.rest !== '')
-    .map(({ source, text, rest }) => quotePhrase({ source, text: rest ?? text }));
+  shownQuotes(group, kind).map(({ source, text, rest }) => quotePhrase({ source, text: rest ?? text }));
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const { patient, nowMs, language } = context;
@@ -40,14 +50,22 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');
   const omitted = allergies?.omitted.filter(({ reason }) => reason !== 'absence') ?? [];
+  const listed = (allergies?.items ?? []).flatMap((item) => [
+    { text: shortAllergyPhrase(item, language), entries: ownEntries(item) },
+    ...(item.corrections ?? []).map((one) => ({ text: correctionLinePhrase(one), entries: [one] })),
+  ]);
+  const allergyAuthors = [
+    ...listed.map(({ entries }) => authorsOf(entries)),
+    ...shownQuotes(allergies, 'text').map((quote) => authorsOf([quote])),
+  ];
   return {
     name: patient === null ? '' : currentNameOf(patient, nowMs),
     hasDied: patient !== null && deathOf(patient) !== null,
     identity: patient === null ? [] : demographicPhrases(patient, nowMs),
     directives: [
-      ...(directives?.items ?? []).map(({ display }) =>
-        joinPhrases([headPhrase(display), valuePhrase(display)], ': '),
-      ),
+      ...(directives?.items ?? [])
+        .flatMap((item) => [item, ...(item.corrections ?? [])])
+        .map(({ display }) => joinPhrases([headPhrase(display), valuePhrase(display)], ': ')),
       ...quotesIn(directives, 'text').map((quote) => [keyedPhrase('section.directives'), ': ', quote]),
     ],
     omittedDirectives: joinPhrases(
@@ -58,10 +76,8 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
       ],
       '; ',
     ),
-    allergies: [
-      ...(allergies?.items.map((item) => shortAllergyPhrase(item, language)) ?? []),
-      ...quotesIn(allergies, 'text'),
-    ],
+    allergies: [...listed.map(({ text }) => text), ...quotesIn(allergies, 'text')],
+    ...(allergyAuthors.flat().length > 0 && { allergyAuthors }),
     allergyNotes: quotesIn(allergies, 'note'),
     noAllergies: allergies?.absence?.text ?? '',
     omittedAllergies: joinPhrases([omissionPhrase(omitted), ...quotesIn(allergies, 'count')], '; '),

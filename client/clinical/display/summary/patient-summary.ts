@@ -4,6 +4,7 @@ import type { DisplayMessages } from '../english.ts';
 import { isDocument } from './document-sections.ts';
 import type { Entry } from './entry.ts';
 import {
+  attributedLinePhrase,
   buildKeyInformation,
   sectionLines,
   type KeyInformationGroup,
@@ -131,11 +132,14 @@ function keySection(
   if (groups.length === 0) return [];
   const all = groups.flatMap((group, i) => {
     const heading: Phrase = i === 0 ? '' : [keyedPhrase(`section.${group.section}`), ': '];
-    return sectionLines(group).map(({ kind, text, isNote }) => ({
-      kind,
-      isNote,
+    return sectionLines(group).map((line) => ({
+      kind: line.kind,
+      isNote: line.isNote,
       // A quote names its own section.
-      text: kind === 'quote' ? renderPhrase(text, words) : renderPhraseInline([heading, text], words),
+      text:
+        line.kind === 'quote'
+          ? renderPhrase(line.text, words)
+          : renderPhraseInline([heading, attributedLinePhrase(line)], words),
     }));
   });
   const textsOf = (...kinds: KeyInformationLine['kind'][]): string[] =>
@@ -146,11 +150,11 @@ function keySection(
     {
       title,
       code,
-      lines: [...textsOf('entry', 'absence'), ...textsOf('warning')],
+      lines: [...textsOf('entry', 'absence'), ...textsOf('confirmation', 'warning')],
       quotes: textsOf('quote'),
       notes: all.filter(({ isNote }) => isNote).map(({ text }) => text),
       omitted: textsOf('omitted'),
-      resources,
+      resources: [...resources, ...groups.flatMap(({ confirmation }) => confirmation?.resource ?? [])],
       empty: resources.length > 0 ? null : isNoneKnown ? 'nilknown' : 'unavailable',
     },
   ];

@@ -1,6 +1,7 @@
 /** Works out which records an erasure takes, without changing anything. */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import type { RecordEntry } from '#consensus/ledger';
+import { isClinicianKind } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { uniqueBy } from '../../collections.ts';
 import { isSummarySource } from '../../emergency/summary-document.ts';
@@ -10,6 +11,7 @@ import type { CallOptions } from '../../transport/call-options.ts';
 import type { ChartContext } from '../context.ts';
 import type { ChartGap } from '../gaps.ts';
 import { readHistory } from '../history.ts';
+import { currentRecords, findCorrections } from '../versions.ts';
 import { findSummaries, readChains, type EntryCopy, type FoundCopy } from './copies.ts';
 import { CopyFinder } from './copy-finder.ts';
 import { withRights, type ErasureRight } from './rights.ts';
@@ -59,13 +61,32 @@ export async function planEntryErasure(
       throw error;
     }));
   const known = history?.records.map(({ hit }) => hit.recordId) ?? [];
-  const versions = await readChains(client, [id, ...known], options);
+  const all = await readChains(client, [id, ...known], options);
+  const versions = ownVersionsOf(id, all, history?.records ?? []) ?? all;
   const isLast = (entry: RecordEntry): number => Number(equalBytes(entry.id, last?.id ?? id));
   const ordered = versions.toSorted((a, b) => isLast(a) - isLast(b));
   const plan = await planErasure(context, ordered, { ...options, isWholeEntry: true });
   // With the entry gone, a guardian only completes what he requested. Otherwise each repeat would start another wait.
-  const copies = last ? plan.copies : plan.copies.filter(({ isDue, isRequested }) => isDue || isRequested);
+  const copies = versions.some(({ erasedHeight }) => erasedHeight === null)
+    ? plan.copies
+    : plan.copies.filter(({ isDue, isRequested }) => isDue || isRequested);
   return { ...plan, copies, gaps: [...plan.gaps, ...(history?.missing ?? [])] };
+}
+
+/** Erasing a correction takes back the patient's own versions, and leaves the clinician's entry. Undefined for other records. */
+function ownVersionsOf(
+  id: Uint8Array,
+  versions: readonly RecordEntry[],
+  opened: readonly OpenedRecord[],
+): RecordEntry[] | undefined {
+  const byId = new Map(opened.map((record) => [toHex(record.hit.recordId), record]));
+  const entry = currentRecords(opened).find((record) => isClinicianKind(record.writerRole));
+  const isOwn = ({ id: other, height }: Pick<RecordEntry, 'id' | 'height'>): boolean =>
+    entry !== undefined && height >= entry.hit.height && !isClinicianKind(byId.get(toHex(other))?.writerRole);
+  const target = versions.find((one) => equalBytes(one.id, id));
+  const isCorrected =
+    entry !== undefined && (entry.hit.upheld !== undefined || findCorrections(opened).size > 0);
+  return target && isCorrected && isOwn(target) ? versions.filter(isOwn) : undefined;
 }
 
 /** Plans the erasure of exactly these versions, and of their copies. */

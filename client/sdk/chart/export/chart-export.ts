@@ -9,6 +9,7 @@ import {
   parseResource,
   PERSON_SYSTEM,
   SummaryCollector,
+  withAuthorship,
   withOrigin,
   type ExportEntry,
   type ExportFile,
@@ -27,7 +28,7 @@ import type { CallOptions } from '../../transport/call-options.ts';
 import type { ChartContext } from '../context.ts';
 import { completenessOf, type ChartGap, type Completeness } from '../gaps.ts';
 import { openChartFile } from '../open-file.ts';
-import type { RecordContent } from '../versions.ts';
+import { recordAuthorship, type RecordContent } from '../versions.ts';
 import { allowAbort, type Selection } from './select.ts';
 
 const RECORDS_BETWEEN_ABORT_CHECKS = 512;
@@ -83,7 +84,7 @@ export class ChartExport implements Completeness {
     return JSON.parse(text) as ExportedBundle;
   }
 
-  /** Yields the Bundle's JSON in pieces, with each resource exactly as it is stored. */
+  /** Yields the Bundle's JSON in pieces, with each resource exactly as it is stored. A patient's correction gets its own id and a tag. */
   stream(additions: BundleAdditions = {}): AsyncGenerator<Uint8Array> {
     return bundleOf(this.#bundleEntries(additions), { timeMs: this.#timeMs });
   }
@@ -172,5 +173,8 @@ async function survey(records: AsyncIterable<RecordContent>): Promise<References
 
 const resourcesOf = (record: RecordContent): Resource[] =>
   exportEntriesOf(record).map(({ bytes, origin }) =>
-    withOrigin(parseResource(bytes), { ...origin, record: toHex(record.hit.recordId) }),
+    withAuthorship(
+      withOrigin(parseResource(bytes), { ...origin, record: toHex(record.hit.recordId) }),
+      recordAuthorship(record),
+    ),
   );

@@ -10,7 +10,14 @@ import type { ChartRecords } from '../chart-records.ts';
 import { searchEmergency, type EmergencyReading } from '../emergency-reading.ts';
 import { completenessOf, recordGaps, searchGaps, type Completeness } from '../gaps.ts';
 import type { ChartQuery } from '../read-current.ts';
-import { currentRecords, isReplaced, parseRecordResource, type RecordContent } from '../versions.ts';
+import {
+  currentRecords,
+  findCorrections,
+  isReplaced,
+  parseRecordResource,
+  separateCorrection,
+  type RecordContent,
+} from '../versions.ts';
 import type { ExportSpool } from './spool.ts';
 
 /** The part of a chart to export. By default it is all that the reader can open. */
@@ -35,12 +42,15 @@ export async function selectCurrent(
   const byResourceKey = new Map<string, Hit[]>();
   const index = (record: RecordContent): void => {
     const resource = parseRecordResource(record);
-    const key = resource && versionKeyOf(resource);
-    if (resource === undefined || key === undefined) return;
-    if (isListEntry(resource)) listTypes.add(`type:${resource.resourceType}`);
-    const namesakes = byResourceKey.get(key);
-    if (namesakes) namesakes.push(record.hit);
-    else byResourceKey.set(key, [record.hit]);
+    if (resource === undefined) return;
+    const { hit } = record;
+    const [key, corrected] = [versionKeyOf(resource), hit.upheld ? hit.recordId : hit.corrects];
+    if (key !== undefined && isListEntry(resource)) listTypes.add(`type:${resource.resourceType}`);
+    for (const name of [key, corrected && toHex(corrected)].filter((one) => one !== undefined)) {
+      const namesakes = byResourceKey.get(name);
+      if (namesakes) namesakes.push(hit);
+      else byResourceKey.set(name, [hit]);
+    }
   };
   for await (const record of openUnreplaced(chart, found.hits, spool, options)) {
     const isBroken = record.mediaType === 'application/fhir+json' && !parseRecordResource(record);
@@ -54,8 +64,21 @@ export async function selectCurrent(
     const outside = hits.filter(({ recordId }) => !inside.has(toHex(recordId)));
     for await (const record of openUnreplaced(chart, outside, spool, options)) index(record);
   }
-  const load = loaderOf(spool);
-  const superseded = new Set([...byResourceKey.values()].flatMap((hits) => supersededAmong(hits, load)));
+  const spooled = loaderOf(spool);
+  const roles = await chart.writerRoles([...readable, ...[...byResourceKey.values()].flat()], options);
+  const stored = (hit: Hit): RecordContent => ({ ...spooled(hit), writerRole: roles.get(toHex(hit.writer)) });
+  const superseded = new Set<Hit>();
+  const corrections = new Map<Hit, Uint8Array>();
+  for (const namesakes of [...byResourceKey.values()].filter(({ length }) => length > 1)) {
+    const versions = namesakes.map(stored);
+    const current = new Set(currentRecords(versions));
+    for (const record of versions) if (!current.has(record)) superseded.add(record.hit);
+    for (const [{ hit }, entry] of findCorrections(versions)) corrections.set(hit, entry.hit.recordId);
+  }
+  const load = (hit: Hit): RecordContent => {
+    const corrected = corrections.get(hit);
+    return corrected ? separateCorrection(stored(hit), corrected) : stored(hit);
+  };
   return {
     hits: readable.filter((hit) => !superseded.has(hit)),
     load,
@@ -88,12 +111,6 @@ function loaderOf(spool: Pick<ExportSpool, 'load'>): Selection['load'] {
     if (record === undefined) throw new ClientError('not-found', { what: 'record in the spool' });
     return { ...record, hit };
   };
-}
-
-function supersededAmong(namesakes: readonly Hit[], load: Selection['load']): Hit[] {
-  if (namesakes.length === 1) return [];
-  const current = new Set(currentRecords(namesakes.map(load)).map(({ hit }) => hit));
-  return namesakes.filter((hit) => !current.has(hit));
 }
 
 /** Opens records into the spool instead of the chart's cache, and leaves out erased ones. */

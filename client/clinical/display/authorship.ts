@@ -1,0 +1,48 @@
+/** The words that say who stated an entry, and what was last done to it. */
+import { changeOf } from '../fhir/clinical-change.ts';
+import { authorshipOf, type Authorship } from '../identity/authorship.ts';
+import type { JsonObject } from '../resource.ts';
+import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from './phrase.ts';
+
+/** One author of a line. The name is added by a reader who may open the author's profile. */
+export interface LineAuthor extends Pick<Authorship, 'kind' | 'writer' | 'isImported'> {
+  readonly name?: string;
+}
+
+/** The distinct authors of some entries. */
+export function authorsOf(entries: readonly { readonly resource: unknown }[]): LineAuthor[] {
+  const authors = entries.flatMap(({ resource }) => authorshipOf(resource) ?? []);
+  const distinct = new Map(authors.map((one) => [`${one.writer} ${one.isImported}`, one]));
+  return [...distinct.values()].map(({ kind, writer, isImported }) => ({ kind, writer, isImported }));
+}
+
+/** `Elena Petrova (doctor)`, `a doctor` or `the patient`. */
+export const authorNamePhrase = ({ kind, name = '' }: Pick<LineAuthor, 'kind' | 'name'>): Phrase =>
+  name === '' || kind === 'patient' || kind === 'device'
+    ? keyedPhrase(`author.${kind}`)
+    : keyedPhrase(`author.named-${kind}`, { name });
+
+/** `stated by a doctor, imported by the patient`; '' without authors. */
+export const authorsPhrase = (authors: readonly LineAuthor[] = []): Phrase =>
+  joinPhrases(
+    uniquePhrases(
+      authors.map((one) =>
+        keyedPhrase(one.isImported ? 'imported-by' : 'stated-by', { who: authorNamePhrase(one) }),
+      ),
+    ),
+  );
+
+/** `dose changed on 29-Dec-2026 (drowsy), before: 2 at night`. A stop shows in the entry's status and period instead. */
+export function changePhrase(resource: JsonObject): Phrase {
+  const change = changeOf(resource);
+  if (change === undefined || change.action === 'stop') return '';
+  const { action, date, reason, formerDose } = change;
+  return joinPhrases([
+    [keyedPhrase(`changed.${action}`, { date: dayOf(date) }), reason ? [' (', reason, ')'] : ''],
+    formerDose ? keyedPhrase('former-dose', { dose: formerDose }) : '',
+  ]);
+}
+
+/** The day of a FHIR date or instant. */
+export const dayOf = (written: string): Phrase =>
+  written.includes('T') ? { date: written.slice(0, 10), instant: written } : { date: written };

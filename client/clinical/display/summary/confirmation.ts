@@ -1,0 +1,101 @@
+/**
+ * A clinician's confirmation of the medication list: a FHIR List that names the confirmed records by their ids. It quotes
+ * nothing, so that nothing of an erased medicine stays in it.
+ */
+import { utf8 } from '#crypto';
+import { CONFIRMATION_CODE, isMedicationConfirmation } from '../../category.ts';
+import { authorshipOf, isByClinician } from '../../identity/authorship.ts';
+import { versionKeyOf } from '../../identity/versions.ts';
+import { digest64, digestHex } from '../../import/digest-set.ts';
+import { at, objectsOf, textOf, type Resource } from '../../resource.ts';
+import { dayOf } from '../authorship.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { isEnteredInError, type RecordContext } from '../record-context.ts';
+import { distinctPhrases, type Item } from './entry.ts';
+
+const ENTRY_SYSTEM = 'urn:phr-mesh:confirmed-entry';
+
+/** The newest confirmation, and how today's list differs from it. */
+export interface ListConfirmation {
+  readonly resource: Resource;
+  readonly timeMs: number;
+  /** The lines with an entry that was added, changed, stopped or corrected since. */
+  readonly changed: readonly Item[];
+  /** How many confirmed entries are on no line now, because they were erased or entered in error. */
+  readonly goneCount: number;
+}
+
+/** Survives new versions of an entry, unlike the id of its record. */
+function entryKeyOf(resource: Resource): string | undefined {
+  const key = versionKeyOf(resource);
+  return key && digestHex(digest64(utf8(key)));
+}
+
+/** @param entries the entries of the lines that are being confirmed, as read from a chart */
+export function confirmationResource(
+  entries: readonly Resource[],
+  { subject, now }: { readonly subject: string; readonly now: string },
+): Resource {
+  const entry = entries.map((one) => {
+    const value = [authorshipOf(one)?.record, entryKeyOf(one)].filter(Boolean).join(' ');
+    return { item: { identifier: { system: ENTRY_SYSTEM, value } } };
+  });
+  return {
+    resourceType: 'List',
+    id: crypto.randomUUID(),
+    status: 'current',
+    mode: 'snapshot',
+    code: { coding: [CONFIRMATION_CODE], text: 'Confirmed medication list' },
+    subject: { reference: subject },
+    date: now,
+    ...(entry.length > 0 && { entry }),
+  };
+}
+
+/** Only a clinician's own confirmation counts. An imported one is about the list in another chart. */
+export function findConfirmation(
+  context: RecordContext,
+  { open, ended }: { readonly open: readonly Item[]; readonly ended: readonly Item[] },
+): ListConfirmation | undefined {
+  const timeOf = (one: Resource): number => authorshipOf(one)?.timeMs ?? 0;
+  const [resource] = context.resources
+    .filter((one) => isMedicationConfirmation(one) && isByClinician(one) && !isEnteredInError(one))
+    .filter((one) => authorshipOf(one)?.isImported === false)
+    .toSorted((a, b) => timeOf(b) - timeOf(a));
+  if (resource === undefined) return undefined;
+  const confirmed = objectsOf(resource['entry']).map((one) =>
+    (textOf(at(one, 'item', 'identifier', 'value')) ?? '').split(' '),
+  );
+  const known = new Set<string | undefined>(confirmed.flat());
+  const namesOf = ({ entries }: Item): string[] =>
+    entries.flatMap(({ resource: one }) => {
+      const { record, previous } = authorshipOf(one) ?? {};
+      return [record, previous, entryKeyOf(one)].filter((name) => name !== undefined);
+    });
+  const isChanged = ({ entries }: Item): boolean =>
+    entries.some((one) => !known.has(authorshipOf(one.resource)?.record));
+  // Medicines that had ended before are no part of the confirmed list.
+  const hasEndedSince = (item: Item): boolean =>
+    namesOf(item).some((name) => known.has(name)) ||
+    item.entries.some((one) => timeOf(one.resource) > timeOf(resource));
+  const listed = new Set([...open, ...ended].flatMap(namesOf));
+  return {
+    resource,
+    timeMs: timeOf(resource),
+    changed: [...open.filter(isChanged), ...ended.filter(hasEndedSince)],
+    goneCount: confirmed.filter((names) => !names.some((name) => listed.has(name))).length,
+  };
+}
+
+/** `medication list reviewed on 29-Dec-2026; changed since: Warfarin`. */
+export function confirmationPhrase({ timeMs, changed, goneCount }: ListConfirmation): Phrase {
+  const changes = joinPhrases([
+    ...distinctPhrases(changed.map(({ display }) => display.statement)),
+    goneCount === 0 ? '' : keyedPhrase('no-longer-listed', { count: goneCount }),
+  ]);
+  return [
+    keyedPhrase('list-confirmed', { date: dayOf(new Date(timeMs).toISOString()) }),
+    '; ',
+    isEmptyPhrase(changes) ? keyedPhrase('unchanged-since') : keyedPhrase('changed-since', { changes }),
+  ];
+}

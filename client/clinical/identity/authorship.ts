@@ -1,0 +1,102 @@
+/**
+ * Who stated a resource, according to the ledger. The SDK attaches this when it opens a record. It is never read from the
+ * resource or from an imported file, which can claim any author.
+ */
+import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+
+const AUTHOR_KINDS = ['doctor', 'staff', 'patient', 'guardian', 'device'] as const;
+/** The writer's relation to the patient. `staff` covers nurses and an institution's programs. */
+export type AuthorKind = (typeof AUTHOR_KINDS)[number];
+
+/** The ledger's facts about the record that holds a resource. Ids are hex. */
+export interface Authorship {
+  readonly kind: AuthorKind;
+  readonly writer: string;
+  /** The writer took it from a file or another server, and did not state it herself. */
+  readonly isImported: boolean;
+  readonly record: string;
+  readonly timeMs: number;
+  /** The record that this one is a new version of. */
+  readonly previous?: string;
+  /** For a patient's or guardian's version: the clinician's record that it stands beside. */
+  readonly corrects?: string;
+}
+
+/** A symbol, so that it follows a resource through `{ ...resource }` and never reaches its JSON. */
+const AUTHORSHIP = Symbol('authorship');
+
+export const withAuthorship = <T extends JsonObject>(resource: T, authorship: Authorship | undefined): T =>
+  authorship === undefined ? resource : { ...resource, [AUTHORSHIP]: authorship };
+
+/** Undefined for a resource that was not read from a chart. */
+export const authorshipOf = (resource: unknown): Authorship | undefined =>
+  isObject(resource) ? (resource as { [AUTHORSHIP]?: Authorship })[AUTHORSHIP] : undefined;
+
+export const isClinicianKind = (kind: string | undefined): boolean => kind === 'doctor' || kind === 'staff';
+
+export const isByClinician = (resource: unknown): boolean => isClinicianKind(authorshipOf(resource)?.kind);
+
+/** Whether the first resource is from the patient, a guardian or a device, and so cannot replace or end the second. */
+export const yieldsTo = (resource: unknown, other: unknown): boolean =>
+  authorshipOf(resource) !== undefined && !isByClinician(resource) && isByClinician(other);
+
+/** Categories that hold no clinical statements, so that a patient's version replaces anybody's. So does her Appointment. */
+export const NON_CLINICAL_CATEGORIES: readonly string[] = ['demographics', 'administrative', 'emergency'];
+
+const CORRECTION_TAG = {
+  system: 'urn:phr-mesh:writer',
+  code: 'patient-correction',
+  display: "The patient's or a guardian's correction of a clinician's entry, not confirmed by a clinician",
+};
+const VERIFICATION_SYSTEMS: Readonly<Record<string, string>> = {
+  AllergyIntolerance: 'http://terminology.hl7.org/CodeSystem/allergyintolerance-verification',
+  Condition: 'http://terminology.hl7.org/CodeSystem/condition-ver-status',
+};
+
+export const hasCorrectionTag = ({ meta }: JsonObject): boolean =>
+  objectsOf(isObject(meta) ? meta['tag'] : undefined).some(
+    ({ system, code }) => system === CORRECTION_TAG.system && code === CORRECTION_TAG.code,
+  );
+
+/** A patient's correction for readers outside the chart, who have no ledger to tell them that it is hers. */
+export function markCorrection(resource: Resource): Resource {
+  const meta = isObject(resource['meta']) ? resource['meta'] : {};
+  const tag = [...objectsOf(meta['tag']), ...(hasCorrectionTag(resource) ? [] : [CORRECTION_TAG])];
+  const system = VERIFICATION_SYSTEMS[resource.resourceType];
+  const isConfirmed = at(resource, 'verificationStatus', 'coding', 'code') === 'confirmed';
+  const isOrder = resource.resourceType === 'MedicationRequest' && !('reportedReference' in resource);
+  return {
+    ...resource,
+    meta: { ...meta, tag },
+    ...(system && isConfirmed && { verificationStatus: { coding: [{ system, code: 'unconfirmed' }] } }),
+    ...(isOrder && { reportedBoolean: true }),
+  };
+}
+
+const EXTENSION_URL = 'urn:phr-mesh:authorship';
+
+/** The `Bundle.entry.extension` in which a patient summary repeats an entry's authorship. */
+export function authorshipExtension(resource: unknown): JsonObject[] {
+  const authorship = authorshipOf(resource);
+  return authorship ? [{ url: EXTENSION_URL, valueString: JSON.stringify(authorship) }] : [];
+}
+
+/** Only for the chart's own emergency summary, whose writer vouches for the authors as she does for the entries. */
+export function readEntryAuthorship({ extension }: JsonObject): Authorship | undefined {
+  const text = textOf(objectsOf(extension).find(({ url }) => url === EXTENSION_URL)?.['valueString']);
+  let value: unknown;
+  try {
+    value = JSON.parse(text ?? '');
+  } catch {
+    return undefined;
+  }
+  if (!isObject(value)) return undefined;
+  const kind = AUTHOR_KINDS.find((one) => one === value['kind']);
+  const [writer, record, previous, corrects] = ['writer', 'record', 'previous', 'corrects'].map(
+    (name) => /^[0-9a-f]{64}$/.exec(textOf(value[name]) ?? '')?.[0],
+  );
+  const timeMs = new Date(Number(value['timeMs'])).getTime();
+  if (!kind || !writer || !record || Number.isNaN(timeMs)) return undefined;
+  const links = { ...(previous && { previous }), ...(corrects && { corrects }) };
+  return { kind, writer, isImported: value['isImported'] === true, record, timeMs, ...links };
+}

@@ -1,0 +1,256 @@
+/** The clinical actions of a chart. Each writes new versions, so the history and every reader's view follow. Loaded on demand. */
+import { equalBytes, toHex } from '#crypto';
+import {
+  authorshipOf,
+  buildKeyInformation,
+  changedResource,
+  confirmationResource,
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  isBareWithdrawal,
+  isObject,
+  isOpenMedication,
+  ownEntries,
+  renderPhraseInline,
+  type ChangeAction,
+  type ClinicalChange,
+  type KeyInformationGroup,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import { readKeyRecords } from '../checkpoint/key-records.ts';
+import { keyContext } from '../checkpoint/short-reading.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import { isDate, prepareResource } from '../records/resources.ts';
+import type { UploadedRecord } from '../records/seal-and-upload.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { isQuoted } from './emergency-reading.ts';
+import { noteNewVersion, patientToChange, type ChartContext } from './context.ts';
+import { readHistory } from './history.ts';
+import { findCorrections, isReplaced, parseRecordResource } from './versions.ts';
+
+/** When and why a medicine, condition or allergy changed. */
+export interface ChangeInit {
+  /** `YYYY-MM-DD`, or a time with its zone. It cannot be in the future. Default: now. */
+  readonly date?: string | undefined;
+  readonly reason?: string | undefined;
+}
+
+export interface ChangeRequest extends ChangeInit {
+  readonly action: ChangeAction;
+  readonly dose?: string;
+}
+
+const TEXT_LENGTH_MAX = 1_000;
+/** A day has begun somewhere this long before it begins in UTC. */
+const ZONES_AHEAD_MS = 14 * 3_600_000;
+const CLOCK_SKEW_MS = 5 * 60_000;
+const MEDICINE_TYPES = ['MedicationStatement', 'MedicationRequest'];
+const PROBLEM_TYPES = ['Condition', 'AllergyIntolerance'];
+
+const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
+const isAboutMedicine = ({ action }: ChangeRequest): boolean => action === 'stop' || action === 'dose';
+
+/** A resource to write, and the record that it is the next version of. */
+interface Revision {
+  readonly resource: Resource;
+  readonly before?: OpenedRecord | undefined;
+}
+
+/** See `Chart.stopMedication`. */
+export async function changeEntry(
+  context: ChartContext,
+  target: Uint8Array | string,
+  request: ChangeRequest,
+  options: CallOptions,
+): Promise<UploadedRecord[]> {
+  const change = checkChange(request, context.now());
+  const patient = await patientToChange(context, options);
+  const now = new Date(context.now()).toISOString();
+  const opened = typeof target === 'string' ? undefined : await context.records.get(target, options);
+  const { display, groups, recordOf } = await readLists(context, patient, opened, options);
+  const types = isAboutMedicine(request) ? MEDICINE_TYPES : PROBLEM_TYPES;
+  const isOpen = (resource: Resource): boolean => {
+    const entry = { resource, display: displayResource(resource, display) };
+    if (!types.includes(resource.resourceType) || entry.display.standing === 'void') return false;
+    if (isAboutMedicine(request)) return isOpenMedication(entry, display.nowMs);
+    return (
+      entry.display.standing === 'current' ||
+      (change.action === 'refute' && entry.display.standing === 'ended')
+    );
+  };
+  const revise = (resource: Resource, before?: OpenedRecord): Revision => {
+    const formerDose =
+      change.action === 'dose' ? english(displayResource(resource, display).value) : undefined;
+    return { resource: changedResource(resource, { ...change, formerDose }, now), before };
+  };
+
+  const name = typeof target === 'string' ? checkText('the name', target) : undefined;
+  const own = opened && parseRecordResource(opened);
+  const item = groups
+    .flatMap(({ items }) => items)
+    .find(({ entries, display: { statement } }) =>
+      name === undefined
+        ? entries.some(({ resource }) => resource === own)
+        : english(statement).toLowerCase() === name.toLowerCase() &&
+          entries.some(({ resource }) => isOpen(resource)),
+    );
+  const onLine = item ? ownEntries(item).map(({ resource }) => resource) : [own ?? []].flat();
+  const revisions = onLine.filter(isOpen).flatMap((resource) => {
+    const before = resource === own ? opened : recordOf.get(resource);
+    return before ? revise(resource, before) : [];
+  });
+  if (name !== undefined && revisions.length === 0) revisions.push(revise(newMedicine(name, patient, now)));
+  // The ledger's refusal tells the caller that somebody else was first.
+  if (opened && own && isReplaced(opened.hit))
+    return await write(context, patient, [revise(own, opened)], options);
+  if (revisions.length === 0)
+    throw invalid(
+      isAboutMedicine(request)
+        ? 'the entry is not a current medicine'
+        : 'the entry is not a current condition or allergy',
+    );
+  return await write(context, patient, revisions, options);
+}
+
+const english = (phrase: Parameters<typeof renderPhraseInline>[0]): string =>
+  renderPhraseInline(phrase, ENGLISH_DISPLAY_MESSAGES);
+
+const newMedicine = (text: string, patient: Uint8Array, now: string): Resource => ({
+  resourceType: 'MedicationStatement',
+  id: crypto.randomUUID(),
+  status: 'active',
+  medicationCodeableConcept: { text },
+  subject: { reference: `Patient/${toHex(patient)}` },
+  dateAsserted: now,
+});
+
+function checkChange({ action, date, reason, dose }: ChangeRequest, nowMs: number): ClinicalChange {
+  if (date !== undefined) {
+    if (!isDate(date)) throw invalid('date must be YYYY-MM-DD, or a time with its zone');
+    if (Date.parse(date) > nowMs + (date.includes('T') ? CLOCK_SKEW_MS : ZONES_AHEAD_MS))
+      throw invalid('date must not be in the future');
+  }
+  return {
+    action,
+    date: date ?? new Date(nowMs).toISOString(),
+    reason: reason === undefined || reason === '' ? undefined : checkText('reason', reason),
+    dose: action === 'dose' ? checkText('dose', dose) : undefined,
+  };
+}
+
+function checkText(name: string, value: unknown): string {
+  const text = typeof value === 'string' ? value.trim() : '';
+  if (text === '' || text.length > TEXT_LENGTH_MAX)
+    throw invalid(`${name} must have 1 to ${TEXT_LENGTH_MAX} characters`);
+  return text;
+}
+
+interface Lists {
+  readonly display: RecordContext;
+  readonly groups: readonly KeyInformationGroup[];
+  readonly recordOf: ReadonlyMap<unknown, OpenedRecord>;
+  readonly complete: boolean;
+}
+
+/** Reads the key information, which says what belongs to one line. */
+async function readLists(
+  { records: chart, now }: ChartContext,
+  patient: Uint8Array,
+  shown: OpenedRecord | undefined,
+  options: CallOptions,
+): Promise<Lists> {
+  const reading = await readKeyRecords(chart, { shown: shown ? [shown] : [] }, options);
+  const display = keyContext(patient, reading, now());
+  const stored = reading.records.filter((record) => !isQuoted(record));
+  return {
+    display,
+    groups: buildKeyInformation(display),
+    recordOf: new Map(stored.map((record) => [parseRecordResource(record), record])),
+    complete: reading.complete,
+  };
+}
+
+/** Up to 64 revisions are committed together or not at all. */
+async function write(
+  context: ChartContext,
+  patient: Uint8Array,
+  revisions: readonly Revision[],
+  options: CallOptions,
+): Promise<UploadedRecord[]> {
+  const { client } = context;
+  const prepared = await Promise.all(
+    revisions.map(({ resource, before }) =>
+      prepareResource(client, resource, { ...options, patient, ...(before && { amends: before.hit }) }),
+    ),
+  );
+  const written = await client.records.upload(
+    { patient, records: prepared.flatMap((one) => one.records) },
+    options,
+  );
+  for (const [i, record] of written.entries()) {
+    const before = revisions[i]?.before;
+    if (before) await noteNewVersion(context, before.hit, record, options);
+  }
+  return written;
+}
+
+async function writeOne(...args: Parameters<typeof write>): Promise<UploadedRecord> {
+  const [written] = await write(...args);
+  if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
+  return written;
+}
+
+/** Returns the patient. The right to close an alert is what tells a doctor or nurse from a program or a guardian. */
+async function requireClinician(context: ChartContext, options: CallOptions): Promise<Uint8Array> {
+  const patient = await patientToChange(context, options);
+  const { acts } = await context.client.care.standing(patient, options);
+  if (!acts.has('acknowledge') || !acts.has('read'))
+    throw new ClientError('no-access', { what: 'only a doctor or nurse of this patient can do this' });
+  return patient;
+}
+
+/** See `Chart.acceptCorrection`. */
+export async function answerCorrection(
+  context: ChartContext,
+  id: Uint8Array,
+  isAccepted: boolean,
+  options: CallOptions,
+): Promise<UploadedRecord> {
+  const patient = await requireClinician(context, options);
+  const { records } = await readHistory(context.records, id, options);
+  const [correction, before] =
+    [...findCorrections(records)].find(([{ hit }]) => equalBytes(hit.recordId, id)) ?? [];
+  const chosen = isAccepted ? correction : before;
+  const content = chosen && parseRecordResource(chosen);
+  if (content === undefined) throw invalid('the entry is not an open correction');
+  // A source may withdraw an entry by little more than its id.
+  const base = before && isBareWithdrawal(content) ? parseRecordResource(before) : undefined;
+  const lastUpdated = new Date(context.now()).toISOString();
+  const meta = { ...(isObject(content['meta']) && content['meta']), lastUpdated };
+  return await writeOne(context, patient, [{ resource: { ...base, ...content, meta }, before }], options);
+}
+
+/** See `Chart.confirmMedication`. */
+export async function confirmMedication(
+  context: ChartContext,
+  seen: readonly Uint8Array[] | undefined,
+  options: CallOptions,
+): Promise<UploadedRecord> {
+  const patient = await requireClinician(context, options);
+  const { groups, recordOf, complete } = await readLists(context, patient, undefined, options);
+  if (!complete) throw new ClientError('no-access', { what: 'a part of the medication list cannot be read' });
+  const seenIds = new Set(seen?.map((id) => toHex(id)));
+  const isSeen = (resource: Resource): boolean =>
+    seen === undefined || seenIds.has(authorshipOf(resource)?.record ?? '');
+  const entries = groups
+    .filter(({ section }) => section.startsWith('drugs') && section !== 'drugs-ended')
+    .flatMap(({ items }) => items.flatMap((item) => item.entries.map(({ resource }) => resource)))
+    .filter(isSeen);
+  const now = new Date(context.now()).toISOString();
+  const resource = confirmationResource(entries, { subject: `Patient/${toHex(patient)}`, now });
+  // As a new version, so that the key information opens one confirmation however many there were.
+  const before = recordOf.get(groups.find(({ confirmation }) => confirmation)?.confirmation?.resource);
+  return await writeOne(context, patient, [{ resource, before }], options);
+}

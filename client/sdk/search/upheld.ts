@@ -1,0 +1,157 @@
+/**
+ * Marks the clinicians' records that a patient or guardian has corrected. The ledger links such a correction like any
+ * other new version, but the clinician's record stays current, and the correction stands beside it.
+ *
+ * Every search passes through here, so the rule is the same for every reader and for whichever program wrote the records.
+ */
+import { equalBytes, toHex } from '#crypto';
+import { readPerson, readRecord, stateKeys, type Person, type RecordEntry } from '#consensus/ledger';
+import { isClinicianKind, NON_CLINICAL_CATEGORIES } from '#client/clinical';
+import { uniqueIds } from '../collections.ts';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Hit } from './search.ts';
+
+/** What the ledger says about one version. */
+export type VersionLink = Pick<RecordEntry, 'id' | 'header' | 'writer' | 'previous' | 'amendedBy'>;
+
+export interface VersionLookup {
+  /** The records that the device knows already. The others are read from the ledger. */
+  readonly known?: ((id: Uint8Array) => VersionLink | undefined) | undefined;
+  /** The patient's devices, which can only replace their own records. */
+  readonly devices?: readonly Uint8Array[] | undefined;
+  /** Searches the compartments of the hits for one keyword. */
+  readonly search: (keyword: string) => Promise<readonly Hit[]>;
+}
+
+/**
+ * The ledger accepts no successor to an erased record. After the patient has erased her correction, the clinician's next
+ * version therefore names the record that it replaces by this keyword.
+ */
+export const replacesKeyword = (recordId: Uint8Array): string => `replaces:${toHex(recordId)}`;
+
+/** An appointment is an arrangement, which the patient can change or cancel whoever booked it. */
+export const APPOINTMENT_KEYWORD = 'type:appointment';
+
+/** Returns the roles of these people by hex id. A role never changes, so each is read once. */
+export async function readRoles(
+  { state, roles }: Connection,
+  people: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<ReadonlyMap<string, Person['role']>> {
+  const unknown = uniqueIds([...new Set(people)]).filter((id) => !roles.has(toHex(id)));
+  if (unknown.length === 0) return roles;
+  const { get } = await state.read(unknown.map(stateKeys.person), options);
+  for (const person of unknown.flatMap((id) => readPerson(get, id) ?? []))
+    roles.set(toHex(person.id), person.role);
+  return roles;
+}
+
+/** Returns the hits in their order, with `upheld` and `corrects` where they apply. */
+export async function markUpheld(
+  connection: Connection,
+  hits: readonly Hit[],
+  lookup: VersionLookup,
+  options: CallOptions,
+): Promise<readonly Hit[]> {
+  const devices = new Set(lookup.devices?.map((id) => toHex(id)));
+  let versioned = hits.filter(
+    ({ previous, amendedBy, writer, compartment }) =>
+      (previous ?? amendedBy) !== null &&
+      !devices.has(toHex(writer)) &&
+      !NON_CLINICAL_CATEGORIES.includes(compartment.category),
+  );
+  if (versioned.some(({ compartment }) => compartment.category === 'encounter')) {
+    const appointments = new Set((await lookup.search(APPOINTMENT_KEYWORD)).map(idOf));
+    versioned = versioned.filter((hit) => !appointments.has(idOf(hit)));
+  }
+  const walker = new VersionWalker(connection, versioned, lookup, options);
+  const marked = new Map(
+    await Promise.all(versioned.map(async (hit) => [hit, await walker.mark(hit)] as const)),
+  );
+  return marked.size === 0 ? hits : hits.map((hit) => marked.get(hit) ?? hit);
+}
+
+const idOf = ({ recordId }: Hit): string => toHex(recordId);
+const linkOf = (hit: Hit): VersionLink => ({ ...hit, id: hit.recordId });
+
+class VersionWalker {
+  readonly #connection: Connection;
+  readonly #hits: ReadonlyMap<string, Hit>;
+  readonly #lookup: VersionLookup;
+  readonly #options: CallOptions;
+  readonly #isClinician = new Map<string, Promise<boolean>>();
+  /** The records that are wanted from the ledger in this turn of the event loop, which share one request. */
+  #batch: { readonly ids: Uint8Array[]; readonly read: ReturnType<Connection['state']['read']> } | undefined;
+
+  constructor(connection: Connection, hits: readonly Hit[], lookup: VersionLookup, options: CallOptions) {
+    this.#connection = connection;
+    this.#hits = new Map(hits.map((hit) => [idOf(hit), hit]));
+    this.#lookup = lookup;
+    this.#options = options;
+  }
+
+  async mark(hit: Hit): Promise<Hit> {
+    return hit.amendedBy === null ? await this.#markCorrection(hit) : await this.#markUpheld(hit);
+  }
+
+  async #markUpheld(hit: Hit): Promise<Hit> {
+    const { patient, writer, recordId } = hit;
+    if (equalBytes(writer, patient)) return hit;
+    let last = linkOf(hit);
+    while (last.amendedBy !== null) {
+      const next = await this.#find(last.amendedBy);
+      if (!next || equalBytes(next.writer, writer) || (await this.#byClinician(next, patient))) return hit;
+      last = next;
+    }
+    if (!(await this.#byClinician(hit, patient))) return hit;
+    const isErased = this.#connection.erased.has(toHex(last.id));
+    for (const later of isErased ? await this.#lookup.search(replacesKeyword(recordId)) : [])
+      if (await this.#byClinician(later, patient)) return hit;
+    return { ...hit, upheld: { recordId: last.id, header: last.header, isErased } };
+  }
+
+  async #markCorrection(hit: Hit): Promise<Hit> {
+    let first = linkOf(hit);
+    while (first.previous !== null) {
+      const earlier = await this.#find(first.previous);
+      if (earlier === undefined) break;
+      if (!equalBytes(earlier.writer, hit.writer)) {
+        if (await this.#byClinician(hit, hit.patient)) break;
+        if (await this.#byClinician(earlier, hit.patient))
+          return this.#connection.erased.has(toHex(earlier.id)) ? hit : { ...hit, corrects: earlier.id };
+      }
+      first = earlier;
+    }
+    return hit;
+  }
+
+  async #byClinician({ writer }: Pick<Hit, 'writer'>, patient: Uint8Array): Promise<boolean> {
+    if (equalBytes(writer, patient)) return false;
+    const name = toHex(writer);
+    const answer =
+      this.#isClinician.get(name) ??
+      readRoles(this.#connection, [writer], this.#options).then((roles) => isClinicianKind(roles.get(name)));
+    this.#isClinician.set(name, answer);
+    return await answer;
+  }
+
+  async #find(id: Uint8Array): Promise<VersionLink | undefined> {
+    const hit = this.#hits.get(toHex(id));
+    const known = hit ? linkOf(hit) : this.#lookup.known?.(id);
+    if (known) return known;
+    const { state, erased } = this.#connection;
+    if (this.#batch === undefined) {
+      const ids: Uint8Array[] = [];
+      const read = Promise.resolve().then(() => {
+        this.#batch = undefined;
+        return state.read(ids.map(stateKeys.record), this.#options);
+      });
+      this.#batch = { ids, read };
+    }
+    this.#batch.ids.push(id);
+    const record = readRecord((await this.#batch.read).get, id);
+    if (record?.erasedHeight) erased.add(toHex(id));
+    return record;
+  }
+}
