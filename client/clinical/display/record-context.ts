@@ -49,6 +49,8 @@ export interface RecordContext {
   isSuperseded(resource: unknown): boolean;
   /** For a patient's or guardian's correction: the clinician's entry that it stands beside. */
   correctedEntry(resource: unknown): Resource | undefined;
+  /** The corrections that stand beside a clinician's entry. */
+  correctionsOf(resource: unknown): Resource[];
   /** A short name for the hospital, server or file that a resource came from; undefined when that is not known. */
   sourceOf(resource: unknown): string | undefined;
   doubtsAbout(resource: JsonObject): IdentityDoubts;
@@ -93,6 +95,10 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     isSomebodyElse: (reference, from) => subjects.of(reference, from) === 'other',
     isSuperseded: (resource) => superseded.has(toR4(resource)),
     correctedEntry: (resource) => corrections.get(toR4(resource)),
+    correctionsOf: (resource) =>
+      [...corrections].flatMap(([correction, entry]) =>
+        entry === toR4(resource) ? [correction as Resource] : [],
+      ),
     sourceOf: sourceNameOf,
     doubtsAbout: (resource) => ({
       isSubjectUnsure: subjects.of(resourceSubject(resource), resource) === 'unsure',

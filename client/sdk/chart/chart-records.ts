@@ -75,6 +75,7 @@ export class ChartRecords {
   async #search(query: RecordQuery, options: CallOptions): Promise<FoundRecords> {
     const found = await this.source.search(query, options);
     this.#hasWholeLog ||= query.sinceMs === undefined && query.isFirstLook !== true;
+    if (query.isErased) return found;
     for (const hit of found.hits) if (hit.previous) this.noteCorrection(hit.previous, hit);
     for (const hit of found.hits) if (hit.amendedBy) this.#revise(hit.recordId, hit);
     return found;
@@ -218,9 +219,7 @@ export class ChartRecords {
     if (!known) return await search({ ...(entry && { sinceMs: entry.timeMs }) });
     // Only a search tells whether a newer version replaces the record or stands beside it.
     if (entry?.erasedHeight === null)
-      return entry.amendedBy === null || isReplaced(known.hit)
-        ? [known.hit]
-        : await search({ sinceMs: entry.timeMs });
+      return entry.amendedBy === null ? [known.hit] : await search({ sinceMs: entry.timeMs });
     this.#opened.delete(toHex(id));
     return [];
   }

@@ -2,6 +2,7 @@
 import { toHex } from '#crypto';
 import { isClinicianKind, NON_CLINICAL_CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
+import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 import { APPOINTMENT_KEYWORD } from '../search/upheld.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -32,6 +33,12 @@ export interface RemovedEntries extends Completeness {
 
 /** Records that are no clinical entries of their own. */
 const UNLISTED_KEYWORDS = ['type:binary', 'type:communication', APPOINTMENT_KEYWORD];
+
+/** Whether `removedEntries` will list this record once it is erased. */
+export const leavesTrace = ({ hit, writerRole, keywords }: OpenedRecord): boolean =>
+  isClinicianKind(writerRole) &&
+  !NON_CLINICAL_CATEGORIES.includes(hit.compartment.category) &&
+  !keywords.some(({ keyword }) => UNLISTED_KEYWORDS.includes(keyword.toLowerCase()));
 
 /** See `Chart.removedEntries`. */
 export async function readRemovedEntries(

@@ -1,4 +1,5 @@
 import './patient-banner.css';
+import { authorsPhrase } from '#client/clinical';
 import type { BannerView } from '../worker/record/key-information.ts';
 import { formatPhrase } from '../i18n/format-phrase.ts';
 import { listText } from '../i18n/locale.ts';
@@ -9,6 +10,12 @@ import { Literal } from './literal.tsx';
 export function PatientBanner({ banner }: { banner: BannerView }) {
   const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
   const { omittedDirectives, allergyNotes, omittedAllergies, bloodGroup = [], contact } = banner;
+  const stated = (banner.allergyAuthors ?? []).map((authors) => formatPhrase(authorsPhrase(authors)));
+  // One author of all allergies is named once, after the list.
+  const sameAuthor = new Set(stated).size === 1 ? stated[0] : undefined;
+  const allergyTexts = allergies.map((allergy, i) =>
+    listText([formatPhrase(allergy), sameAuthor ? '' : (stated[i] ?? '')].filter(Boolean), ' – '),
+  );
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
@@ -32,8 +39,9 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
           {allergies.length === 0 ? (
             <dd>{gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${gap}`)}</dd>
           ) : (
-            <dd class="is-grave">{listText(allergies.map(formatPhrase), '; ')}</dd>
+            <dd class="is-grave">{listText(allergyTexts, '; ')}</dd>
           )}
+          {sameAuthor ? <dd class="soft small">({sameAuthor})</dd> : null}
           {allergyNotes.length === 0 ? null : <dd>{listText(allergyNotes.map(formatPhrase), '; ')}</dd>}
           {gap === null || allergies.length === 0 ? null : (
             <dd class="soft small">({t(`clinical.gap.rest.${gap}`)})</dd>

@@ -23,7 +23,7 @@ const NEWS = /home|requests|access-list|queue|emergenc|contact|shared$|\.patient
 const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|\.alerts/;
 
 /** The calls that make up a chart; see `refreshChart`. */
-const CHART = /^record\.(holds|latest|list)$|^contact\.appointments$|^team\.care$/;
+const CHART = /^record\.(holds|latest|list|open)$|^contact\.appointments$|^team\.care$/;
 
 /** What a call fails with while the window is locked, or when its session has just ended. */
 export const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);

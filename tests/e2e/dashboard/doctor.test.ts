@@ -15,6 +15,7 @@ const [PASSPHRASE, DAY_MS] = ['a passphrase of this test', 24 * 3_600_000];
 
 let fixture: DashboardFixture;
 let maria: PhrClient;
+let aliceClient: PhrClient;
 let patient: string;
 
 /** Somebody with an account at her home, admitted. */
@@ -86,6 +87,7 @@ beforeAll(async () => {
   maria = await admit('maria', { role: 'patient', family: 'Keller', given: 'Maria' });
   patient = toHex(maria.keys.id);
   const alice = await admit('alice', { role: 'doctor', family: 'Brunner', given: 'Alice' });
+  aliceClient = alice;
   await admit('bob', { role: 'doctor', family: 'Okoye', given: 'Bob', at: 'east' });
   const administrator = await fixture.client(fixture.node().administrators[0]!);
   await administrator.care.assign(maria.keys.id, alice.keys.id);
@@ -185,6 +187,65 @@ describe('a doctor in charge', () => {
     await page.getByRole('link', { name: uiText('record.node') }).click();
     await page.getByText(uiText('record.node.cipher')).waitFor();
     expect(await page.locator('main').innerText()).not.toContain('Palpitations');
+  });
+
+  it('stops an imported prescription in two clicks, and answers the patient’s correction of another medicine', async () => {
+    const medicine = (text: string) => ({
+      resourceType: 'MedicationRequest',
+      status: 'active',
+      intent: 'order',
+      subject: { reference: `Patient/${patient}` },
+      authoredOn: '2026-01-10',
+      medicationCodeableConcept: { text },
+      dosageInstruction: [{ text: 'One each morning' }],
+    });
+    const file = {
+      resourceType: 'Bundle',
+      type: 'collection',
+      entry: [{ resource: medicine('Spironolactone') }],
+    };
+    await maria.chart().import(file);
+    const prescribed = await aliceClient.chart({ patient: maria.keys.id }).create(medicine('Oxycodone'));
+    await maria.chart().changeDose(prescribed, { dose: 'Eight a day', reason: 'Pain' });
+    const page = await aliceAtWork();
+    await navigateInApp(page, `/doctor/patients/${patient}`);
+    const current = page.locator('[data-section=drugs]');
+    await current.getByText('stated by Alice Brunner (doctor)').waitFor();
+    expect(await current.innerText()).toMatch(
+      /Oxycodone: One each morning[^]*patient’s correction[^]*Eight a day/,
+    );
+
+    await page.evaluate(() => {
+      let clicks = 0;
+      document.addEventListener(
+        'click',
+        () => (document.body.dataset['clicks'] = String((clicks += 1))),
+        true,
+      );
+    });
+    await page.getByRole('link', { name: 'Stop: Spironolactone' }).click();
+    await page.getByLabel(uiText('entry.change.reason')).fill('High potassium');
+    expect(await axeViolations(page)).toEqual([]);
+    await page.getByRole('button', { name: uiText('entry.change.stop.action') }).click();
+    await page
+      .locator('[data-section=drugs-ended]')
+      .getByText(/Spironolactone \(High potassium\).*until/)
+      .waitFor();
+    expect(await page.locator('body').getAttribute('data-clicks')).toBe('2');
+    await page.getByRole('button', { name: uiText('entry.finish') }).click();
+
+    for (const action of [uiText('entry.correction.reject'), uiText('entry.confirm-list')]) {
+      await page.getByRole('button', { name: action }).click();
+      await page.getByRole('dialog').getByRole('button', { name: action }).click();
+      await current.getByText('Eight a day').waitFor({ state: 'detached' });
+    }
+    await current.getByText('confirmed by Alice Brunner (doctor)').waitFor();
+
+    await maria.chart().erase(prescribed);
+    await navigateInApp(page, '/doctor');
+    await navigateInApp(page, `/doctor/patients/${patient}`);
+    await page.getByText(/1 entry, written by Alice Brunner \(doctor\)/).waitFor();
+    expect(await current.innerText()).toContain('changed since: 1 no longer listed');
   });
 
   it('answers what the patient wrote: each sees it, and nothing is left to read', async () => {

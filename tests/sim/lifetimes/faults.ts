@@ -123,6 +123,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       if (writer === 'pat' && step.name === 'correct') return false;
       // The entry may come before the step's effect, so the model credits it with renewing nothing.
       after.addEntry('allergy');
+      after.entries.at(-1)!.author = writer;
       return interrupt(transition);
     },
     inject(world, { after }, nth, writer) {

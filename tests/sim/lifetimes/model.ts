@@ -22,6 +22,10 @@ export interface Entry {
   readonly token: string;
   readonly day: number;
   readonly writer: string | undefined;
+  /** Who wrote it, if that is not `writer`. */
+  author?: string;
+  /** For a correction by the patient or a guardian: the number of the clinician's entry that it stands beside. */
+  corrects?: number;
   isGone?: boolean;
   isAcknowledged?: boolean;
 }

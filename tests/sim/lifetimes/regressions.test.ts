@@ -21,6 +21,9 @@ const SCRIPTS = {
     'found practice; enrol; wearable partner; revoke-wearable gp; write gp condition',
   'a share by a doctor who lacks keys does not say "complete"':
     'rules 4; register; assign pat alice; suspend alice; write pat allergy; reinstate alice; share alice bob',
+  "a patient's corrections stand beside her doctor's entry until he answers or she erases it":
+    'register; assign pat gp; write gp allergy; correct pat allergy; checkpoint gp; check gp new; correct pat allergy; ' +
+    'check gp warm; correct gp allergy; check pat new; correct pat allergy; erase allergy',
   'a team writes while its patient is suspended':
     'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };

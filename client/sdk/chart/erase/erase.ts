@@ -35,6 +35,8 @@ export interface ErasureResult extends Completeness {
    * `summary` that cannot be replaced now, or a `duplicate`.
    */
   readonly kept: readonly EntryCopy[];
+  /** Set if a clinician wrote a version, so that readers will be told that an entry was removed. Tell the patient first. */
+  readonly leavesTrace?: true;
   /** The last erasure or request that the call committed. */
   readonly submitted: Submitted | undefined;
 }
@@ -150,6 +152,7 @@ function resultOf(plan: ErasurePlan, { erased, waiting, kept, submitted }: Outco
     waiting: waiting.map(({ id, kind, fromMs }) => ({ id, kind, fromMs })),
     kept: [...plan.kept, ...kept].map(({ id, kind }) => ({ id, kind })),
     submitted,
+    ...(plan.leavesTrace && { leavesTrace: true }),
     ...completenessOf(plan.gaps),
   };
 }

@@ -11,6 +11,7 @@ import type { CallOptions } from '../../transport/call-options.ts';
 import type { ChartContext } from '../context.ts';
 import type { ChartGap } from '../gaps.ts';
 import { readHistory } from '../history.ts';
+import { leavesTrace } from '../removed.ts';
 import { currentRecords, findCorrections } from '../versions.ts';
 import { findSummaries, readChains, type EntryCopy, type FoundCopy } from './copies.ts';
 import { CopyFinder } from './copy-finder.ts';
@@ -39,6 +40,7 @@ export interface ErasurePlan {
   /** The block from which summaries may quote the records; infinity if none does. */
   readonly quotedSince: number;
   readonly gaps: readonly ChartGap[];
+  readonly leavesTrace?: boolean;
 }
 
 /** Plans the erasure of all versions of an entry. `id` may be erased already. @throws ClientError `not-found` */
@@ -123,6 +125,7 @@ export async function planErasure(
     kept: distinct([...kept.values(), ...opened.flatMap(duplicateOf)]),
     quotedSince: summaries.length > 0 ? quotedSince : Number.POSITIVE_INFINITY,
     gaps: finder.gaps,
+    leavesTrace: opened.some(leavesTrace),
   };
 }
 

@@ -36,6 +36,7 @@ const withStaffTexts = async <T>(module: Promise<T>): Promise<T> =>
   (await Promise.all([module, loadStaffTexts()]))[0];
 
 const keyInformation = () => import('./key-information-forms.tsx');
+const changes = () => import('./change-forms.tsx');
 const chartEntries = () => import('./chart-entry-forms.tsx');
 
 export const CHART_FORMS = {
@@ -67,6 +68,14 @@ export const CHART_FORMS = {
     isFor: () => !isStaff(),
     isRepeatable: true,
   },
+  stop: {
+    title: 'entry.change.stop.title',
+    load: async () => (await changes()).StopForm,
+    isFor: () => !isStaff(),
+  },
+  dose: { title: 'entry.change.dose', load: async () => (await changes()).DoseForm, isFor: () => !isStaff() },
+  resolve: { title: 'entry.change.resolve.action', load: async () => (await changes()).ResolveForm },
+  refute: { title: 'entry.change.refute', load: async () => (await changes()).RefuteForm },
   allergy: {
     title: 'entry.allergy.title',
     editTitle: 'entry.correct.title',

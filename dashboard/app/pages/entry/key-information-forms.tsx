@@ -112,6 +112,9 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
       working={t('design.commit.waiting')}
     >
       <p class="hint">{t(record === '' ? 'entry.lead' : 'entry.correct.lead')}</p>
+      {record === '' || props.chart.reader === 'doctor' ? null : (
+        <p class="hint">{t('entry.correct.beside')}</p>
+      )}
       {isNone ? null : <Fields form={form} allergyCheck={allergyCheck} />}
       {record === '' && name + detail + note === '' ? <NoneKnown patient={patient} form={form} /> : null}
     </DraftForm>

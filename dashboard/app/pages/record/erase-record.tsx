@@ -5,6 +5,7 @@ import { t } from '../../i18n/translate.ts';
 import { ALERTS_PATH } from '../../state/tasks.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CopyKind, ErasureView } from '../../worker/patient/erase.ts';
+import type { RecordView } from '../../worker/record/record-view.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
@@ -12,11 +13,11 @@ import type { ChartLocation } from './chart-location.ts';
 /** Shows what erasing an entry takes and leaves, and then erases it or requests that. */
 export function EraseRecord({
   chart,
-  record,
+  view,
   onDone,
 }: {
   chart: ChartLocation;
-  record: string;
+  view: RecordView;
   onDone: (result: ErasureView) => void;
 }) {
   const { reader, chartRef } = chart;
@@ -24,7 +25,7 @@ export function EraseRecord({
   const [plan, setPlan] = useState<ErasureView>();
   const [includeShared, setIncludeShared] = useState(false);
   if (reader !== 'patient' && reader !== 'guardian') return null;
-  const entry = { patient: chartRef.patient, record };
+  const entry = { patient: chartRef.patient, record: view.id };
   const ask = async (): Promise<void> => {
     setIncludeShared(false);
     setPlan(await check.run({ ...entry, dryRun: true }));
@@ -58,6 +59,8 @@ export function EraseRecord({
               onChange={({ length }) => setIncludeShared(length > 0)}
             />
           ) : null}
+          {plan.leavesTrace ? <Notice tone="wait" text={t('ties.erase.trace')} /> : null}
+          {view.read?.corrects === undefined ? null : <p>{t('ties.erase.correction')}</p>}
           <p>{t('ties.erase.limits')}</p>
         </ConfirmDialog>
       )}

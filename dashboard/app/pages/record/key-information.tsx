@@ -1,13 +1,20 @@
 import './key-information.css';
 import { useState } from 'preact/hooks';
+import { attributionPhrase } from '#client/clinical';
+import { ChangeLinks, ConfirmMedication, CorrectionAnswers, type ActionScope } from './entry-actions.tsx';
+import { useCall } from '../../state/use-call.ts';
 import { Button, Icon, Link, Notice, Panel, type IconName } from '../../design/index.ts';
-import type { KeyInformationSectionView, MissingReason } from '../../worker/record/key-information.ts';
+import type {
+  KeyInformationSectionView,
+  KeyInformationView,
+  MissingReason,
+} from '../../worker/record/key-information.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
-import { formPath } from './chart-location.ts';
+import { formPath, type ChartLocation } from './chart-location.ts';
 
 const SHOWN_FIRST = 8;
 /** The sections in the order shown, with their icons. Any other follows them. */
@@ -49,6 +56,32 @@ interface KeyInformationProps {
   gap?: MissingReason | null;
   /** Where the pages of the record are. */
   base?: string;
+  /** Absent in a summary, which offers no actions. */
+  scope?: ActionScope | undefined;
+  /** The authors' names by hex id. */
+  names?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The key information of an open chart. The authors' names follow, so that the lines do not wait for them. */
+export function ChartKeyInformation(props: {
+  chart: ChartLocation;
+  view: KeyInformationView;
+  sections?: readonly KeyInformationSectionView[];
+}) {
+  const { chart, view, sections = view.sections } = props;
+  const authors = sections.flatMap(({ lines }) => lines.flatMap((line) => line.authors ?? []));
+  const named = authors.filter(({ kind }) => kind !== 'patient' && kind !== 'device');
+  const writers = [...new Set(named.map(({ writer }) => writer))].toSorted();
+  const names = useCall('record.list-author-names', { writers });
+  return (
+    <KeyInformationSections
+      sections={sections}
+      gap={view.banner.gap}
+      base={chart.base}
+      scope={view.rights && { ...view.rights, chart }}
+      names={names.kind === 'ready' ? names.value : undefined}
+    />
+  );
 }
 
 /** The key information, whatever its date, under the name of its section. */
@@ -56,6 +89,7 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
   // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
+  const seen = sections.flatMap(({ records = [] }) => records);
   const names = listText(unshared.map(({ section }) => formatPhrase({ word: `section.${section}` })));
   return (
     <div class="holds">
@@ -63,14 +97,24 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
       {sections
         .toSorted((a, b) => rankOf(a) - rankOf(b))
         .map((section) =>
-          unshared.includes(section) ? null : <Section key={section.section} view={section} {...rest} />,
+          unshared.includes(section) ? null : (
+            <Section key={section.section} view={section} seen={seen} {...rest} />
+          ),
         )}
       {names === '' ? null : <Notice tone="busy" text={t('record.unshared', { names })} />}
     </div>
   );
 }
 
-function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: KeyInformationSectionView }) {
+type LineContext = Pick<KeyInformationProps, 'base' | 'scope' | 'names'>;
+
+/** `seen`: the entries of the whole medication list. */
+function Section({
+  view,
+  seen,
+  ...context
+}: LineContext & { view: KeyInformationSectionView; seen: string[] }) {
+  const { base, scope } = context;
   const { section, lines, gap, isPartial = false } = view;
   const isGrave = GRAVE.includes(section);
   const [isExpanded, setExpanded] = useState(false);
@@ -92,8 +136,21 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
         {t('clinical.add')}
       </Link>
     );
+  const actions =
+    section === 'drugs' && scope?.canReview && seen.length > 0 ? (
+      <span class="held-actions no-print">
+        {add}
+        <ConfirmMedication scope={scope} seen={seen} />
+      </span>
+    ) : section === 'drugs-quoted' && scope ? (
+      <span class="held-actions no-print">
+        <ChangeLinks scope={scope} kind="medicine" name={title} />
+      </span>
+    ) : (
+      add
+    );
   return (
-    <Panel title={title} actions={add} icon={SECTION_ICONS.get(section) ?? 'other'}>
+    <Panel title={title} actions={actions} icon={SECTION_ICONS.get(section) ?? 'other'}>
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
       {isPartial && gap === null ? <p class="small">{t('record.partial')}</p> : null}
       {items.length + remarks.length === 0 ? null : (
@@ -102,18 +159,15 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
           data-section={section}
           data-grave={isGrave && items.some(({ isNote }) => isNote !== true) ? '' : undefined}
         >
-          {[...items, ...remarks].map(({ kind, text, head, record, isItem }, i) => (
-            <li key={i} data-kind={kind} class={isItem && i >= shown ? 'print-only' : undefined}>
-              {kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
-              {record === '' || base === undefined ? (
-                <span class={isItem ? undefined : 'sentence'}>
-                  <LineText text={text} head={head} />
-                </span>
-              ) : (
-                <a href={`${base}/records/${record}`}>
-                  <LineText text={text} head={head} />
-                </a>
-              )}
+          {[...items, ...remarks].map((line, i) => (
+            <li
+              key={line.record === '' ? i : `${i} ${line.record}`}
+              data-kind={line.kind}
+              data-correction={line.isCorrection ? '' : undefined}
+              class={line.isItem && i >= shown ? 'print-only' : undefined}
+            >
+              {line.kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
+              <Line line={line} isMedicine={section.startsWith('drugs')} {...context} />
             </li>
           ))}
         </ul>
@@ -124,6 +178,43 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
         </Button>
       )}
     </Panel>
+  );
+}
+
+/** A line with who stated it and what the reader can do about it. */
+function Line(
+  props: LineContext & { line: KeyInformationSectionView['lines'][number]; isMedicine: boolean },
+) {
+  const { line, base, scope, names, isMedicine } = props;
+  const { kind, text, head, record, isItem, entryKind, isCorrection } = line;
+  const authors = line.authors?.map((one) => ({ ...one, name: names?.[one.writer] ?? '' })) ?? [];
+  return (
+    <>
+      {record === '' || base === undefined ? (
+        <span class={isItem ? undefined : 'sentence'}>
+          <LineText text={text} head={head} />
+        </span>
+      ) : (
+        <a href={`${base}/records/${record}`}>
+          <LineText text={text} head={head} />
+        </a>
+      )}
+      {authors.length === 0 ? null : (
+        <div class="held-meta">
+          <span class="sentence">{formatPhrase(attributionPhrase({ kind, authors }))}</span>
+          {scope === undefined || record === '' ? null : (
+            <span class="held-actions no-print">
+              {entryKind && (
+                <ChangeLinks {...{ scope, record }} kind={entryKind} name={formatPhrase(head ?? text)} />
+              )}
+              {isCorrection && (
+                <CorrectionAnswers {...{ scope, record, isMedicine }} text={formatPhrase(text)} />
+              )}
+            </span>
+          )}
+        </div>
+      )}
+    </>
   );
 }
 

@@ -14,10 +14,11 @@ import { ChartHeader } from './chart-header.tsx';
 import { CheckpointNote } from './checkpoint-note.tsx';
 import { KeyHelp } from './key-helpers.tsx';
 import { LastNote } from './last-note.tsx';
-import { KeyInformationSections } from './key-information.tsx';
+import { ChartKeyInformation } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { LabResults } from './measurements/lab-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
+import { RemovedEntries } from './removed-entries.tsx';
 import { RecordBanner } from './record-banner.tsx';
 import { RECORDS_PER_PAGE } from './record-rows.tsx';
 import type { ChartLocation } from './chart-location.ts';
@@ -92,11 +93,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                   label: t('record.holds'),
                   content: () =>
                     isSummary ? (
-                      <KeyInformationSections
-                        sections={keyInformation.sections}
-                        gap={keyInformation.banner.gap}
-                        base={chart.base}
-                      />
+                      <ChartKeyInformation chart={chart} view={keyInformation} />
                     ) : (
                       <>
                         <Overview {...{ chart, keyInformation }} />
@@ -137,14 +134,17 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
 /** Key information beside the latest measurements, the last note and appointments. */
 function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformation: KeyInformationView }) {
   const { reader, chartRef, base } = chart;
-  const { sections, banner, lastNote } = keyInformation;
+  const { sections, lastNote } = keyInformation;
   // The header has the blood group; a card is only worth its room when there is more to say.
   const cards = sections.filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1);
   const isShared = reader === 'colleague';
   const latest = useCall('record.latest', chartRef);
   return (
     <div class="chart-columns">
-      <KeyInformationSections sections={cards} gap={banner.gap} base={base} />
+      <div class="stack">
+        <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} />
+        {keyInformation.hasErasures ? <RemovedEntries chart={chart} /> : null}
+      </div>
       <div class="stack">
         <RecordAccessGuard state={latest} chart={chart}>
           {({ vitals, observations, results, proof }) => {

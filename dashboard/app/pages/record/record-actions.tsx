@@ -1,4 +1,8 @@
 import { useState } from 'preact/hooks';
+import { isClinicianKind } from '#client/clinical';
+import type { RecordView } from '../../worker/record/record-view.ts';
+import { ChangeLinks, CorrectionAnswers } from './entry-actions.tsx';
+import { resourceTitleText, resourceValueText } from './resource-row.tsx';
 import { Button, CommitNotice, Link } from '../../design/index.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
@@ -24,18 +28,35 @@ const STRUCK = new Set(
 );
 
 /** What whoever may write here can do about one record: correct it, call it off, or strike it out. */
-export function RecordActions(props: { chart: ChartLocation; record: string; read: ResourceDisplayView }) {
-  const { record, read } = props;
+export function RecordActions(props: { chart: ChartLocation; view: RecordView; read: ResourceDisplayView }) {
+  const { view, read } = props;
+  const { id: record, rights, isOwn, writerRole } = view;
   const { reader, chartRef, base } = props.chart;
   const [height, setHeight] = useState<number>();
   const { type, isOff } = read;
   const form = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
-  if (reader === 'colleague' || !STRUCK.has(type)) return null;
+  const scope = { ...rights, chart: props.chart };
+  const name = resourceTitleText(read);
+  if (read.corrects !== undefined && reader === 'doctor')
+    return (
+      <div class="actions no-print">
+        <CorrectionAnswers
+          {...{ scope, record }}
+          text={`${name} ${resourceValueText(read)}`}
+          isMedicine={type.startsWith('Medication')}
+        />
+      </div>
+    );
+  // A team with the summary scope can correct only its own entries.
+  if (reader === 'colleague' || !(rights.canCorrect || isOwn) || !STRUCK.has(type)) return null;
   if (isStaff() && type.startsWith('Medication')) return null;
   if (height !== undefined) return <CommitNotice height={height} />;
   const locator = { ...chartRef, record };
+  const standsBeside =
+    reader !== 'doctor' && isClinicianKind(writerRole) && type !== 'Appointment' && type !== 'RelatedPerson';
   return (
     <div class="actions no-print">
+      {read.entryKind && <ChangeLinks {...{ scope, record, name }} kind={read.entryKind} isButton />}
       {form === undefined ? null : (
         <Link kind="secondary" to={formPath(base, form, record)}>
           {t(type !== 'Appointment' ? 'entry.correct' : isOff ? 'entry.book-again' : 'entry.change')}
@@ -52,6 +73,7 @@ export function RecordActions(props: { chart: ChartLocation; record: string; rea
       <RecordAction
         call="entry.strike"
         words={type === 'RelatedPerson' ? 'entry.contact.remove' : 'entry.strike'}
+        standsBeside={standsBeside}
         locator={locator}
         onDone={setHeight}
       />
@@ -64,6 +86,8 @@ function RecordAction(props: {
   call: 'entry.strike' | 'entry.cancel-appointment';
   words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off';
   locator: InputOf<'entry.strike'>;
+  /** The reader's version will stand beside a clinician's entry. */
+  standsBeside?: boolean;
   onDone: (height: number) => void;
 }) {
   const { call, words, locator, onDone } = props;
@@ -83,7 +107,7 @@ function RecordAction(props: {
           onClose={() => setAsked(false)}
           onDone={({ height }) => onDone(height)}
         >
-          <p>{t(`${words}.text`)}</p>
+          <p>{t(props.standsBeside ? 'entry.change.beside' : `${words}.text`)}</p>
         </ConfirmDialog>
       ) : null}
     </>

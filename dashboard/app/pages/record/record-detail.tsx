@@ -1,6 +1,7 @@
 import './record.css';
 import './document.css';
 import './key-information.css';
+import { authorNamePhrase } from '#client/clinical';
 import { useEffect, useState } from 'preact/hooks';
 import {
   CommitStatus,
@@ -98,6 +99,7 @@ function Opened({
           )}
         </Notice>
       )}
+      {read === null ? null : <CorrectionNotice read={read} base={base} />}
       {record.attachments.map((attachment, i) => (
         <Attachment key={i} attachment={attachment} pageTitle={titleOf(record)} />
       ))}
@@ -121,12 +123,30 @@ function Opened({
       {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
       <div class="actions">
         {read === null || read.struck !== null ? null : (
-          <RecordActions chart={chart} record={record.id} read={read} />
+          <RecordActions chart={chart} view={record} read={read} />
         )}
-        <EraseRecord key={record.id} chart={chart} record={record.id} onDone={onErased} />
+        <EraseRecord key={record.id} chart={chart} view={record} onDone={onErased} />
       </div>
       <Technical record={record} />
     </>
+  );
+}
+
+/** Leads from a clinician's entry to the patient's correction, and back. */
+function CorrectionNotice({
+  read: { corrects, correction },
+  base,
+}: {
+  read: ResourceDisplayView;
+  base: string;
+}) {
+  const other = corrects ?? correction;
+  const side = corrects === undefined ? 'record.corrected' : 'record.correction';
+  return other === undefined ? null : (
+    <Notice tone="wait" title={t(side)}>
+      <p>{t('record.correction.text')}</p>
+      <Link to={`${base}/records/${other}`}>{t(`${side}.open`)}</Link>
+    </Notice>
   );
 }
 
@@ -197,10 +217,13 @@ function ReportParts({ rows, base }: { rows: RecordView['behind']; base: string 
   );
 }
 
-function writerText({ isOwn, writer, writerName, writerRole }: RecordView): string {
+function writerText({ isOwn, writer, writerName, writerRole, read }: RecordView): string {
   if (isOwn) return t('clinical.you');
   if (writerName === '' && writerRole === 'device') return t('record.written.device');
-  return personNameText(writerName, writer);
+  const name = personNameText(writerName, writer);
+  return read?.author && read.author.kind !== 'patient'
+    ? formatPhrase(authorNamePhrase({ ...read.author, name }))
+    : name;
 }
 
 function rowsOf(record: RecordView) {
@@ -223,7 +246,7 @@ function rowsOf(record: RecordView) {
         value: <Literal>{formatPhrase(read.by)}</Literal>,
       },
     {
-      label: t('record.written'),
+      label: t(read?.author?.isImported ? 'record.imported' : 'record.written'),
       value: (
         <>
           <bdi>{writerText(record)}</bdi>

@@ -8,6 +8,7 @@ import type { RecordListView } from '../../worker/record/record-list.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
+import { RemovedEntries } from './removed-entries.tsx';
 import { RecordRows, RECORDS_PER_PAGE } from './record-rows.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
@@ -88,6 +89,7 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
           <>
             {list.proof.unavailable === undefined ? null : <GapNotice proof={list.proof} />}
             {words === '' ? null : <SearchResults list={list} words={words} />}
+            {words === '' && list.hasErasures ? <RemovedEntries chart={chart} category={category} /> : null}
             {list.rows.length + list.coming + list.left > 0 ? (
               <RecordRows
                 list={category + words === '' ? withoutCopies(list) : list}

@@ -1,6 +1,7 @@
 import './list.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
+import { authorNamePhrase } from '#client/clinical';
 import { categoryIcon, List, ListRow, Literal, ResultFlags, type IconName } from '../../design/index.ts';
 import type { RecordListRow } from '../../worker/record/record-list.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
@@ -96,12 +97,18 @@ function Group(props: { title: ComponentChildren; rows: readonly RecordListRow[]
   );
 }
 
-/** The laboratory or doctor that it names; else who put it into the record. */
+/** Who wrote the record according to the ledger, after the laboratory or doctor that it names as its source. */
 function sourceText({ read, isOwn, isByPatient, writerName }: RecordListRow): string {
-  const name = formatPhrase(read?.by ?? '') || (isOwn ? '' : writerName);
-  if (name !== '') return t('record.list.by', { name });
-  if (isOwn) return t('record.list.by.me');
-  return isByPatient ? t('record.list.by.patient') : '';
+  const source = formatPhrase(read?.by ?? '');
+  const { kind = isByPatient ? 'patient' : undefined, isImported = false } = read?.author ?? {};
+  const name = kind === undefined ? writerName : formatPhrase(authorNamePhrase({ kind, name: writerName }));
+  const how = isImported ? 'imported' : 'added';
+  const writer = isOwn ? t(`record.list.${how}.me`) : name && t(`record.list.${how}`, { name });
+  return listText(
+    [source === '' || source === writerName ? '' : t('record.list.source', { name: source }), writer].filter(
+      Boolean,
+    ),
+  );
 }
 
 const TYPE_ICONS = new Map<string, IconName>([

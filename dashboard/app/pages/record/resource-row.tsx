@@ -44,10 +44,15 @@ export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
 }
 
 /** Why it counts for nothing, or what is outside the usual. */
-export function ResourceTags({ read: { struck, flags, unchecked } }: { read: ResourceDisplayView }) {
+export function ResourceTags({
+  read: { struck, flags, unchecked, correction },
+}: {
+  read: ResourceDisplayView;
+}) {
   return (
     <>
       {struck === null ? null : <Tag>{formatPhrase(struck)}</Tag>}
+      {correction === undefined ? null : <Tag>{t('record.corrected')}</Tag>}
       <ResultFlags flags={flags} /> <UncheckedNote reason={unchecked} />
     </>
   );

@@ -7,6 +7,7 @@ import {
   readEntry,
   saveEntry,
 } from './entries.ts';
+import { answerCorrection, changeEntry, confirmMedication } from './clinical-actions.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 
 /** Key information and appointments that are written by hand, by whoever may. */
@@ -19,6 +20,9 @@ export const entryCalls = {
   'entry.add': addChartEntry,
   'entry.allergens': listAllergens,
   'entry.strike': markEnteredInError,
+  'entry.change-entry': changeEntry,
+  'entry.answer-correction': answerCorrection,
+  'entry.confirm-medication': confirmMedication,
   'entry.appointment': readAppointment,
   'entry.save-appointment': saveAppointment,
   'entry.cancel-appointment': cancelAppointment,

@@ -25,6 +25,8 @@ export interface ErasureView {
   /** Hex id of the newest emergency summary that stays. */
   keptSummary: string | undefined;
   isComplete: boolean;
+  /** See `ErasureResult.leavesTrace`. */
+  leavesTrace: boolean;
 }
 
 export async function eraseEntry(
@@ -41,6 +43,7 @@ export async function eraseEntry(
     kept: kindsOf(result.kept),
     keptSummary: summary && toHex(summary.id),
     isComplete: result.complete,
+    leavesTrace: result.leavesTrace === true,
   };
 }
 

@@ -1,4 +1,5 @@
 import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
+import { listAuthorNames, listRemovedEntries } from './authorship.ts';
 import { outboxCalls } from './outbox.ts';
 import { allowingGaps } from './find-and-open.ts';
 import { getKeyHelpers } from './key-helpers.ts';
@@ -33,6 +34,9 @@ export const recordCalls = {
   'record.series': reading((chart, input: Parameters<typeof loadSeriesPlots>[1]) =>
     loadSeriesPlots(allowingGaps(chart), input),
   ),
+  'record.list-author-names': listAuthorNames,
+  'record.list-removed-entries': async (context: WorkerContext, input: ChartRef) =>
+    await listRemovedEntries(await requireReadAccess(context, input)),
   'record.open': reading(recordView),
   'record.node-view': reading(encryptedView),
   /** The results before those of one record. */

@@ -24,6 +24,8 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
+import { entryRights, type EntryRights } from './authorship.ts';
+import { openEntryKind, type EntryKind } from './resource-view.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
@@ -53,7 +55,12 @@ export interface KeyInformationSectionView {
     record: string;
     isItem: boolean;
     isNote?: boolean;
+    authors?: KeyInformationLine['authors'];
+    isCorrection?: boolean;
+    entryKind?: EntryKind;
   }[];
+  /** The hex ids of all entries behind the lines. */
+  records?: string[];
   /** Why nothing stands here, when that does not mean that there is nothing. */
   gap: MissingReason | null;
   /** Set on a delegate's allergy, medication or problem list if the share may lack a current entry. */
@@ -66,6 +73,10 @@ export interface KeyInformationView {
   sections: KeyInformationSectionView[];
   /** Null when it could not be loaded. */
   proof: ProofView | null;
+  /** Some of the patient's records were erased; `listRemovedEntries` says whether any was a clinician's. */
+  hasErasures?: boolean;
+  /** Absent until the chart has been read. */
+  rights?: EntryRights;
   /** Hex id of the newest note that a doctor wrote. */
   lastNote?: string | undefined;
   /** Set if the older records were chosen by a checkpoint: its author's hex id, and the time up to which it reaches. */
@@ -142,6 +153,8 @@ export async function loadKeyInformation(
       banner: chart.share?.withPatientName(banner) ?? banner,
       sections: await Promise.all(sections.map((view) => markPartialList(chart, view, isComplete))),
       proof,
+      hasErasures: chart.client.records.hasErasures(chart.patient),
+      rights: entryRights(chart),
       lastNote: note && toHex(note.hit.recordId),
       checkpoint: checkpoint && {
         author: toHex(checkpoint.author),
@@ -209,17 +222,23 @@ export function buildKeyInformationView(
     ),
     banner: { ...banner, gap, bloodGroup },
     sections: keyInformation.map((group) => {
-      const lines = sectionLines(group).map(({ kind, text, head, resource, isNote }) => ({
-        kind,
-        ...(isNote && { isNote }),
-        text,
-        head,
-        record: (resource && ids.get(resource)) ?? '',
-        isItem: kind === 'entry' || kind === 'quote',
-      }));
+      const lines = sectionLines(group).map(({ resource, ...line }) => {
+        const item = group.items.find((one) => one.resource === resource);
+        const entryKind = item && openEntryKind(item.resource, item.display, displayContext.nowMs);
+        return {
+          ...line,
+          ...(entryKind && group.section !== 'drugs-ended' && { entryKind }),
+          record: (resource && ids.get(resource)) ?? '',
+          isItem: line.kind === 'entry' || line.kind === 'quote',
+        };
+      });
+      const isList = group.section.startsWith('drugs') && group.section !== 'drugs-ended';
+      const listed = group.items.flatMap(({ entries }) =>
+        entries.flatMap(({ resource }) => ids.get(resource) ?? []),
+      );
       // A gap takes the place of "none" and "no information"; counts are true either way.
       const isBlank = group.absence !== null && !lines.some(({ isItem }) => isItem);
-      return { section: group.section, lines, gap: isBlank ? gap : null };
+      return { section: group.section, lines, gap: isBlank ? gap : null, ...(isList && { records: listed }) };
     }),
   };
 }

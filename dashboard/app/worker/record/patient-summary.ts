@@ -1,4 +1,4 @@
-import { parseRecordResource, type OpenedRecord } from '#client/sdk';
+import { parseRecordResource, SUMMARY_KEYWORD, type OpenedRecord } from '#client/sdk';
 import {
   at,
   createRecordContext,
@@ -7,6 +7,8 @@ import {
   readEntryOrigin,
   textOf,
   toR4,
+  readEntryAuthorship,
+  withAuthorship,
   withOrigin,
   type Resource,
 } from '#client/clinical';
@@ -27,11 +29,19 @@ const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practiti
 export function patientSummaryView(record: OpenedRecord): SummaryView | undefined {
   const document = parseRecordResource(record);
   if (document?.resourceType !== 'Bundle') return undefined;
+  // An uploaded document can name any author.
+  const isOwnSummary = record.keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD);
   const entries = objectsOf(document['entry']).flatMap((entry) => {
     const { fullUrl, resource } = entry;
     if (!isObject(resource) || typeof resource['resourceType'] !== 'string') return [];
     const { origin } = readEntryOrigin(entry);
-    return [{ url: textOf(fullUrl) ?? '', resource: withOrigin(toR4(resource as Resource), origin) }];
+    const author = isOwnSummary ? readEntryAuthorship(entry) : undefined;
+    return [
+      {
+        url: textOf(fullUrl) ?? '',
+        resource: withAuthorship(withOrigin(toR4(resource as Resource), origin), author),
+      },
+    ];
   });
   const composition = entries.find(({ resource }) => resource.resourceType === 'Composition')?.resource;
   if (composition === undefined) return undefined;

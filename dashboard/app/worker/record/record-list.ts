@@ -52,6 +52,8 @@ export interface RecordListView {
   wasAsked: boolean;
   /** Null unless a word stands nowhere as it was typed. */
   similar: SpellingSuggestion | null;
+  /** See `KeyInformationView.hasErasures`. */
+  hasErasures?: boolean;
 }
 
 /** What to list of a whole life. */
@@ -95,6 +97,7 @@ export async function buildRecordList(
   const taken = new Set(thinned ?? found.hits);
   const devices = new Set(found.hits.filter((hit) => !taken.has(hit)).map(({ writer }) => toHex(writer)));
   const frame = {
+    hasErasures: client.records.hasErasures(chart.patient),
     similar,
     alsoSearched: [...new Set(keywords.flatMap(addedSearchNames))],
     left: found.hits.length - hits.length,

@@ -19,6 +19,7 @@ import {
 } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords, findHits, openHits, recordById } from './find-and-open.ts';
+import { entryRights, type EntryRights } from './authorship.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
@@ -40,6 +41,7 @@ export interface RecordView extends RecordFacts {
   banner: BannerView;
   /** Empty for somebody unknown. */
   writerRole: string;
+  rights: EntryRights;
   bytes: number;
   /** The newer version of it, if there is one. */
   newerVersion: string;
@@ -82,19 +84,21 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
-  const [author, proof, { banner }, attachments, behind] = await Promise.all([
+  const [author, proof, { banner }, attachments, behind, counterparts] = await Promise.all([
     lookUpPerson(chart.client, writer, chart.options),
     proofAtHeight(chart.client, hit.height, chart.options),
     loadKeyInformation(chart, { shown: [opened] }),
     attachmentsOf(chart, opened),
     openReportParts(chart, opened),
+    openCounterpart(chart, hit),
   ]);
-  const displayContext = await loadDisplayContext(chart, [opened, ...behind]);
+  const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   return {
     ...recordFacts(chart.client, opened, displayContext),
     banner,
     writerName: author.name || (writer === toHex(hit.patient) ? banner.name : ''),
     writerRole: author.role,
+    rights: entryRights(chart),
     bytes: resource.length,
     newerVersion: toHex(successorOf(hit) ?? new Uint8Array()),
     json: json === undefined ? null : resourceSourceText(json),
@@ -112,6 +116,17 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
           }),
     proof,
   };
+}
+
+/** The correction beside a clinician's entry, or the entry beside a correction. A delegate's share may lack it. */
+async function openCounterpart(chart: ChartAccess, { upheld, corrects }: Hit): Promise<OpenedRecord[]> {
+  const id = upheld?.isErased === false ? upheld.recordId : corrects;
+  if (id === undefined) return [];
+  const { hits } = await findHits(chart, { isByPeople: true });
+  return await openHits(
+    chart,
+    hits.filter(({ recordId }) => equalBytes(recordId, id)),
+  );
 }
 
 /** Where each type of FHIR has files. */

@@ -1,6 +1,10 @@
 import { isReplaced, parseRecordResource, type OpenedRecord, type PhrClient } from '#client/sdk';
 import {
+  authorshipOf,
   displayResource,
+  isOpenMedication,
+  type LineAuthor,
+  type ResourceDisplay,
   headPhrase,
   isObject,
   performerOf,
@@ -15,6 +19,24 @@ import {
   type UncheckedReason,
 } from '#client/clinical';
 import { equalBytes, toHex } from '#crypto';
+
+/** The entries that have clinical actions: a medicine can be stopped or changed, a problem resolved or ruled out. */
+export type EntryKind = 'medicine' | 'problem';
+
+/** Undefined for an entry that has ended, and for every other type of resource. */
+export function openEntryKind(
+  resource: Resource,
+  display: ResourceDisplay,
+  nowMs: number,
+): EntryKind | undefined {
+  if (display.standing === 'void' || display.about !== null) return undefined;
+  if (['MedicationStatement', 'MedicationRequest'].includes(display.type))
+    return display.standing !== 'excluded' && isOpenMedication({ resource, display }, nowMs)
+      ? 'medicine'
+      : undefined;
+  const isProblem = display.type === 'Condition' || display.type === 'AllergyIntolerance';
+  return isProblem && display.standing === 'current' ? 'problem' : undefined;
+}
 
 /** A resource as a page prints it: phrases become text there, in the language of the page. */
 export interface ResourceDisplayView {
@@ -34,6 +56,13 @@ export interface ResourceDisplayView {
   struck: Phrase | null;
   /** It does not or did not take place. */
   isOff: boolean;
+  /** Who stated it, according to the ledger. */
+  author?: LineAuthor;
+  entryKind?: EntryKind;
+  /** For the patient's or a guardian's correction: the hex id of the clinician's entry. */
+  corrects?: string;
+  /** For a clinician's entry: the hex id of a correction that stands beside it. */
+  correction?: string;
 }
 
 /** What both a list and a record's own page say of it. Ids are hex, times Unix milliseconds. */
@@ -63,9 +92,21 @@ export function resourceDisplayView(
   const display = displayResource(resource, displayContext);
   const isVoid = display.standing === 'void' || isAmended;
   const [why = { word: 'older-version' } as const] = display.standing === 'void' ? display.labels : [];
+  const author = authorshipOf(resource);
+  const [corrects, correction] = [
+    displayContext.correctedEntry(resource),
+    displayContext.correctionsOf(resource)[0],
+  ].map((other) => authorshipOf(other)?.record);
+  const entryKind = isVoid || corrects ? undefined : openEntryKind(resource, display, displayContext.nowMs);
+  // A patient's "entered in error" beside a clinician's entry is a statement, which must not be shown as struck out.
+  const isStruck = isVoid && corrects === undefined;
   return {
+    ...(author && { author: { kind: author.kind, writer: author.writer, isImported: author.isImported } }),
+    ...(entryKind && { entryKind }),
+    ...(corrects && { corrects }),
+    ...(correction && { correction }),
     type: display.type,
-    head: headPhrase(isVoid ? { ...display, labels: [] } : display),
+    head: headPhrase(isStruck ? { ...display, labels: [] } : display),
     value: valuePhrase({ ...display, flags: [], parts: [] }),
     parts: isVoid ? [] : display.parts,
     flags: isVoid ? [] : display.flags,
@@ -73,7 +114,7 @@ export function resourceDisplayView(
     time: timePhrase(display.time),
     written: display.time?.start ?? display.time?.end ?? '',
     by: performerOf(resource, displayContext),
-    struck: isVoid ? why : null,
+    struck: isStruck ? why : null,
     isOff: display.standing === 'not-done',
   };
 }

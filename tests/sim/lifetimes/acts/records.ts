@@ -9,6 +9,10 @@ import type { Acts } from './act.ts';
 const oldest = (model: Model, kind: string): Entry | undefined =>
   model.currentEntries.find((entry) => entry.kind === kind);
 
+function removeCorrections({ entries }: Model, { number }: Entry): void {
+  for (const entry of entries) if (entry.corrects === number) entry.isGone = true;
+}
+
 const managesWearables = (model: Model, name: string): boolean =>
   model.readsAll(name) && (name === 'pat' || model.rules >= 5);
 
@@ -44,8 +48,13 @@ export const RECORD_ACTS: Acts = {
     afterRestart: 'lost',
     when: (model, by, kind) => model.readsAll(by) && !model.isBehind(by) && oldest(model, kind),
     apply(model, by, kind) {
-      oldest(model, kind)!.isGone = true;
+      const entry = oldest(model, kind)!;
+      // A patient's or guardian's version stands beside a clinician's entry, and replaces only an earlier correction.
+      const standsBeside = FAMILY.includes(by) && !FAMILY.includes(entry.author ?? entry.writer!);
+      removeCorrections(model, entry);
+      entry.isGone = !standsBeside;
       model.addEntry(kind as EntryKind, by);
+      if (standsBeside) model.entries.at(-1)!.corrects = entry.number;
     },
     async run(world, model, by, kind) {
       const token = model.nextToken(kind as EntryKind);
@@ -58,7 +67,11 @@ export const RECORD_ACTS: Acts = {
     weight: 2,
     args: [ENTRY_KINDS],
     when: (model, kind) => model.readsAll('pat') && !model.isBehind('pat') && oldest(model, kind),
-    apply: (model, kind) => void (oldest(model, kind)!.isGone = true),
+    apply(model, kind) {
+      const entry = oldest(model, kind)!;
+      removeCorrections(model, entry);
+      entry.isGone = true;
+    },
     async run(world, model, kind) {
       for (const { recordId } of await recordsOf(world, 'pat', oldest(model, kind)!))
         await (await world.as('pat')).chart().erase(recordId);

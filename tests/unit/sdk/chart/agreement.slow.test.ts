@@ -207,6 +207,9 @@ async function correctImports() {
       await write(drug('corrected'), { ...hit, id: toHex(hit.recordId) });
       if (last === 'reimported') await WRITERS.chartImport(drug(last), second);
       expected.ended.push(drug(last).name);
+      // These two write as the guardian and the patient, whose corrections stand beside the doctor's import.
+      if (last === 'corrected' && ['chart', 'upload'].includes(writer))
+        expected.ended.push(drug('corrected2').name);
     }
 }
 

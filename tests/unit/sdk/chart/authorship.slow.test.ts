@@ -119,7 +119,7 @@ it.each(Object.entries(CORRECTORS))(
     for (const resources of [exported, await served(doctorServer, name)]) {
       expect(new Set(resources.map(({ id }) => id)).size).toBe(2);
       const tags = Object.fromEntries(
-        resources.map(({ dosage, meta }) => [dosage[0].text, meta?.tag?.[0].code]),
+        resources.map(({ dosage, meta }) => [dosage[0].text, meta?.tag?.at(-1).code]),
       );
       expect(tags).toEqual({ 'one at night': undefined, 'eight a day': 'patient-correction' });
     }
@@ -146,7 +146,7 @@ it('lets the patient edit her own entry, cancel an appointment and label a docto
   const { entries } = await doctor.search({ type: 'Appointment' });
   expect(entries.map(({ resource }) => resource.status)).toEqual(['cancelled']);
   await doctor.create(drug('Iron', 'one'));
-  await maria.records.label([(await entriesOf(own, 'Iron'))[0].hit], ['study:iron']);
+  await maria.records.label([(await entriesOf(own, 'Iron'))[0].hit], ['study-iron']);
   expect(await linesOf(doctor, 'Iron')).toEqual([expect.stringMatching(/\[stated by a doctor\]$/)]);
   expect(named((await (await doctor.export()).bundle()).entry, '"Iron"')).toHaveLength(1);
 });

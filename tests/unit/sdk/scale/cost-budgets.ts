@@ -43,6 +43,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'record.node-view', { ...OWN, record: '$record' }, 20, 110],
   ['then', 'record.some', { ...OWN, ids: [] }, 20, 110],
   ['then', 'record.course', { ...OWN, record: '$record' }, 10, 80],
+  ['then', 'record.list-removed-entries', OWN, 20, 110],
   ['then', 'entry.allergens', OWN, 10, 70],
   ['then', 'entry.has', { ...OWN, kind: 'allergy' }, 20, 110],
   ['then', 'contact.people', NONE, 20, 110],
@@ -241,12 +242,12 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     administrator.settings auditor.refusals auditor.emergency-searches administrator.untagged
     record.pending-lines doctor.shared-opened contact.advice patient.last-import
     restart.* lost desk.arrivals desk.kept desk.forget desk.mark-seen team.acknowledge-card`,
-  'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
+  'reads one entry or file by its id': `patient.request entry.read record.list-author-names entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file
     desk.duplicates desk.compare administrator.finish-check`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
   'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
-    outbox phone.set login.link login.unlink entry.add entry.cancel-appointment contact.mark-read
+    outbox phone.set login.link login.unlink entry.add entry.change-entry entry.answer-correction entry.confirm-medication entry.cancel-appointment contact.mark-read
     contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.start-anew patient.emergency-in patient.emergency-review

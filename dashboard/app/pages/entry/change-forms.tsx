@@ -1,0 +1,106 @@
+/** The forms that stop a medicine, change its dose, and resolve or rule out a condition or an allergy. */
+import { isClinicianKind, type ChangeAction } from '#client/clinical';
+import { fieldErrorIf, Notice, TextField } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
+import type { RecordView } from '../../worker/record/record-view.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { DraftForm } from '../common/draft-form.tsx';
+import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
+import { resourceTitleText, resourceValueText } from '../record/resource-row.tsx';
+import type { ChartFormProps } from './chart-forms.ts';
+import { SavedNotice } from './saved-notice.tsx';
+
+type Props = ChartFormProps & { action: ChangeAction };
+
+const formOf = (action: ChangeAction) => (props: ChartFormProps) =>
+  props.record === '' ? (
+    <ChangeForm {...props} action={action} />
+  ) : (
+    <EntryChange {...props} action={action} />
+  );
+
+export const StopForm = formOf('stop');
+export const DoseForm = formOf('dose');
+export const ResolveForm = formOf('resolve');
+export const RefuteForm = formOf('refute');
+
+function EntryChange(props: Props) {
+  const state = useCall('record.open', { ...props.chart.chartRef, record: props.record });
+  return <CallResult state={state}>{(entry) => <ChangeForm {...props} entry={entry} />}</CallResult>;
+}
+
+/** Without `entry` it asks for the name of a medicine that only a document lists. */
+function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?: RecordView }) {
+  const { patient } = chart.chartRef;
+  const form = useDraft(`change:${patient}:${record}:${action}`, {
+    name: '',
+    dose: '',
+    reason: '',
+    when: null as string | null,
+  });
+  const { name, dose, reason, when } = form.values;
+  const isMedicine = action === 'stop' || action === 'dose';
+  const standsBeside = chart.reader !== 'doctor' && isClinicianKind(entry?.writerRole);
+  if (entry === undefined && !isMedicine) return <Notice tone="wait" title={t('entry.unavailable')} />;
+  if (entry?.read?.struck) return <Notice tone="wait" title={t('entry.change.outdated')} />;
+  return (
+    <DraftForm
+      form={form}
+      call="entry.change-entry"
+      check={() => [
+        ...fieldErrorIf(entry === undefined && name.trim() === '', 'name', t('entry.name.missing')),
+        ...fieldErrorIf(action === 'dose' && dose.trim() === '', 'dose', t('entry.change.dose.missing')),
+        ...fieldErrorIf(isMedicine && reason.trim() === '', 'reason', t('entry.change.reason.missing')),
+        ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.change.date.wrong')),
+      ]}
+      input={(_, nowMs) => {
+        // Today's change has a time, so that a medicine which is started again later today does not contradict it.
+        const date = when === null || when === dateOrToday(null, nowMs) ? timeOrNow(null, nowMs) : when;
+        return { patient, record, action, name, dose, reason, date };
+      }}
+      onSent={(written) => {
+        const title = t(standsBeside ? 'entry.change.beside.done' : `entry.change.${action}.done`);
+        onSaved(<SavedNotice written={written} title={title} summaryOf={patient} />);
+      }}
+      action={t(standsBeside ? 'entry.save' : `entry.change.${action}.action`)}
+      working={t('design.commit.waiting')}
+    >
+      {entry?.read ? (
+        <p>
+          <strong>{resourceTitleText(entry.read)}</strong> {resourceValueText(entry.read)}
+        </p>
+      ) : (
+        <TextField
+          {...form.bind('name')}
+          label={t('entry.drug.name')}
+          hint={t('entry.change.name.hint')}
+          lengthMax={200}
+        />
+      )}
+      {standsBeside ? <Notice tone="wait" text={t('entry.change.beside')} /> : null}
+      {action === 'dose' ? (
+        <TextField
+          {...form.bind('dose')}
+          label={t('entry.change.dose.new')}
+          hint={t('entry.drug.detail.hint')}
+          lengthMax={400}
+        />
+      ) : null}
+      <TextField
+        {...form.bind('reason')}
+        label={t('entry.change.reason')}
+        isOptional={!isMedicine}
+        lengthMax={400}
+      />
+      <NowField
+        name="when"
+        label={t('entry.change.date')}
+        value={when}
+        onChange={(next) => form.set({ when: next })}
+      />
+      {isMedicine && !standsBeside ? <p class="hint">{t('entry.change.all-sources')}</p> : null}
+    </DraftForm>
+  );
+}

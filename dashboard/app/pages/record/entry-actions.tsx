@@ -1,0 +1,103 @@
+/** The clinical actions on an entry, as the key information and the entry's own page offer them. */
+import { useState } from 'preact/hooks';
+import { Button, Link } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { refreshChart } from '../../state/records-revision.ts';
+import type { EntryRights } from '../../worker/record/authorship.ts';
+import type { EntryKind } from '../../worker/record/resource-view.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { CHART_FORMS, mayUseForm } from '../entry/chart-forms.ts';
+import { formPath, type ChartLocation } from './chart-location.ts';
+
+/** The chart in which the reader acts, and what she may do there. */
+export interface ActionScope extends EntryRights {
+  chart: ChartLocation;
+}
+
+const FORMS = { medicine: ['stop', 'dose'], problem: ['resolve', 'refute'] } as const;
+
+/** `name` tells the links of one line from those of the next, for a screen reader. */
+export function ChangeLinks(props: {
+  scope: ActionScope;
+  kind: EntryKind;
+  record?: string;
+  name: string;
+  isButton?: boolean;
+}) {
+  const { scope, kind, record, name, isButton = false } = props;
+  const forms = FORMS[kind].filter((form) => scope.canCorrect && mayUseForm(CHART_FORMS[form], scope.chart));
+  return (
+    <>
+      {forms.map((form) => (
+        <Link
+          key={form}
+          to={formPath(scope.chart.base, form, record)}
+          label={`${t(`entry.change.${form}`)}: ${name}`}
+          {...(isButton && { kind: 'secondary' })}
+        >
+          {t(`entry.change.${form}`)}
+        </Link>
+      ))}
+    </>
+  );
+}
+
+/** Lets a clinician accept a patient's correction, or keep the entry as it is. `text` is what the correction says. */
+export function CorrectionAnswers(props: {
+  scope: ActionScope;
+  record: string;
+  text: string;
+  isMedicine: boolean;
+}) {
+  const { scope, record, text, isMedicine } = props;
+  const [answer, setAnswer] = useState<'accept' | 'reject'>();
+  if (!scope.canReview || (isMedicine && !mayUseForm(CHART_FORMS.dose, scope.chart))) return null;
+  return (
+    <>
+      {(['accept', 'reject'] as const).map((one) => (
+        <Button key={one} kind="quiet" onClick={() => setAnswer(one)}>
+          {t(`entry.correction.${one}`)}
+        </Button>
+      ))}
+      {answer === undefined ? null : (
+        <ConfirmDialog
+          title={t(`entry.correction.${answer}.title`)}
+          call="entry.answer-correction"
+          input={{ patient: scope.chart.chartRef.patient, record, isAccepted: answer === 'accept' }}
+          action={t(`entry.correction.${answer}`)}
+          onClose={() => setAnswer(undefined)}
+          kind="primary"
+          onDone={refreshChart}
+        >
+          <p dir="auto">{text}</p>
+          <p>{t(`entry.correction.${answer}.text`)}</p>
+        </ConfirmDialog>
+      )}
+    </>
+  );
+}
+
+/** `seen`: the entries on the screen. They are fixed when the dialog opens, so that a newer one is not confirmed unseen. */
+export function ConfirmMedication({ scope, seen }: { scope: ActionScope; seen: string[] }) {
+  const [asked, setAsked] = useState<string[]>();
+  return (
+    <>
+      <Button kind="quiet" onClick={() => setAsked(seen)}>
+        {t('entry.confirm-list')}
+      </Button>
+      {asked === undefined ? null : (
+        <ConfirmDialog
+          title={t('entry.confirm-list.title')}
+          call="entry.confirm-medication"
+          input={{ patient: scope.chart.chartRef.patient, seen: asked }}
+          action={t('entry.confirm-list')}
+          onClose={() => setAsked(undefined)}
+          kind="primary"
+          onDone={refreshChart}
+        >
+          <p>{t('entry.confirm-list.text')}</p>
+        </ConfirmDialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,49 @@
+/** Stopping and changing entries, answering a patient's correction, and confirming the medication list. */
+import type { ChangeAction } from '#client/clinical';
+import { parseHexId } from '../directory.ts';
+import { chartOf } from '../record/chart-access.ts';
+import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
+import { toWriteResult, type WriteResult } from '../record/write-records.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+
+export interface ChangeInput extends RecordLocator {
+  action: ChangeAction;
+  /** Instead of `record`, for a medicine that only a document lists. */
+  name: string;
+  date: string;
+  reason: string;
+  dose: string;
+}
+
+export async function changeEntry(context: WorkerContext, input: ChangeInput): Promise<WriteResult> {
+  const { action, record, name, date, reason, dose } = input;
+  const access = await requireWriteAccess(context, input.patient);
+  const [chart, { options }] = [chartOf(access), access];
+  const change = { date, reason: reason.trim() };
+  const medicine = record === '' ? name : parseHexId(record);
+  const [written] = await (action === 'stop'
+    ? chart.stopMedication(medicine, change, options)
+    : action === 'dose'
+      ? chart.changeDose(medicine, { ...change, dose }, options)
+      : chart[action](parseHexId(record), change, options));
+  return toWriteResult(access, written);
+}
+
+export async function answerCorrection(
+  context: WorkerContext,
+  { patient, record, isAccepted }: RecordLocator & { isAccepted: boolean },
+): Promise<WriteResult> {
+  const access = await requireWriteAccess(context, patient);
+  const answer = isAccepted ? 'acceptCorrection' : 'rejectCorrection';
+  return toWriteResult(access, await chartOf(access)[answer](parseHexId(record), access.options));
+}
+
+/** `seen`: the hex ids of the entries on the clinician's screen. */
+export async function confirmMedication(
+  context: WorkerContext,
+  { patient, seen }: { patient: string; seen: string[] },
+): Promise<WriteResult> {
+  const access = await requireWriteAccess(context, patient);
+  const written = await chartOf(access).confirmMedication({ seen: seen.map(parseHexId) }, access.options);
+  return toWriteResult(access, written);
+}
