@@ -71,7 +71,8 @@ export const isSameReference = (a: unknown, b: unknown): boolean =>
 export function createRecordContext(resources: readonly unknown[], init: RecordContextInit): RecordContext {
   const all = resources.map(toR4).filter((one): one is Resource => resourceTypeOf(one) !== '');
   const { superseded, clashing, corrections } = findVersions(all);
-  const resolver = new ReferenceResolver(all, superseded);
+  // A reference leads to the clinician's resource, never to a correction beside it.
+  const resolver = new ReferenceResolver(all, new Set([...superseded, ...corrections.keys()]));
   for (const [url, resource] of init.urls ?? []) resolver.add(url, toR4(resource));
   const subjects = new Subjects(all, resolver, init);
   const unsureTargetsOf = (resource: JsonObject): (readonly Resource[])[] =>

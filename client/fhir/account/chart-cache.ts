@@ -28,6 +28,7 @@ import { isShared } from './subjects.ts';
 import {
   buildResourceView,
   buildResourceViews,
+  newestVersion,
   versionViews,
   type ResourceView,
   type StoredResource,
@@ -249,7 +250,12 @@ export function indexResources(whole: readonly ResourceView[]): Indexed {
   return {
     all,
     byKey: new Map(whole.map((view) => [view.key, view])),
-    byOwnKey: new Map(whole.flatMap((view) => ownKeysOf(view).map((key) => [key, view] as const))),
+    // A patient's correction was stored with the id of the clinician's resource, which keeps it.
+    byOwnKey: new Map(
+      whole
+        .filter(({ kept }) => !newestVersion(kept).hit?.corrects)
+        .flatMap((view) => ownKeysOf(view).map((key) => [key, view] as const)),
+    ),
     byType: Map.groupBy(all, ({ resource }) => resource.resourceType),
   };
 }

@@ -101,7 +101,8 @@ export function isCounted(resource: JsonObject, context: RecordContext): boolean
   const isMeasured =
     (standing === 'current' || standing === 'planned') &&
     !isEnteredInError(resource) &&
-    !context.isSuperseded(resource);
+    !context.isSuperseded(resource) &&
+    context.correctedEntry(resource) === undefined;
   return isMeasured && hasOnlyKnownModifiers(resource) && otherSubject(resource, context) === null;
 }
 

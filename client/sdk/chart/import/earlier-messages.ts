@@ -3,7 +3,7 @@ import { HL7_ID_PREFIX, originOf, parseResource, textOf, type Resource } from '#
 import type { OpenedRecord } from '../../records/open-record.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 import type { ChartRecords } from '../chart-records.ts';
-import { currentRecords, parseRecordResource } from '../versions.ts';
+import { currentRecords, findCorrections, parseRecordResource } from '../versions.ts';
 
 /** @param resumed the name of a file whose import is being resumed, and which must be read as it was the first time */
 export async function loadEarlierMessages(
@@ -27,5 +27,8 @@ export async function loadEarlierMessages(
     return textOf(resource?.['id'])?.startsWith(HL7_ID_PREFIX) === true && !isResumed;
   };
   const earlier = (await records.open(hits, options)).filter(isEarlier);
-  return currentRecords(earlier).map(({ resource }) => parseResource(resource));
+  const corrections = findCorrections(earlier);
+  return currentRecords(earlier)
+    .filter((record) => !corrections.has(record))
+    .map(({ resource }) => parseResource(resource));
 }
