@@ -1,9 +1,8 @@
-/** New versions that stop a medicine, change its dose, or resolve or refute a condition or an allergy. */
+/** Reads the clinical action that produced a version of an entry. `changed-resource.ts` writes it. */
 import { firstConceptCode } from '../display/datatypes/codeable-concept.ts';
-import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
-const CHANGE_URL = 'urn:phr-mesh:change';
-const HL7 = 'http://terminology.hl7.org/CodeSystem/';
+export const CHANGE_URL = 'urn:phr-mesh:change';
 
 export type ChangeAction = 'stop' | 'dose' | 'resolve' | 'refute';
 
@@ -18,7 +17,7 @@ export interface ClinicalChange {
   readonly formerDose?: string | undefined;
 }
 
-const dosageMember = ({ resourceType }: JsonObject): string =>
+export const dosageMember = ({ resourceType }: JsonObject): string =>
   resourceType === 'MedicationRequest' ? 'dosageInstruction' : 'dosage';
 
 /** Whether an entry still says what a change made it say. A later edit may copy the extension and undo the change. */
@@ -40,61 +39,4 @@ export function changeOf(resource: JsonObject): ClinicalChange | undefined {
   return action && date && HOLDS[action](resource, dose)
     ? { action, date, reason, dose, formerDose }
     : undefined;
-}
-
-/** The next version of an entry. `now` is the time of writing, with its zone. */
-export function changedResource(before: Resource, change: ClinicalChange, now: string): Resource {
-  const isOutdated = ({ url }: JsonObject): boolean =>
-    url === CHANGE_URL || (change.action === 'dose' && /renderedDosageInstruction$/i.test(textOf(url) ?? ''));
-  const parts = Object.entries(change).flatMap(([url, valueString]) =>
-    valueString ? { url, valueString } : [],
-  );
-  const members = Object.entries({
-    ...before,
-    meta: { ...(isObject(before['meta']) && before['meta']), lastUpdated: now },
-    // The narrative describes the old version.
-    text: undefined,
-    extension: [
-      ...objectsOf(before['extension']).filter((one) => !isOutdated(one)),
-      { url: CHANGE_URL, extension: parts },
-    ],
-    ...changedMembers(before, change),
-  });
-  return Object.fromEntries(members.filter(([, value]) => value !== undefined)) as Resource;
-}
-
-function changedMembers(before: Resource, { action, date, reason, dose }: ClinicalChange): JsonObject {
-  const isAllergy = before.resourceType === 'AllergyIntolerance';
-  const coded = (system: string, code: string): JsonObject => ({ coding: [{ system: HL7 + system, code }] });
-  const clinical = isAllergy ? 'allergyintolerance-clinical' : 'condition-clinical';
-  const verification = isAllergy ? 'allergyintolerance-verification' : 'condition-ver-status';
-  if (action === 'stop') return stoppedMembers(before, date, reason);
-  // The old prescriber did not order this dose.
-  if (action === 'dose')
-    return { [dosageMember(before)]: [{ text: dose }], requester: undefined, informationSource: undefined };
-  if (action === 'refute')
-    return {
-      verificationStatus: coded(verification, 'refuted'),
-      clinicalStatus: coded(clinical, 'inactive'),
-    };
-  const abatements = Object.keys(before).filter((name) => name.startsWith('abatement'));
-  return {
-    ...Object.fromEntries(abatements.map((name) => [name, undefined])),
-    clinicalStatus: coded(clinical, 'resolved'),
-    ...(!isAllergy && { abatementDateTime: date }),
-  };
-}
-
-function stoppedMembers(before: Resource, end: string, reason: string | undefined): JsonObject {
-  const statusReason = reason ? { text: reason } : undefined;
-  if (before.resourceType === 'MedicationRequest') return { status: 'stopped', statusReason };
-  const start = textOf(at(before, 'effectivePeriod', 'start') ?? before['effectiveDateTime']);
-  // A period cannot end before it starts, as that of a planned medicine would.
-  const hasBegun = start !== undefined && Date.parse(start) <= Date.parse(end);
-  return {
-    status: 'stopped',
-    statusReason: statusReason && [statusReason],
-    effectiveDateTime: undefined,
-    effectivePeriod: { ...(hasBegun && { start }), end },
-  };
 }

@@ -12,12 +12,13 @@ import type { FileInput } from '../files/file-input.ts';
 import type { AccessList } from './access/access-list.ts';
 import type { AddDocumentOptions, AddedDocument } from './add-document.ts';
 import type { ChangeInit, ChangeRequest } from './actions.ts';
-import { readRemovedEntries, type RemovedEntries } from './removed.ts';
+import type { RemovedEntries } from './removed.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { checkShare, noteNewVersion, patientToChange, type ChartContext } from './context.ts';
 import { readEmergency, searchEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
-import { eraseEntry, type ErasureResult } from './erase/erase.ts';
+import type { ErasureResult } from './erase/erase.ts';
+import { loadErasure } from './erase/load.ts';
 import type { EraseOptions } from './erase/plan.ts';
 import type { ChartExport } from './export/chart-export.ts';
 import type { ExportOptions } from './export/export.ts';
@@ -252,6 +253,7 @@ export class Chart {
   ): Promise<RemovedEntries> {
     checkQuery(scope);
     await checkShare(this.#context, options);
+    const { readRemovedEntries } = await loadErasure();
     return await readRemovedEntries(this.#context, scope, options);
   }
 
@@ -287,6 +289,7 @@ export class Chart {
    * @throws ClientError `not-found`; `no-access` for anybody but the patient and her guardians
    */
   async erase(entry: EntryRef, options: EraseOptions = {}): Promise<ErasureResult> {
+    const { eraseEntry } = await loadErasure();
     return await eraseEntry(this.#context, recordIdOf(entry), options);
   }
 

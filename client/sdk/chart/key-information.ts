@@ -19,7 +19,8 @@ import { readEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
 import { completenessOf, type Completeness } from './gaps.ts';
 import type { Reading } from './read-current.ts';
-import { readRemovedEntries, type RemovedEntry } from './removed.ts';
+import { loadErasure } from './erase/load.ts';
+import type { RemovedEntry } from './removed.ts';
 import { buildDisplayContext } from './versions.ts';
 
 /** The options of `chart.keyInformation`. */
@@ -94,7 +95,9 @@ export async function readKeyInformation(
     goneCount: confirmed.goneCount,
   };
   const hasErasures = !emergency && client.records.hasErasures(patient);
-  const removed = hasErasures ? (await readRemovedEntries(context, {}, options)).entries : [];
+  const removed = hasErasures
+    ? (await (await loadErasure()).readRemovedEntries(context, {}, options)).entries
+    : [];
   const unshared = (await chart.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options)) ?? [];
   return {
     sections,

@@ -1,8 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { ERASE_RECORDS_MAX, readErasureRequests, stateKeys, type ErasureRequest } from '#consensus/ledger';
-import { readEntries } from '../chart/erase/copies.ts';
-import { carryOut, eraseSummariesSince } from '../chart/erase/erase.ts';
-import { planErasure, type ErasureContext } from '../chart/erase/plan.ts';
+import { loadErasure } from '../chart/erase/load.ts';
+import type { ErasureContext } from '../chart/erase/plan.ts';
 import { isPatientOrGuardian, withRights } from '../chart/erase/rights.ts';
 import type { PhrClient } from '../client.ts';
 import type { Connection } from '../connection.ts';
@@ -86,6 +85,7 @@ export class Erasure {
     // Whatever is wrong with a call, the transaction's own checks name it.
     if (records.length > ERASE_RECORDS_MAX || ![patient, ...records].every(isId))
       return await this.#submit(patient, records, options);
+    const { carryOut, planErasure, readEntries } = await loadErasure();
     const entries = await readEntries(client, records, options);
     const isGone = (id: Uint8Array): boolean =>
       this.#erasedCopies.has(toHex(id)) &&
@@ -136,6 +136,7 @@ export class Erasure {
     this.#summaries.defer(patient, async (options) => {
       this.#quotedSince.delete(name);
       try {
+        const { eraseSummariesSince } = await loadErasure();
         await eraseSummariesSince(this.#contextOf(patient), quotedSince, options);
       } catch (error) {
         this.#deferSummaries(patient, quotedSince);

@@ -7,8 +7,7 @@ import { chunks } from '../../collections.ts';
 import { restoreWithdrawn } from '../../records/withdrawal.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 import { patientToChange, type ChartContext } from '../context.ts';
-import { findSummaries } from '../erase/copies.ts';
-import { carryOut } from '../erase/erase.ts';
+import { loadErasure } from '../erase/load.ts';
 import type { ErasureContext } from '../erase/plan.ts';
 import { isPatientOrGuardian, withRights } from '../erase/rights.ts';
 import { readLastImport, type ImportJournal } from './journal.ts';
@@ -90,6 +89,7 @@ async function eraseSummaries(
   options: CallOptions,
 ): Promise<void> {
   const { client, patient, records } = context;
+  const { carryOut, findSummaries } = await loadErasure();
   const summaries = await findSummaries(records, quotedSince, options);
   // This refresh also erases them, unless an earlier process erased the records.
   await client.emergencies.refresh(patient, options);

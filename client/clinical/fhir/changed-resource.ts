@@ -1,0 +1,62 @@
+/** New versions that stop a medicine, change its dose, or resolve or refute a condition or an allergy. */
+import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { CHANGE_URL, dosageMember, type ClinicalChange } from './clinical-change.ts';
+
+const HL7 = 'http://terminology.hl7.org/CodeSystem/';
+
+/** The next version of an entry. `now` is the time of writing, with its zone. */
+export function changedResource(before: Resource, change: ClinicalChange, now: string): Resource {
+  const isOutdated = ({ url }: JsonObject): boolean =>
+    url === CHANGE_URL || (change.action === 'dose' && /renderedDosageInstruction$/i.test(textOf(url) ?? ''));
+  const parts = Object.entries(change).flatMap(([url, valueString]) =>
+    valueString ? { url, valueString } : [],
+  );
+  const members = Object.entries({
+    ...before,
+    meta: { ...(isObject(before['meta']) && before['meta']), lastUpdated: now },
+    // The narrative describes the old version.
+    text: undefined,
+    extension: [
+      ...objectsOf(before['extension']).filter((one) => !isOutdated(one)),
+      { url: CHANGE_URL, extension: parts },
+    ],
+    ...changedMembers(before, change),
+  });
+  return Object.fromEntries(members.filter(([, value]) => value !== undefined)) as Resource;
+}
+
+function changedMembers(before: Resource, { action, date, reason, dose }: ClinicalChange): JsonObject {
+  const isAllergy = before.resourceType === 'AllergyIntolerance';
+  const coded = (system: string, code: string): JsonObject => ({ coding: [{ system: HL7 + system, code }] });
+  const clinical = isAllergy ? 'allergyintolerance-clinical' : 'condition-clinical';
+  const verification = isAllergy ? 'allergyintolerance-verification' : 'condition-ver-status';
+  if (action === 'stop') return stoppedMembers(before, date, reason);
+  // The old prescriber did not order this dose.
+  if (action === 'dose')
+    return { [dosageMember(before)]: [{ text: dose }], requester: undefined, informationSource: undefined };
+  if (action === 'refute')
+    return {
+      verificationStatus: coded(verification, 'refuted'),
+      clinicalStatus: coded(clinical, 'inactive'),
+    };
+  const abatements = Object.keys(before).filter((name) => name.startsWith('abatement'));
+  return {
+    ...Object.fromEntries(abatements.map((name) => [name, undefined])),
+    clinicalStatus: coded(clinical, 'resolved'),
+    ...(!isAllergy && { abatementDateTime: date }),
+  };
+}
+
+function stoppedMembers(before: Resource, end: string, reason: string | undefined): JsonObject {
+  const statusReason = reason ? { text: reason } : undefined;
+  if (before.resourceType === 'MedicationRequest') return { status: 'stopped', statusReason };
+  const start = textOf(at(before, 'effectivePeriod', 'start') ?? before['effectiveDateTime']);
+  // A period cannot end before it starts, as that of a planned medicine would.
+  const hasBegun = start !== undefined && Date.parse(start) <= Date.parse(end);
+  return {
+    status: 'stopped',
+    statusReason: statusReason && [statusReason],
+    effectiveDateTime: undefined,
+    effectivePeriod: { ...(hasBegun && { start }), end },
+  };
+}
