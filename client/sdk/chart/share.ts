@@ -12,9 +12,10 @@ import { mayBeOneShare } from '../sharing/given-shares.ts';
 import { TREATMENT } from '../sharing/grant-issuer.ts';
 import type { GrantInit } from '../sharing/sharing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 import { patientToChange, type ChartContext } from './context.ts';
 import { checkQuery } from './read-current.ts';
-import { planScope, previewScope, type SharePreview, type ShareScope } from './share-scope.ts';
+import type { SharePreview, ShareScope } from './share-scope.ts';
 import { buildDisplayContext, isReplaced, parseRecordResource } from './versions.ts';
 
 /** The argument of `chart.share`. */
@@ -53,6 +54,8 @@ const FIELDS = new Set([
   ...'delegate categories expiresAtMs months purpose letter request threshold'.split(' '),
 ]);
 
+const loadScope = () => import('./share-scope.ts').catch(throwUnreachable);
+
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
 /** See `Chart.share`. */
@@ -67,7 +70,11 @@ export async function shareChart(
   const includeNew = init.includeNew ?? (months === undefined && purpose === TREATMENT ? true : undefined);
   const wanted = { ...init, patient, purpose, ...(includeNew !== undefined && { includeNew }) };
   const letter = { ...(await patientInLetter(context, wanted, options)), ...init.letter };
-  const { incompleteLists, reduced: _reduced, ...scope } = await planScope(context, wanted, options);
+  const {
+    incompleteLists,
+    reduced: _reduced,
+    ...scope
+  } = await (await loadScope()).planScope(context, wanted, options);
   const granted = await context.client.sharing.grantInParts({ ...wanted, ...scope, letter }, options);
   return { ...granted, incompleteLists };
 }
@@ -81,7 +88,7 @@ export async function previewShare(
   checkCategories(scope.categories);
   if (scope.months !== undefined) checkQuery({ months: scope.months });
   await patientToChange(context, options);
-  return await previewScope(context, scope, options);
+  return await (await loadScope()).previewScope(context, scope, options);
 }
 
 function checkInit(init: ShareInit, nowMs: number): void {

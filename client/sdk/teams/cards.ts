@@ -24,7 +24,8 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Files } from '../files/files.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { readAwaitedConsents, readCardStatus, type AwaitedConsent, type CardStatus } from './card-status.ts';
-import { copyDuplicate, type CopiedRecords } from './copy-duplicate.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
+import type { CopiedRecords } from './copy-duplicate.ts';
 import { setDuplicateFlag } from './duplicate-flag.ts';
 import { homeTeamNotices, type HomeTeamNotice } from './home-team-notices.ts';
 import { detailsOf } from './patient-details.ts';
@@ -356,6 +357,7 @@ export class Cards {
       records: this.#records,
       files: this.#files,
     };
+    const { copyDuplicate } = await import('./copy-duplicate.ts').catch(throwUnreachable);
     return await copyDuplicate(client, duplicate, options);
   }
 }
