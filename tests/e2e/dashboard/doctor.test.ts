@@ -237,7 +237,7 @@ describe('a doctor in charge', () => {
     for (const action of [uiText('entry.correction.reject'), uiText('entry.confirm-list')]) {
       await page.getByRole('button', { name: action }).click();
       await page.getByRole('dialog').getByRole('button', { name: action }).click();
-      await current.getByText('Eight a day').waitFor({ state: 'detached' });
+      await current.locator('[data-correction]').waitFor({ state: 'detached' });
     }
     await current.getByText('confirmed by Alice Brunner (doctor)').waitFor();
 
