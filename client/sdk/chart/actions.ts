@@ -19,7 +19,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { readKeyRecords } from '../checkpoint/key-records.ts';
+import { readKeyRecords } from '../checkpoint/checked-reading.ts';
 import { keyContext } from '../checkpoint/short-reading.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { isDate, prepareResource } from '../records/resources.ts';

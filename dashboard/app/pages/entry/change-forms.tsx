@@ -69,7 +69,9 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
     >
       {entry?.read ? (
         <p>
-          <strong>{resourceTitleText(entry.read)}</strong> {resourceValueText(entry.read)}
+          <strong>{resourceTitleText(entry.read)}</strong>
+          <br />
+          {resourceValueText(entry.read)}
         </p>
       ) : (
         <TextField
