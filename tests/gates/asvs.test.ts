@@ -23,7 +23,7 @@ describe('the ASVS check', () => {
     status: 'met',
     note: 'tokens of 32 bytes',
     code: [CODE],
-    tests: [`${FILE} > hands out tokens of 256 bits`],
+    tests: [`${FILE} > issues 256-bit tokens`],
   };
   /** A valid row for every requirement, with one replaced by the given rows. */
   const changed = (...others: AsvsRow[]): AsvsRow[] =>
