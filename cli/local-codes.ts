@@ -40,7 +40,7 @@ export function localCodesOption({ options }: CommandContext): LocalCodes | unde
   return file === undefined ? undefined : readLocalCodesFile(file).local;
 }
 
-/** `code "K" (Potassium) of facility NORTH, taken for LOINC 2823-3 by its name`. */
+/** Formats e.g. `code "K" (Potassium) of facility NORTH, taken for LOINC 2823-3 by its name`. */
 export function formatUnmappedCode({ kind, code, name, facility, system, guess }: UnmappedCode): string {
   const source = facility === undefined ? system && `system ${system}` : `facility ${facility}`;
   return [

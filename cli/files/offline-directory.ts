@@ -24,7 +24,7 @@ export function openOfflineDirectory(directory: string): OfflineStore {
   return {
     list: async (prefix) => {
       const boxes = new Map<string, Uint8Array>();
-      // Nothing was released on the strength of a partial file.
+      // No record was released on the basis of a partial file.
       const names = (await readdir(directory)).filter(
         (name) => name.startsWith(prefix) && !name.endsWith(PARTIAL),
       );

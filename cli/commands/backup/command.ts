@@ -91,7 +91,7 @@ async function createAndReport(args: CommandArgs, directory: string, earlier: st
     io.out(`${describeCoverage(list.missing)}\n`, isComplete ? 'green' : 'red');
     if (!isComplete) io.out('back up again while this node and the other members are running\n');
   }
-  // Scripts that stop the node for its backup have always got the node's own share, and exit code 0.
+  // Scripts that stop the node before a backup have always received the node's own blocks, and exit code 0.
   return { list, code: isComplete || !isRunning ? EXIT.ok : EXIT.degraded };
 }
 
@@ -164,7 +164,9 @@ async function verifyAndReport(args: CommandArgs, directory: string) {
   return { list, findings, isWhole };
 }
 
-/** For `catch`: a scheduled run that breaks off has not proven anything, unless it was stopped or another one is running. */
+/**
+ * For `catch`: a scheduled run that aborts counts as failed, unless it was stopped or another one is running.
+ */
 const failingWith =
   (record: () => void, signal: AbortSignal) =>
   (error: unknown): never => {

@@ -69,7 +69,7 @@ export interface ContinuousBackupInit {
   /** For blocks that the node does not hold. */
   readonly supply?: BlockSupplier;
   readonly remote?: PackBucket | undefined;
-  /** Hears of loss or damage in the backup, which the update then repairs. */
+  /** Called for loss or damage in the backup, which the update then repairs. */
   readonly onDamage?: DamageListener;
 }
 
@@ -167,7 +167,7 @@ export async function updateContinuousBackup(
   return manifest;
 }
 
-/** Whether anything of a continuous backup is in this directory. */
+/** Whether this directory contains any part of a continuous backup. */
 export const holdsContinuousBackup = (directory: string): boolean =>
   existsSync(join(directory, LOCK_DIRECTORY)) || findBackupManifest(directory)?.version === 2;
 

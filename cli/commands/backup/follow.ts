@@ -47,7 +47,7 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
       const { height, missing } = await withProgress(io, false, (work) =>
         updateContinuousBackup({ ...init, nowMs, supply, onDamage }, work),
       );
-      // This backup takes the place of any earlier one.
+      // This backup replaces any earlier one.
       if (note.atMs === null) forgetFailedBackups(config.dataDir, ({ isContinuous }) => isContinuous);
       note = { ...note, atMs: nowMs, missing: countMissing(missing), error: null };
       io.out(`${time} backup at height ${height}, ${describeCoverage(missing)}\n`);
@@ -71,7 +71,7 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
 
 const exitCodeFor = (missing: number): ExitCode => (missing === 0 ? EXIT.ok : EXIT.degraded);
 
-/** Never starts again in the empty mount point of a disk that has gone. */
+/** Never start a new backup in the empty mount point of a missing disk. */
 function prepareTarget({ directory, isGone }: ContinuousBackupNote): void {
   if (isGone)
     throw new Error(

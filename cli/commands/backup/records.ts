@@ -21,7 +21,7 @@ import type { Missing } from './manifest.ts';
 const BATCH_LINKS = 128;
 const IDS_MAX = 10_000;
 
-/** Puts those of the blocks that it can get into the store. */
+/** Stores whichever of the blocks it can get. */
 export type BlockSupplier = (cids: readonly CID[], store: BlockStore) => Promise<void>;
 
 /** Takes blocks from `local`, and asks `supply` for the rest. */
@@ -174,7 +174,7 @@ function linksIn(block: Uint8Array, references: BlockReferences): Link[] {
         height,
       }));
     return attachmentsOf(transaction).map((cid) => {
-      // A node that meets a deal after it became obsolete neither keeps nor erases its boxes.
+      // A node that receives a deal after it became obsolete neither keeps nor erases its boxes.
       const isOptional = transaction.kind === 'reshare.deal' && !references.isLinked(cid.multihash.digest);
       return { kind: 'attachments', cid, height, isOptional };
     });

@@ -6,7 +6,7 @@ import { runSteps } from '../check/damage.ts';
 import type { ContinuousManifest } from './manifest.ts';
 import { collectRecords, heightsAfter } from './records.ts';
 
-/** One update looks for the records of so many ledger blocks, or of so many bytes of them. */
+/** One update checks the records of at most this many ledger blocks, or this many bytes of them. */
 const LEDGER_BLOCKS_MAX = 2_000;
 const LEDGER_BYTES_MAX = 2 * 1024 * 1024;
 
@@ -50,7 +50,7 @@ export async function rereadAllPacks(store: BlockStore, { signal, show }: Progre
   await store.compact({ signal });
 }
 
-/** Verifies a copy of the accounts that nobody writes. */
+/** Verifies a copy of the accounts that is not being written to. */
 export async function findAccountsDamage(file: string, work: ProgressContext): Promise<Damage | undefined> {
   if (!statSync(file, { throwIfNoEntry: false })?.size)
     return { part: 'accounts', file, place: 'missing or empty' };

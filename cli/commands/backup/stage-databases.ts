@@ -42,7 +42,7 @@ export interface StageOptions {
 export interface StagedDatabases {
   readonly files: BackupFinding[];
   readonly ledger: BackupFinding[];
-  /** Of the staged ledger; 0 if there is none. */
+  /** The staged ledger's height; 0 if there is none. */
   readonly height: number;
 }
 
@@ -170,7 +170,7 @@ async function copyFolder(from: string, to: string, { signal, show }: ProgressCo
   syncDirectoryNow(to);
 }
 
-/** Returns the function that lets updates go on. A backup that we cannot write is taken as it is. */
+/** Returns the function that lets updates resume. A read-only backup is used without locking. */
 async function pauseUpdates(directory: string, { signal, show }: ProgressContext): Promise<() => void> {
   for (;;) {
     try {

@@ -8,7 +8,7 @@ import { decodeBlock } from '#consensus';
 import type { LedgerReader } from '#storage';
 import type { ContinuousManifest, TimeJump } from './manifest.ts';
 
-/** An idle network makes a block every minute. A shorter jump is waited out faster than a restore is done. */
+/** An idle network makes a block every minute. Waiting out a shorter jump is faster than a restore. */
 const GAP_MS_MAX = 10 * MINUTE_MS;
 const KEPT_MS = 3 * DAY_MS;
 

@@ -85,7 +85,10 @@ export async function runSteps(
   }
 }
 
-/** Verifies a ledger that nobody writes. That of an earlier release is migrated first, so it must be a copy. */
+/**
+ * Verifies a ledger that is not being written to. One from an earlier release is migrated first, so it must
+ * be a copy.
+ */
 export function* ledgerSteps(directory: string): Generator<string> {
   if (isLedgerOutdated(directory, { isAtRest: true })) openLedgerStore(directory).close();
   yield* verifyLedgerFiles(directory, { isAtRest: true });

@@ -1,7 +1,7 @@
 import type { NodeStatus } from '#client/sdk';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
-/** Nothing for a network whose rules have no network key yet. */
+/** Reports nothing for a network whose rules have no network key yet. */
 export function diagnoseNetworkKey({
   networkKey,
   validators,

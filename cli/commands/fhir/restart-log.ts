@@ -13,7 +13,7 @@ export async function logRestarts(clients: readonly PhrClient[], io: CliIo): Pro
   const { signal } = io;
   const loggedTerms = new Map<PhrClient, number>();
   while (!signal.aborted) {
-    // A node that is away is asked again in the next round.
+    // A node that is down is asked again in the next round.
     await clients[0]?.head({ signal }).catch(() => undefined);
     const term = clients[0]?.vault.term ?? 0;
     for (const client of clients.filter((one) => (loggedTerms.get(one) ?? 0) < term))

@@ -4,7 +4,7 @@ import { seekableFolderFile, sortFolder, type FolderFile, type SortedFolder } fr
 import { UsageError } from '../../command.ts';
 import { localFile } from '../../files/local-file.ts';
 
-/** What is imported in one go, with the name by which reports call it. */
+/** One input of an import, with the name that reports use for it. */
 export interface ImportInputFile {
   /** The journal and the checkpoint are named after it. */
   readonly path: string;
@@ -17,13 +17,13 @@ export interface ImportInputFile {
 type LocalFile = FolderFile & { readonly path: string };
 
 const FILES_MAX = 100_000;
-/** What an import keeps beside the file that it reads. */
+/** The files that an import keeps beside its input. */
 const OWN_FILES = /\.phr-(?:checkpoint|imported)(?:\.new)?$/;
 
 /**
- * What the command line names. Each file of data is an input of its own. The other files of a folder are one more
- * input, and so are the other files among several that are named. A single file is always taken for data.
- * @throws UsageError
+ * The inputs that the command line names. Each data file is a separate input. The other files of a folder
+ * form one more input, as do the other files among several named ones. A single file is always treated as
+ * data. @throws UsageError
  */
 export async function listImportInputs(cwd: string, names: readonly string[]): Promise<ImportInputFile[]> {
   const inputs: ImportInputFile[] = [];

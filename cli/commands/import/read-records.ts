@@ -26,7 +26,7 @@ const RECORDS_MAX = 500_000;
 /** What one file or folder holds. */
 export interface ReadRecords {
   readonly resources: Resource[];
-  /** What its source has deleted, and another file may still have. */
+  /** Resources that its source has deleted, and that another file may still have. */
   readonly deleted: Resource[];
   /** The lines that an import would leave out, by reason. */
   readonly leftOut: Map<RejectCode, number[]>;

@@ -87,7 +87,10 @@ Type=oneshot
 ${backupService(options, words)}
 `;
 
-/** A run that was missed while the machine was off is made up for. The members do not all start in the same minute. */
+/**
+ * A run that was missed while the machine was off is run later. The members do not all start in the same
+ * minute.
+ */
 const timer = (description: string, calendar: string): string => `[Unit]
 Description=${description}
 

@@ -47,9 +47,9 @@ export interface RecordContext {
   isSomebodyElse(reference: unknown, from?: JsonObject): boolean;
   /** A newer version of the same resource is there. */
   isSuperseded(resource: unknown): boolean;
-  /** For a patient's or guardian's correction: the clinician's entry that it stands beside. */
+  /** For a patient's or guardian's correction: the clinician's entry that it is attached to. */
   correctedEntry(resource: unknown): Resource | undefined;
-  /** The corrections that stand beside a clinician's entry. */
+  /** The corrections attached to a clinician's entry. */
   correctionsOf(resource: unknown): Resource[];
   /** A short name for the hospital, server or file that a resource came from; undefined when that is not known. */
   sourceOf(resource: unknown): string | undefined;

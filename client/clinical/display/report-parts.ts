@@ -1,6 +1,6 @@
 /**
- * An HL7 message becomes several resources, but a reader thinks of one report. This finds the entry that each result,
- * susceptibility panel, older version and original stands behind in a timeline.
+ * An HL7 message becomes several resources, but a reader thinks of one report. This finds the timeline entry
+ * under which each result, susceptibility panel, older version and original is grouped.
  */
 import { isFromMessage, isOriginal } from '../hl7/names.ts';
 import { resourceKeyOf } from '../identity/reference.ts';
@@ -10,7 +10,7 @@ import { isEnteredInError, type RecordContext } from './record-context.ts';
 
 const HOLDER_TYPES = ['DiagnosticReport', 'DocumentReference', 'Encounter'];
 
-/** Whether other resources can stand behind this one. */
+/** Whether other resources can be grouped under this one. */
 export const isReportHolder = (resource: Resource | undefined): boolean =>
   resource !== undefined &&
   isFromMessage(resource) &&

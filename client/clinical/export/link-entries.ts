@@ -1,7 +1,7 @@
 /**
- * Gives the entries of an export full URLs under which their references resolve, without changing a byte of a resource
- * (http://hl7.org/fhir/R4/bundle.html#references). A record may fit no memory, so it is gone through twice: `note` sees
- * every entry, and then `link` or `line` is asked for each.
+ * Gives the entries of an export full URLs under which their references resolve, without changing a byte of a
+ * resource (http://hl7.org/fhir/R4/bundle.html#references). A record may not fit into memory, so it is
+ * processed in two passes: `note` sees every entry, and then `link` or `line` is called for each.
  */
 import { concatBytes, utf8 } from '#crypto';
 import { PERSON_SYSTEM } from '../fhir/consent.ts';
@@ -13,7 +13,7 @@ import { parseResource } from '../parse-bundle.ts';
 import { textOf, type Resource } from '../resource.ts';
 import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';
 
-/** How what is written here names a person or a device of the network. */
+/** The form in which our own resources refer to a person or a device of the network. */
 const ACCOUNT = /^(Patient|Practitioner|Organization|Device)\/([0-9a-f]{64})$/;
 
 /** These get a placeholder if the record has no resource for them under the base that refers to them. */
@@ -30,9 +30,9 @@ function keyOf({ resourceType, id }: Resource): string | undefined {
 export class EntryLinker {
   /** For each `Type/id` that is not globally unique, the source of each entry that has it. */
   readonly #sources = new Map<string, string[]>();
-  /** What references lead to, without base and version. */
+  /** The targets of references, without base and version. */
   readonly #referenced = new Set<string>();
-  /** Those of them that an entry has been linked for. */
+  /** The targets for which an entry has been linked. */
   readonly #present = new Set<string>();
   /** Full URLs of the people whom linked entries refer to, and whether one of these entries is that person. */
   readonly #people = new Map<string, boolean>();
@@ -111,7 +111,7 @@ export class EntryLinker {
     );
   }
 
-  /** Versions from one source are no clash; without a source nothing says that they are versions. */
+  /** Versions from one source do not clash. Without a source, nothing shows that they are versions. */
   #clashes(key: string): boolean {
     const [first, ...others] = this.#sources.get(key) ?? [];
     return others.some((source) => source !== first || !source.startsWith('http'));

@@ -85,7 +85,10 @@ export const negation =
   (value, holder, member) =>
     value === true || value === 'true' ? withStatus(holder, status) : unread(value, holder, member);
 
-/** The two halves of R5's CodeableReference; an earlier CodeableConcept or Reference is the half that it is. */
+/**
+ * The two halves of R5's CodeableReference. An older CodeableConcept or Reference fills the corresponding
+ * half.
+ */
 export function splitCodeableReference(value: unknown): { concepts: JsonObject[]; references: JsonObject[] } {
   const all = objectsOf(value);
   const isConcept = (one: JsonObject): boolean => 'coding' in one || 'text' in one;

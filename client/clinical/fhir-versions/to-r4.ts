@@ -31,7 +31,10 @@ const RENAMED_TYPES: Readonly<Record<string, (resource: JsonObject) => JsonObjec
   BodySite: () => ({ resourceType: 'BodyStructure' }),
 };
 
-/** Three types became this one. Their ids stay apart, so that none is taken for a newer version of another. */
+/**
+ * Three types became this one. Their ids are kept distinct, so that none is mistaken for a newer version of
+ * another.
+ */
 function serviceRequest({ resourceType, id }: JsonObject): JsonObject {
   return {
     resourceType: 'ServiceRequest',
@@ -56,7 +59,10 @@ const ANY_TYPE: Conversions = {
   notes: asNote,
 };
 
-/** A flag with such a name is no member of R4, and whoever set it meant the resource not to count as it stands. */
+/**
+ * A flag with such a name is not an R4 member, and whoever set it meant that the resource must not be taken
+ * at face value.
+ */
 const NEGATING_FLAG =
   /^(is|was)?([Nn]ot[A-Z]|[Nn]egat|[Rr]efut|[Rr]etract|[Vv]oid|[Dd]eleted|[Cc]ancel|[Pp]rohibit)/;
 
@@ -78,7 +84,7 @@ function convertResource(resource: JsonObject): JsonObject {
 const CONTAINED: Conversions = { contained: eachWith(convertResource) };
 const copies = new WeakMap<JsonObject, JsonObject>();
 
-/** The resource as R4 has it: itself if it is R4 or no resource, else a copy, which is the same one on every call. */
+/** The resource in R4 form: itself if it is already R4 or not a resource, or else a cached copy. */
 export function toR4<T>(resource: T): T {
   if (!isObject(resource)) return resource;
   const copy = copies.get(resource) ?? convert(convertResource(resource), CONTAINED);

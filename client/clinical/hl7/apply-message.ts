@@ -30,7 +30,7 @@ export function applyMessage(draft: ChartDraft, message: PatientMessage, isConfi
   const isLegacy = !objectsOf(known?.['extension']).some(({ url }) => url === CONVERSION.url);
   if (isLegacy && at(known, 'context', 'related') !== undefined) return;
   const reports: string[] = [];
-  // A susceptibility panel may stand before its culture.
+  // A susceptibility panel may come before its culture.
   for (const order of orders.toSorted((a, b) => Number(Boolean(a.parent)) - Number(Boolean(b.parent))))
     reports.push(new OrderMerge(draft, order, message, isConfirmed).apply(reports));
   followIsolates(draft, orders);

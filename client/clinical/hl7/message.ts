@@ -66,7 +66,10 @@ export interface PatientMessage {
   readonly document: SentDocument | undefined;
   /** The names of the clinical segments that stay in the original only. */
   readonly unconverted: readonly string[];
-  /** Faults that did not cost the message. Each names a field and never quotes it, so it may be logged. */
+  /**
+   * Faults that did not cause the message to be rejected. Each names a field and never quotes it, so it may
+   * be logged.
+   */
   readonly problems: readonly string[];
 }
 

@@ -49,7 +49,7 @@ export function readValue(
   return { valueString: isMeasure ? `${text} ${unit.unit}`.trimEnd() : text };
 }
 
-/** NM, or a number with a decimal comma that cannot be a mark between thousands. */
+/** NM, or a number with a decimal comma that cannot be a thousands separator. */
 const localDecimal = (text: string): unknown =>
   decimal(text) ?? (isAmbiguousNumber(text, undefined) ? undefined : decimal(text.replace(',', '.')));
 

@@ -29,7 +29,7 @@ const CHARSETS: Readonly<Record<string, string>> = {
 interface Syntax {
   readonly context: Hl7Context;
   decode(bytes: Uint8Array): string;
-  /** Set if MSH-18 names another character set than the one in use. */
+  /** Set if MSH-18 names a different character set from the one in use. */
   readonly decodeAsDeclared?: Syntax['decode'];
 }
 

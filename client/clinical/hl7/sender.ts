@@ -12,7 +12,9 @@ export interface SenderContext {
   readonly authorities?: ReadonlyMap<string, string> | undefined;
   readonly localCodes: LocalCodes | undefined;
   readonly habits: SenderHabits | undefined;
-  /** Collects the faults that do not cost the message. Each names a field and never quotes it. */
+  /**
+   * Collects the faults that do not cause the message to be rejected. Each names a field and never quotes it.
+   */
   readonly problems: Set<string>;
 }
 

@@ -16,7 +16,7 @@ export interface StoredResult extends Pick<Result, 'test' | 'kind' | 'span'> {
   readonly id: string;
   readonly resource: Resource;
   readonly revision: Revision | undefined;
-  /** Release 0.3.0 filed it, which noted no kind and stored each numbered line of a text as a result. */
+  /** Filed by release 0.3.0, which recorded no kind and stored each numbered line of a text as a result. */
   readonly isLegacy: boolean;
   hasSubId(subId: string): boolean;
 }

@@ -18,7 +18,7 @@ export interface Authorship {
   readonly timeMs: number;
   /** The record that this one is a new version of. */
   readonly previous?: string;
-  /** For a patient's or guardian's version: the clinician's record that it stands beside. */
+  /** For a patient's or guardian's version: the clinician's record that it is attached to. */
   readonly corrects?: string;
 }
 

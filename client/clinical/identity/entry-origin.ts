@@ -11,9 +11,12 @@ const EXTENSION_URL = 'urn:phr-mesh:origin';
 export interface ExportNote {
   /** Hex id of the record that the entry is a copy of. */
   readonly record?: string;
-  /** Of the exported resource, so that one that was edited since is not taken for a copy. */
+  /** Digest of the exported resource, so that one that was edited since is not mistaken for a copy. */
   readonly digest?: string;
-  /** The entry is no record: `placeholder` stands for an account, and `ledger` tells of a grant or an access. */
+  /**
+   * Set if the entry is not a record: `placeholder` represents an account, and `ledger` describes a grant or
+   * an access.
+   */
   readonly role?: string;
 }
 
@@ -27,7 +30,7 @@ export function originExtension(values: Origin & ExportNote): JsonObject[] {
   ];
 }
 
-/** `note` is there if the entry is from one of our exports. */
+/** `note` is present if the entry is from one of our exports. */
 export function readEntryOrigin(entry: JsonObject): { origin: Origin; note?: ExportNote } {
   const fullUrl = textOf(entry['fullUrl']);
   const extension = objectsOf(entry['extension']).find(({ url }) => url === EXTENSION_URL);

@@ -13,7 +13,7 @@ export interface Resolution {
 export class ReferenceResolver {
   /** By `Type/id`, full URL and `urn:uuid:`. */
   readonly #byName = new Map<string, Set<Resource>>();
-  /** The resource in which each contained one stands. */
+  /** The resource that contains each contained one. */
   readonly #containers = new Map<unknown, Resource>();
   readonly #superseded: ReadonlySet<unknown>;
 

@@ -1,8 +1,8 @@
 /**
- * Which resources with one type and id are versions of each other. On one server they all are, and across servers none
- * is. Where a server is unknown, a resource is replaced only on evidence; otherwise both stay, as a clash.
- *
- * A patient's or guardian's version never replaces a clinician's. It stands beside it, as a correction.
+ * Decides which resources with one type and id are versions of each other. On one server they all are, and
+ * across servers none is. Where a server is unknown, a resource is replaced only on evidence; otherwise both
+ * stay, as a clash. A patient's or guardian's version never replaces a clinician's, but is attached to it as
+ * a correction.
  */
 import { categoryOf } from '../category.ts';
 import { changeOf } from '../fhir/clinical-change.ts';
@@ -25,7 +25,7 @@ export interface Versions {
   readonly superseded: ReadonlySet<unknown>;
   /** These share their id with another resource that may or may not be a version of them. */
   readonly clashing: ReadonlySet<unknown>;
-  /** The patient's and guardians' corrections, each with the clinician's entry that it stands beside. */
+  /** The patient's and guardians' corrections, each with the clinician's entry that it is attached to. */
   readonly corrections: ReadonlyMap<unknown, Resource>;
 }
 

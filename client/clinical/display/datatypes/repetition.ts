@@ -31,7 +31,7 @@ function tokens(phrase: Phrase): string {
   return ` ${SPELLINGS.reduce((text, [spelling, form]) => text.replaceAll(spelling, form), singular)} `;
 }
 
-/** Whether `text` says `phrase`. "5 mg" is not said by "0.5 mg", "5 mg/kg" or "not 5 mg". */
+/** Whether `text` contains `phrase`. "0.5 mg", "5 mg/kg" and "not 5 mg" do not contain "5 mg". */
 export function isSaidIn(text: Phrase, phrase: Phrase): boolean {
   if (isEmptyPhrase(text) || isEmptyPhrase(phrase)) return isEmptyPhrase(phrase);
   const [whole, part] = [tokens(text), tokens(phrase)];

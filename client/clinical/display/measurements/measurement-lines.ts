@@ -67,7 +67,7 @@ function withAsides(value: Phrase, ...asides: Phrase[]): Phrase {
   return isEmptyPhrase(aside) ? value : [value, ' (', aside, ')'];
 }
 
-/** The newest value of each sign that can be believed, then the current results of each test. */
+/** The newest plausible value of each vital sign, then the current results of each test. */
 export function latestValueLines(context: RecordContext, words: DisplayMessages): string[] {
   const signs = latestValues(seriesOf(recordsIn(context), context), context.nowMs).map((newest): Phrase => {
     const { code, outside, doubted } = newest;

@@ -28,9 +28,9 @@ const isSettled = ({ resource }: DatedResult): boolean =>
   resource['dataAbsentReason'] === undefined;
 
 /**
- * Of the results of one test, newest first, those that no other replaces. Two results of the same time or report stand side
- * by side, such as two organisms in one culture. A preliminary or failed result does not replace the last final one, and a
- * susceptibility never replaces that of another isolate.
+ * The results of one test that no other replaces, newest first. Two results from the same time or report are
+ * both kept, such as two organisms in one culture. A preliminary or failed result does not replace the last
+ * final one, and a susceptibility never replaces that of another isolate.
  */
 export function currentResults<T extends DatedResult>(results: readonly T[], context: RecordContext): T[] {
   const sorted = results.toSorted((a, b) => b.fromMs - a.fromMs || 0);
@@ -39,7 +39,9 @@ export function currentResults<T extends DatedResult>(results: readonly T[], con
   return sorted.filter((one) => current.has(one));
 }
 
-/** A susceptibility from an HL7 message whose isolate is unknown may be of any, so it replaces nothing. */
+/**
+ * A susceptibility from an HL7 message whose isolate is unknown could belong to any, so it replaces nothing.
+ */
 function isolateKey(resource: Resource, context: RecordContext): unknown {
   if (!isFromMessage(resource)) return isolateOf(resource, context);
   return at(resource, 'derivedFrom', 'reference') ?? (isSusceptibility(resource) ? resource : undefined);
@@ -57,7 +59,10 @@ function unreplaced<T extends DatedResult>(sorted: readonly T[], context: Record
   return sorted.filter((one) => newest.some((other) => isBeside(one, other)));
 }
 
-/** The current results of each test, newest first. What was cancelled, struck, not believed or is of somebody else is left out. */
+/**
+ * The current results of each test, newest first. Results that are cancelled, void, implausible or about
+ * somebody else are left out.
+ */
 export function newestResults(
   context: RecordContext,
   isMeant: (resource: Resource) => boolean,

@@ -27,7 +27,7 @@ export interface TestIdentity {
   readonly key: string;
   /** Set if it is one of the common tests on blood. */
   readonly analyte: Analyte | undefined;
-  /** What tells it from other tests of the same name: organism, specimen, site, timing. */
+  /** What distinguishes it from other tests of the same name: organism, specimen, site, timing. */
   readonly qualifiers: readonly Phrase[];
 }
 
@@ -45,7 +45,7 @@ const wordsIn = (name: Phrase, pattern: RegExp): string[] =>
 export const namesOtherSpecimen = (label: string): boolean =>
   wordsIn(label, OTHER_SPECIMEN).length > 0 && !namesBlood(label);
 
-/** Which test a value is of. */
+/** The test that a value belongs to. */
 export interface IdentifiedTest {
   /** Undefined if neither a code nor a whole name says so. */
   readonly test: Test | undefined;
@@ -53,7 +53,7 @@ export interface IdentifiedTest {
   readonly loinc: string | undefined;
   readonly isCoded: boolean;
   readonly specimen: 'blood' | 'other';
-  /** The test that it is if the other specimen was a wrong guess. */
+  /** The test that this would be if the specimen is in fact blood. */
   readonly testIfBlood?: Test | undefined;
   /** The specimen that the result, its panel or its report names, unless it is plain blood. */
   readonly specimenNames: readonly Phrase[];
@@ -92,7 +92,7 @@ export function identifyTest(part: JsonObject, resource: JsonObject, context: Re
   return {
     ...found,
     test: test && { ...test, unit: test.unit ?? limited?.unit },
-    // A code that we do not know may well be of urine, and then the institution's limits for it are too.
+    // An unknown code may well be a urine test, and then so are the institution's limits for it.
     specimen: isOther && (test === undefined || test.unit !== undefined) ? 'other' : 'blood',
     testIfBlood: isOther && coded === undefined ? testDespiteLabels(name, labels) : undefined,
     specimenNames: shown.filter((one) => !isEmptyPhrase(one)),
@@ -117,7 +117,8 @@ function codeByName(
 ): string | undefined {
   const analyte = analyteByName(name, specimen);
   if (analyte !== undefined) return analyte.codes[0];
-  // A component called "Systolic" may be of the pulmonary artery, and one called "Heart rate" of an exercise test.
+  // A component called "Systolic" may be a pulmonary artery pressure, and one called "Heart rate" may be from
+  // an exercise test.
   const panel = conceptName(resource['code'], 'en');
   const panels = [
     ...loincCodesOf(resource['code']),

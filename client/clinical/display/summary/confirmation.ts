@@ -74,7 +74,7 @@ export function findConfirmation(
     });
   const isChanged = ({ entries }: Item): boolean =>
     entries.some((one) => !known.has(authorshipOf(one.resource)?.record));
-  // Medicines that had ended before are no part of the confirmed list.
+  // Medicines that had already ended are not part of the confirmed list.
   const hasEndedSince = (item: Item): boolean =>
     namesOf(item).some((name) => known.has(name)) ||
     item.entries.some((one) => timeOf(one.resource) > timeOf(resource));

@@ -25,13 +25,16 @@ import { DIRECTIVE_CODES, DIRECTIVE_NAME } from './directive.ts';
 import { comparable } from './entry.ts';
 import { ALLERGY_NAME, keyInformationSectionFor, type KeyInformationSectionId } from './sections.ts';
 
-/** What a document says in one section: a text to quote, that there is nothing, or something that is out of reach. */
+/**
+ * The content of one section of a document: a text to quote, a statement that it is empty, or something
+ * unreadable.
+ */
 export type DocumentSection = {
   readonly section: KeyInformationSectionId;
   readonly title?: string | undefined;
 } & (
   | {
-      /** `note`: the section's codes say that it is empty, so its text is probably no entry. */
+      /** `note`: the section's codes say that it is empty, so its text is probably not an entry. */
       readonly kind: 'text' | 'note' | 'count';
       readonly text: string;
       /** The text without the rows that the section's entries name. */
@@ -145,7 +148,10 @@ export function documentSections(document: Resource, context: RecordContext): Do
   return sections.length === 0 ? undefined : sections;
 }
 
-/** The whole text of a document that has no sections to quote; undefined if some of it is out of reach, like a scan. */
+/**
+ * The whole text of a document that has no sections to quote; undefined if some of it is unreadable, like a
+ * scan.
+ */
 export function documentText(document: Resource, context: RecordContext): string | undefined {
   if (isOriginal(document)) return unconvertedText(document);
   if (document.resourceType !== 'DocumentReference' || categoryOf(document) === 'imaging')

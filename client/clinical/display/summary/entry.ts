@@ -23,7 +23,7 @@ export interface Item extends Entry {
   readonly corrections?: readonly Entry[];
 }
 
-/** The entries of a line without the corrections that stand beside them. */
+/** The entries of a line, without their corrections. */
 export const ownEntries = ({ entries, corrections = [] }: Pick<Item, 'entries' | 'corrections'>): Entry[] =>
   entries.filter((entry) => !corrections.includes(entry));
 

@@ -18,9 +18,9 @@ import type { KeyInformationSectionId } from './sections.ts';
 
 /** A statement about a pregnancy that is older than this no longer holds. */
 const PREGNANCY_MS = 300 * DAY_MS;
-/** Sections whose undated entries could be taken for recent ones. */
+/** Sections whose undated entries could be mistaken for recent ones. */
 const DATED: ReadonlySet<KeyInformationSectionId> = new Set(['conditions', 'procedures']);
-/** `A+` or `Blood group 0 Rh(D) negative` needs no name of a test before it. */
+/** `A+` or `Blood group 0 Rh(D) negative` needs no test name before it. */
 const SELF_EXPLANATORY_BLOOD_GROUP = /^(blood )?(group |type )?(A|B|AB|O|0)\s?([+−-]|$|\s*\(?(rh|pos|neg))/i;
 
 /** Newest first. Entries that say the same share a line, with the newest date. */
@@ -42,7 +42,8 @@ export function buildFindingList(
     if (section === 'blood-group' && isRedCellAntibody(resource) && !hasAntibody(display))
       return [omit(entry, 'ruled-out')];
     if (section === 'pregnancy' && nowMs - (timeMs ?? nowMs) >= PREGNANCY_MS) return [omit(entry, 'earlier')];
-    // A status gives way to a later one of the same name. A blood group does not change, so it never does.
+    // A later status of the same name replaces an earlier one. A blood group does not change, so it is never
+    // replaced.
     if (resource.resourceType === 'Observation' && section !== 'blood-group' && timeMs !== undefined) {
       const name = comparable([display.statement, display.qualifiers]);
       const others = newer.get(name) ?? [];
@@ -81,7 +82,7 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
   const facts = entries
     .filter(({ resource }) => !isRedCellAntibody(resource))
     .flatMap(({ display }) => [{ name: display.statement, value: display.value }, ...display.parts])
-    // A panel lists the antibody screen beside the group, and its "negative" is no Rh type.
+    // A panel lists the antibody screen beside the group, and its "negative" is not an Rh type.
     .filter(({ name, value }) => !isEmptyPhrase(value) && !namesRedCellAntibody(comparable(name)))
     .flatMap(({ name, value }) => {
       const text = comparable(value);

@@ -53,7 +53,7 @@ interface Candidate {
   readonly resource: Resource;
 }
 
-/** @param pinned resources that the caller needs whatever they are */
+/** @param pinned resources that the caller always needs */
 export function splitHistory(context: RecordContext, pinned: readonly Resource[] = []): HistorySplit {
   const groups = buildGroups(context);
   const places = Map.groupBy(groups.flatMap(resourcesIn), (resource) => resource);

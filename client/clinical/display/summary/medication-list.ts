@@ -58,7 +58,7 @@ const OMITTED_AS: Readonly<Partial<Record<MedicationState, OmissionReason>>> = {
   cancelled: 'not-done',
 };
 
-/** States in which a prescription has taken the place of its `priorPrescription`. */
+/** States in which a prescription has replaced its `priorPrescription`. */
 const REPLACING: ReadonlySet<MedicationState> = new Set(['taken', 'paused', 'stopped', 'over']);
 
 /** The members in which an entry names the prescription that it reports on. */

@@ -4,7 +4,7 @@ import { RecordsError } from '../../records-error.ts';
 import { UnpackBudget } from './unpack-budget.ts';
 import type { ByteSource } from '../import-item.ts';
 
-/** Most that is decompressed at a time: a slice can grow a thousandfold. */
+/** Maximum bytes decompressed at a time, since a slice can grow a thousandfold. */
 const SLICE_BYTES = 16 * 1024;
 /** CRC-32 and length. */
 const TRAILER_BYTES = 8;

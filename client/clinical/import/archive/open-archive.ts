@@ -17,7 +17,7 @@ import { listZip, verifyMember } from './zip.ts';
 
 /** Levels of compressed files inside compressed files that are opened. */
 const NESTING_MAX = 3;
-/** More files than this that one folder loses for one reason are reported as that folder. */
+/** If more files than this in one folder are skipped for one reason, the folder is reported instead. */
 const NAMED_MAX = 5;
 
 export interface FolderItems {

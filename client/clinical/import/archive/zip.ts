@@ -17,7 +17,7 @@ import { UnpackBudget } from './unpack-budget.ts';
 const ARCHIVE_FILES_MAX = 100_000;
 /** The directory is read in one piece; this leaves 640 bytes for each file. */
 const DIRECTORY_BYTES_MAX = 64 * 1024 * 1024;
-/** Most that is decompressed at a time: a chunk can grow a thousandfold. */
+/** Maximum bytes decompressed at a time, since a chunk can grow a thousandfold. */
 const CHUNK_BYTES = 64 * 1024;
 const CENTRAL_HEADER_BYTES = 46;
 const HEADER_MISMATCHES = [
@@ -42,7 +42,7 @@ class ArchiveReader extends Reader<SeekableFile> {
     try {
       if (end - start > DIRECTORY_BYTES_MAX)
         throw new RecordsError('too-large', { filesMax: ARCHIVE_FILES_MAX });
-      // Copied, because zip.js takes `slice` for a copy, which it is not for a Node.js Buffer.
+      // Copied, because zip.js assumes that `slice` copies, which is not true of a Node.js Buffer.
       return new Uint8Array(await this.#file.read(start, end));
     } catch (error) {
       this.#failure = error;
