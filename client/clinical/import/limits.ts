@@ -1,6 +1,9 @@
 import type { RecordsError } from '../records-error.ts';
 
-/** What a file can have too much of. A `too-large` error names it in its facts, as `depthMax` for example. */
+/**
+ * The kinds of limit that a file can exceed. A `too-large` error names it in its facts, for example as
+ * `depthMax`.
+ */
 const LIMIT_TEXTS = {
   bytes: 'is larger than the limit of {max}',
   unpackedBytes: 'unpacks to more than the limit of {max}',

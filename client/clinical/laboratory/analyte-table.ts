@@ -21,7 +21,7 @@ export interface Analyte {
   readonly isCellular?: boolean;
   /** Its name alone does not say that the specimen is blood, or which blood. */
   readonly needsCode?: boolean;
-  /** No number of it is urgent by itself, so it is not marked as unchecked. This is model-labelled. */
+  /** No value of it is urgent by itself, so it is not marked as unchecked. This is model-labelled. */
   readonly isRoutine?: boolean;
 }
 

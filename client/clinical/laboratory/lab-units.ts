@@ -29,7 +29,7 @@ const AMOUNTS: Readonly<Record<string, LabUnit>> = {
   kat: { kind: 'activity', scale: 6e7 },
 };
 
-/** What stands before the slash in a cell count. */
+/** The part before the slash in a cell count. */
 const COUNTS: Readonly<Record<string, number>> = {
   '': 1,
   k: 1e3,

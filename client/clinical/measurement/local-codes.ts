@@ -26,7 +26,7 @@ export interface SenderHabits {
   readonly facility: string;
   /** MSH-3. Without it, the entry covers the facility's other applications. */
   readonly application?: string | undefined;
-  /** What all its reports are. */
+  /** The category of all its reports. */
   readonly category?: 'laboratory' | 'imaging' | 'procedure' | 'vital-signs' | undefined;
   /** `reported`: OBX-14 holds the time of the report, so results take their order's collection time. */
   readonly obx14?: 'collected' | 'reported' | undefined;
@@ -50,7 +50,7 @@ export interface UnmappedCode extends CodeSource {
   readonly code: string;
   /** The name that came with a test's code. */
   readonly name?: string;
-  /** The LOINC code of the test that the name was taken for, if any. */
+  /** The LOINC code of the test that the name was matched to, if any. */
   readonly guess?: string;
 }
 
@@ -81,7 +81,10 @@ function sourceOf(system: string | undefined): CodeSource {
   }
 }
 
-/** The resource with the entries that apply to it beside it. What an earlier version knew is kept, unless they replace it. */
+/**
+ * The resource with its applicable entries attached. Entries of an earlier version are kept unless these
+ * replace them.
+ */
 export function withLocalCodes(resource: Resource, local: LocalCodes | undefined): Resource {
   const parts = observationsIn(resource).flatMap((one) => [one, ...objectsOf(one['component'])]);
   if (local === undefined || parts.length === 0) return resource;

@@ -46,7 +46,10 @@ export interface ScreenedObservation extends InterpretedObservation {
   readonly measurements: readonly ScreenedMeasurement[];
   /** Her sex, and her age when it was measured. */
   readonly patient: PatientDemographics;
-  /** `implausible`: not believed. `extreme-value`: beyond what a sensor reports, but shown with a warning. */
+  /**
+   * `implausible`: not accepted as real. `extreme-value`: beyond what a sensor reports, but shown with a
+   * warning.
+   */
   readonly doubt: 'implausible' | 'extreme-value' | undefined;
 }
 
@@ -106,7 +109,8 @@ function screen(
   const hasOwnLimits = Object.hasOwn(patient.limits ?? {}, test?.code ?? '');
   const isAllowed =
     side !== undefined && !hasOwnLimits && !flags.includes(side) && rangesAllow(one, patient, side, limits);
-  // A laboratory that calls such a value usual, or flags it the other way, has probably measured something else.
+  // A laboratory that calls such a value normal, or flags it the other way, has probably measured something
+  // else.
   const isContradicted =
     side !== undefined &&
     test?.analyte !== undefined &&

@@ -10,7 +10,7 @@ import { wordsOf } from './tokenizer.ts';
 /** One or more words of a query that belong together. */
 export interface QueryPhrase {
   readonly words: readonly string[];
-  /** The names that it also finds; undefined if it is no term that we know. */
+  /** The other names that it finds; undefined if it is not a known term. */
   readonly names?: readonly string[];
 }
 
@@ -25,7 +25,10 @@ const split = (names: string): string[] => names.split('; ');
 const isSearchable = (name: string): boolean =>
   wordsOf(name).length > (/\b\p{L}\b/u.test(name) && name.length > 1 ? 1 : 0);
 
-/** In a record, "mg", "MS" and "got" mostly mean something else. They find, but are not searched for. */
+/**
+ * In a record, "mg", "MS" and "got" mostly mean something else. They expand to other names, but are never
+ * added to a query.
+ */
 const isDistinctive = (name: string): boolean =>
   name.length > 2
     ? !['GOT', 'PAD', 'ICD', 'ASA', 'PPM', 'SOB'].includes(name)

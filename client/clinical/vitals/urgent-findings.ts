@@ -47,7 +47,7 @@ export interface LimitedValue {
   readonly timeMs: number;
 }
 
-/** What a writer has to know of the patient. */
+/** What a writer must know about the patient. */
 export interface WriterLimits {
   readonly limits: PatientLimits;
   /** A FHIR date. Without it an adult's limits apply. */
@@ -179,7 +179,7 @@ export const alertKeywords = (findings: readonly UrgentFinding[]): string[] =>
 export interface UrgentResult {
   /** The same for all results of one run: the measures and their sides. A flagged result is a run of its own. */
   readonly run: string;
-  /** Of a series of samples, an Observation of the most extreme one. */
+  /** For a series of samples, an Observation of the most extreme one. */
   readonly resource: Resource;
   /** Greater is worse, within one run. */
   readonly severity: number;

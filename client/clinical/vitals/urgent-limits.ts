@@ -62,7 +62,7 @@ export interface LocalLimit {
   readonly high?: number | null | undefined;
 }
 
-/** Whose value it is. Without an age, an adult's limits apply. */
+/** The patient whom the value belongs to. Without an age, an adult's limits apply. */
 export interface UrgentContext {
   readonly years?: number | undefined;
   readonly limits?: PatientLimits | undefined;
@@ -85,7 +85,7 @@ export interface UrgentMeasure {
 const ADULT = Number.POSITIVE_INFINITY;
 const MONTH = 1 / 12;
 const DAY = 1 / 365.25;
-/** The age that stands for an unknown one. */
+/** The age that is assumed if it is unknown. */
 const ASSUMED_YEARS = 40;
 
 const sign = ({ code, display, ucum }: VitalSign, ...bands: AgeBand[]): UrgentMeasure => ({
@@ -180,7 +180,7 @@ export const urgentMeasureOf = (code: string): UrgentMeasure | undefined =>
 
 export const hasLimitsAtSomeAge = (code: string): boolean => urgentMeasureOf(code) !== undefined;
 
-/** Whether no number of this test is urgent by itself, as with a weight or a cholesterol. */
+/** Whether no value of this test is urgent by itself, as with weight or cholesterol. */
 export const isRoutineTest = (code: string): boolean =>
   !hasLimitsAtSomeAge(code) &&
   (measuredSignOf(code) !== undefined || analyteByCode(code)?.isRoutine === true);

@@ -10,7 +10,10 @@ interface ChartPoolInit {
   readonly erasuresOf?: (patient: string) => ErasureMemory | undefined;
 }
 
-/** The records in memory. The least recently used go first, and their keys later, because a team's cost an audit line. */
+/**
+ * The records in memory. The least recently used are evicted first, and their keys later, because fetching a
+ * team's keys costs an audit line.
+ */
 export class ChartPool {
   readonly #client: PhrClient;
   readonly #init: ChartPoolInit;

@@ -142,7 +142,7 @@ export function requireSamePerson(
     );
 }
 
-/** @throws FhirError 412 when they are several */
+/** @throws FhirError 412 if several match */
 export function singlePatient(patients: readonly string[], place: string): string | undefined {
   const [one, ...others] = new Set(patients);
   if (others.length === 0) return one;

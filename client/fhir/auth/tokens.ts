@@ -17,7 +17,10 @@ import { CONTEXT_SCOPES, grantedScopes, isPatientScope } from './scopes.ts';
 import { TokenStore } from './token-store.ts';
 
 const SYSTEM_TOKEN_MS = 5 * MINUTE_MS;
-/** A second use within this time is taken for a race in the app. A later one is taken for theft (RFC 9700, 4.14). */
+/**
+ * A second use within this time is treated as a race in the app. A later one is treated as theft (RFC 9700,
+ * 4.14).
+ */
 const REUSE_GRACE_MS = 10_000;
 
 interface IssuedToken {
@@ -67,7 +70,7 @@ export class Tokens {
     }
   }
 
-  /** An unknown token is no error. Revoking the last means of using an approval ends the approval. */
+  /** An unknown token is not an error. Revoking the last means of using an approval ends the approval. */
   revoke(token: string, caller: CallingClient | 'privileged'): void {
     const store = this.#storeOf(token);
     const spent = this.#spent.find(token)?.approval;
@@ -80,7 +83,10 @@ export class Tokens {
       this.#approvals.revoke(approval);
   }
 
-  /** A refresh token is described only to its own client, so that a resource server cannot take it for an access token. */
+  /**
+   * A refresh token is described only to its own client, so that a resource server cannot mistake it for an
+   * access token.
+   */
   async introspect(
     token: string,
     caller: { id: string | undefined; isPrivileged: boolean },

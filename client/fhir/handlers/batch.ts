@@ -36,7 +36,9 @@ class Batch {
   readonly #entries: readonly BundleEntry[];
   readonly #writer: ResourceWriter;
   readonly #answers = new Map<BundleEntry, object>();
-  /** Names that mean an entry to the sender, but nothing or something else on this server. */
+  /**
+   * Names by which the sender refers to an entry, but which mean nothing or something else on this server.
+   */
   readonly #unusable = new Set<string>();
   #pending: PendingEntry[] = [];
 
@@ -169,7 +171,7 @@ class Batch {
         );
     } catch (error) {
       for (const one of group) {
-        // One of them is at fault, and each alone shows which.
+        // One of them is at fault; running each alone shows which.
         if (group.length > 1 && (toFhirError(error).status < 500 || this.#writer.isStored(one.prepared)))
           await this.#commit([one]);
         else this.#refuse(one.entry, error);
@@ -178,10 +180,10 @@ class Batch {
   }
 
   #refuse(entry: BundleEntry, error: unknown): void {
-    // While the network is away, every further entry would wait for a timeout of its own.
+    // While the network is down, every further entry would wait for its own timeout.
     if (toFhirError(error).status === 503) throw error;
     this.#answers.set(entry, refusedEntry(error));
-    // The id may be somebody else's here, who must not get this person's results.
+    // Here the id may belong to somebody else, who must not get this person's results.
     if (entryType(entry) === 'Patient' && entry.call.method === 'PUT') this.#unusable.add(sentKey(entry));
   }
 }

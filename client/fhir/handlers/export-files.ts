@@ -12,7 +12,7 @@ const MEMORY_BYTES_MAX = 256 * 1024;
 const CIPHER = 'aes-256-gcm';
 
 export interface ExportFile {
-  /** The list of the manifest in which it stands. */
+  /** The manifest list that it belongs to. */
   readonly list: 'output' | 'deleted' | 'error';
   readonly type: string;
   readonly count: number;

@@ -18,7 +18,7 @@ export interface IndexerInit {
   readonly index: PatientIndex;
   readonly charts: ChartPool;
   readonly onFailure: (error: unknown) => void;
-  /** Told how many records wait to be indexed. */
+  /** Called with the number of records that are waiting to be indexed. */
   readonly onProgress?: ((waiting: number, patients: number) => void) | undefined;
 }
 
@@ -32,7 +32,7 @@ export class Indexer {
   };
   readonly #follows = new SerialQueue();
   readonly #batches = new SerialQueue();
-  /** The next look at the ledger, which all callers share until it begins. */
+  /** The next ledger read, which all callers share until it starts. */
   #nextFollow: Promise<void> | undefined;
   /** Patients whose batch has not begun. */
   readonly #queued = new Set<string>();

@@ -105,7 +105,7 @@ class ExportReader {
     this.#copier = copier;
   }
 
-  /** `isWhole` is false if asking for the same period again could bring more. */
+  /** `isWhole` is false if requesting the same period again could return more. */
   async read(): Promise<{ isWhole: boolean; hasMessages: boolean }> {
     const copier = this.#copier;
     await this.#readList('error', (outcome, place) => this.#noteOutcome(outcome, place));

@@ -49,7 +49,7 @@ export class RemoteServer {
     this.#init = init;
   }
 
-  /** Retries while the server is busy or away. @param address absolute, or relative to the base */
+  /** Retries while the server is busy or down. @param address absolute, or relative to the base */
   async request(address: string, request: RemoteRequest = {}): Promise<Response> {
     const url = this.resolve(address);
     const { isAnonymous = false, attemptsMax = ATTEMPTS_MAX } = request;

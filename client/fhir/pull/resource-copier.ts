@@ -36,7 +36,7 @@ interface PendingCopy {
 
 export class ResourceCopier {
   readonly counts = { patients: 0, stored: 0, unchanged: 0, withdrawn: 0 };
-  /** Whether a write failed for a reason that may pass. */
+  /** Whether a write failed for a reason that may be temporary. */
   needsRetry = false;
   readonly #init: CopierInit;
   readonly #pending = new Map<string, PendingCopy>();
@@ -57,7 +57,7 @@ export class ResourceCopier {
     if (subject === undefined) return state.report(key, 'no-patient');
     const patient = subject === '' ? '' : state.copyOf(subject)?.patient;
     const earlier = state.copyOf(key);
-    // The source has corrected whose it is, so it must leave the first record even if it cannot enter another.
+    // The source has changed its patient, so it must leave the first record even if it cannot enter another.
     if (
       earlier?.patient &&
       (patient === undefined ? earlier.subject !== subject : earlier.patient !== patient)

@@ -1,4 +1,4 @@
-/** Ids that follow from content, so that a request which is sent again creates nothing twice. */
+/** Ids derived from content, so that a repeated request creates nothing twice. */
 import { sha256, toHex, utf8 } from '#crypto';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { draftNames, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';

@@ -162,7 +162,9 @@ export class PatientDrafts {
       throw fhirError(409, 'duplicate', `${place}: this id is already in use`, `${place}.id`);
   }
 
-  /** A patient's own server believes the first Patient if her record has none, and recognises it afterwards. */
+  /**
+   * A patient's own server accepts the first Patient if her record has none, and recognises it afterwards.
+   */
   async #ownAccount(draft: ResourceDraft): Promise<string | undefined> {
     const own = [(await this.#records.onlyPatient()) ?? []]
       .flat()

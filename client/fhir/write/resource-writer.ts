@@ -163,7 +163,10 @@ export class ResourceWriter {
     return writes.length > 0 && writes.every((write) => this.#progress.get(write) === 'stored');
   }
 
-  /** The error for a Bundle that failed. If a part of it is stored, it lists that part and is no 4xx, which would deny it. */
+  /**
+   * The error for a failed Bundle. If part of it was stored, the error lists that part and is not a 4xx,
+   * which would imply that nothing was.
+   */
   failure(error: unknown): unknown {
     if (this.storedCount === 0) return error;
     const entries = [...Map.groupBy(this.#progress, ([{ place }]) => place)].flatMap(
@@ -185,7 +188,7 @@ export class ResourceWriter {
     );
   }
 
-  /** What became of a draft after `commit`. */
+  /** The outcome of a draft after `commit`. */
   async resultOf({ results }: PreparedWrite, draft: ResourceDraft): Promise<WriteResult> {
     const write = results.get(draft);
     const correction = write && (await this.#correctionBy(write));

@@ -33,7 +33,7 @@ export interface WriteNode {
   readonly links: Map<string, WriteNode>;
   /** The account that each subject's number belongs to. */
   readonly numbered: Map<JsonObject, string>;
-  /** Whose it is; undefined for a shared resource. */
+  /** Its patient; undefined for a shared resource. */
   patient?: string | undefined;
 }
 

@@ -11,7 +11,7 @@ export interface SeekableFile {
 }
 
 const CHUNK_BYTES = 256 * 1024;
-/** How far a reader can step back in a stream before the stream has to be opened again. */
+/** How far a reader can seek back in a stream before the stream must be reopened. */
 const WINDOW_BYTES = 1024 * 1024;
 
 /** The contents of a file from its beginning. */

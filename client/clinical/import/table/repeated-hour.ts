@@ -15,8 +15,9 @@ const localMsOf = ({ times: [time] }: TimedRow): number | undefined =>
   time !== undefined && 'iso' in time ? time.localMs : undefined;
 
 /**
- * Tells apart the two passes of the hour that repeats when clocks are set back, by the order of the rows. Rows of that hour are
- * held until it ends. If their order does not show exactly one step back, all stay in the first pass.
+ * Distinguishes the two passes of the hour that repeats when clocks go back, by the order of the rows. Rows
+ * of that hour are held until it ends. If their order does not show exactly one step back, all stay in the
+ * first pass.
  */
 export class RepeatedHour<Row extends TimedRow> {
   #held: Row[] = [];

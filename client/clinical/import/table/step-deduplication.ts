@@ -3,7 +3,7 @@ import { at, codingsOf, numberOf, textOf } from '../../resource.ts';
 import { STEPS } from '../../vitals/vital-sign-codes.ts';
 import type { ImportItem, ParsedItem } from '../import-item.ts';
 
-/** The slot of a day's total, behind those of its hours. */
+/** The slot of a day's total, after those of its hours. */
 const WHOLE_DAY = 24;
 /** A file with this many items and no steps among them is not read further for its steps. */
 const ITEMS_WITHOUT_STEPS_MAX = 500;
@@ -12,14 +12,14 @@ const TABLE_FILE = /\.(?:[ct]sv|txt|xlsx?|json)(?:\.gz)?$/i;
 
 const slotOf = (time: string): number => (time.length > 10 ? Number(time.slice(11, 13)) : WHOLE_DAY);
 
-/** The parts of one table lie in files that are called by their days. */
+/** The parts of one table are in files that are named after their days. */
 const tableOf = (file: string, time: string): string =>
   slotOf(time) === WHOLE_DAY ? file : file.replaceAll(/\d+/g, '');
 
 /**
- * Decides which table's steps count, among files that are imported together. The files of one phone have the same steps as
- * totals and in parts, and so have a phone and a watch. Only what overlaps competes: in each hour the larger count wins, and
- * a day's total competes with the sum of its hours. Of equal counts the first wins.
+ * Decides which table's steps count, among files that are imported together. One phone's files have the same
+ * steps as totals and in parts, as do a phone and a watch. Only overlapping counts compete: in each hour the
+ * larger count wins, and a day's total competes with the sum of its hours. On a tie the first wins.
  */
 export class StepSourceByDay {
   readonly #days = new Map<string, Map<string, Float64Array>>();
@@ -66,7 +66,10 @@ export class StepSourceByDay {
     this.#days.set(day, tables.set(table, counts));
   }
 
-  /** @param file by its name @param time as FHIR writes it */
+  /**
+   * @param file the file's name
+   * @param time in FHIR format
+   */
   isCountedBy(file: string, time: string): boolean {
     const tables = this.#days.get(time.slice(0, 10));
     if (tables === undefined) return true;

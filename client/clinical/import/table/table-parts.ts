@@ -45,7 +45,7 @@ export async function* readParts(
   const measured = parts.filter(({ name }) => !isPlanned(name));
   const people = await peopleAmong(measured, options);
   const warnings = new WarningCounter();
-  /** The columns of parts that are no tables of readings. They matter only if no part is one. */
+  /** The columns of parts that are not tables of readings. They matter only if no part is one. */
   const unread: ParsedItem[] = [];
   let failure: RecordsError | undefined;
   let isRead = false;

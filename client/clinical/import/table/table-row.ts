@@ -1,6 +1,6 @@
 import { isBlankCell } from './parse-value.ts';
 
-/** A row as a file has it. */
+/** A row as it is in the file. */
 export interface SourceRow {
   /** The line on which it begins, from 1. */
   readonly line: number;
@@ -14,7 +14,10 @@ export interface SourceRow {
 
 const ARABIC_MARKS: Readonly<Record<string, string>> = { '٫': '.', '٬': "'", '٪': '%' };
 
-/** Without what only looks different: Arabic and Persian digits, characters of double width, and the spaces around. */
+/**
+ * Normalises purely visual differences: Arabic and Persian digits, full-width characters and surrounding
+ * spaces.
+ */
 export function plainText(field: string): string {
   if (!/[^\u0020-\u007E]/.test(field)) return field.trim();
   return (

@@ -11,12 +11,12 @@ export type SampleRows = readonly (readonly string[])[];
 /** Value columns that share a time, and the columns that give it. */
 export interface TimeGroup {
   readonly values: readonly ImportColumn[];
-  /** It may have the clock as well. */
+  /** It may include the time of day. */
   readonly date?: ImportColumn | undefined;
   readonly clock?: ImportColumn | undefined;
   /** AM or PM. */
   readonly meridiem?: ImportColumn | undefined;
-  /** A date that stands in the heading of the values. */
+  /** A date in the heading of the values. */
   readonly heading?: TimeCell;
 }
 
@@ -34,7 +34,7 @@ interface TimeColumn {
   readonly column: ImportColumn;
   readonly times: readonly TimeCell[];
   readonly hasDate: boolean;
-  /** Not if every clock is the midnight with which programs write a date. */
+  /** False if every time is midnight, which programs add when they write a date. */
   readonly hasClock: boolean;
 }
 
@@ -91,7 +91,9 @@ export function timeGroups(
     .filter((group) => group.values.length > 0);
 }
 
-/** A run ends at a time column that follows values and gives again what the run already has. */
+/**
+ * A run ends at a time column that follows values and repeats a part of the time that the run already has.
+ */
 function splitIntoRuns(
   columns: readonly ImportColumn[],
   values: readonly ImportColumn[],
@@ -123,7 +125,10 @@ function splitIntoRuns(
   return [...runs, run];
 }
 
-/** The column with date and clock, or else one for each. The time of entry counts only if it does not contradict the date. */
+/**
+ * One column with date and time, or else one for each. The time of entry counts only if it does not
+ * contradict the date.
+ */
 function chooseTimes(columns: readonly TimeColumn[]): Pick<TimeGroup, 'date' | 'clock'> {
   const ranked = columns.toSorted((a, b) => timeColumnRank(a.column.words) - timeColumnRank(b.column.words));
   const measured = ranked.find(({ column, hasDate }) => hasDate && !isEntryTime(column.words));
