@@ -1,4 +1,4 @@
-/** What the parts of the feed are given. */
+/** The dependencies shared by the parts of the feed. */
 import type { LocalCodes } from '#client/clinical';
 import type { Hl7Settings } from '#client/clinical/hl7';
 import { FhirError, type FhirRepository, type FhirRouter } from '#client/fhir';
@@ -13,7 +13,10 @@ export interface Hl7FeedInit {
   readonly repository: FhirRepository;
   readonly inbox: Inbox;
   readonly settings: Hl7Settings;
-  /** The same that the server's client writes with, so that a held message is judged as it will be when it is filed. */
+  /**
+   * The same codes that the server's client writes with, so that a held message is screened as it will be
+   * when it is filed.
+   */
   readonly localCodes?: LocalCodes | undefined;
   readonly wards?: Wards | undefined;
   /** How long a message stays parked. */

@@ -94,7 +94,7 @@ export interface Placement {
   readonly id: number;
   readonly reason: HoldReason | null;
   readonly dueMs: number;
-  /** By which `release` and `labelled` find it. */
+  /** The labels by which `release` and `labelled` find it. */
   readonly labels?: readonly string[];
 }
 
@@ -103,7 +103,7 @@ export interface InboxCounts {
   readonly held: number;
   /** Held messages with an urgent result. */
   readonly urgent: number;
-  /** Of the queued and held messages. */
+  /** The total for the queued and held messages. */
   readonly bytes: number;
   readonly parked: number;
 }
@@ -268,7 +268,7 @@ export class Inbox {
     return counts;
   }
 
-  /** Since when the oldest queued message has been queued, and when the oldest held one that is in no record came. */
+  /** When the oldest queued message was queued, and when the oldest held one that is in no record arrived. */
   oldest(): Record<'queuedMs' | 'heldMs', number | null> {
     const [row] = this.#file.all<Record<'queuedMs' | 'heldMs', number | null>>(
       `SELECT min(max(receivedMs, dueMs)) FILTER (WHERE reason IS NULL) AS queuedMs,
@@ -306,7 +306,7 @@ export class Inbox {
     );
   }
 
-  /** Makes every held message due, behind the new ones. */
+  /** Makes every held message due, after the new ones. */
   retryAll(): void {
     this.#file.run(
       `UPDATE waiting SET dueMs = 1 WHERE id IN (SELECT id FROM ${UNPARKED} AND dueMs > 1 AND dueMs < ?)`,

@@ -8,7 +8,7 @@ import { numberLabels } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
 import { placeOf } from './skim.ts';
 
-/** A team gets a patient's keys a few blocks after her admission, which is no reason to call anybody. */
+/** A team gets a patient's keys a few blocks after her admission, so that delay must not page anybody. */
 const ADMISSION_MS_MAX = 60_000;
 /** The share of the inbox that messages without an urgent result may take for being unreadable, and again for being partly read. */
 const UNREADABLE_SHARE_MAX = 0.2;
@@ -19,7 +19,7 @@ export interface Reading {
   /** Undefined if it is damaged on disk. */
   readonly bytes: Uint8Array | undefined;
   readonly message: PatientMessage | undefined;
-  /** Whom it is about, with the numbers that it retires. Empty if even that is unknown. */
+  /** Its patient, with the numbers that it retires. Empty if even that is unknown. */
   readonly people: readonly JsonObject[];
 }
 

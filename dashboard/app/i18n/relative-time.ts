@@ -5,7 +5,7 @@ const CHECK_INTERVAL_MS = 30_000;
 /** Changes at midnight, so that an open page stops saying "Today". */
 export const today = signal(new Date().toDateString());
 
-/** "Today" and "2 hours ago" mean nothing on paper: while this is set, times are written in full. */
+/** "Today" and "2 hours ago" mean nothing in print, so times are written in full while this is set. */
 export const isPrinting = signal(false);
 
 export function watchCalendarAndPrinting(): void {

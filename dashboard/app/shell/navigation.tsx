@@ -34,7 +34,7 @@ export function SectionMenu({ menu }: { menu: readonly MenuSection[] }) {
   const here = currentPath.value;
   const section = menu.find(({ pages }) => pages.length > 1 && pages.some(({ path }) => path === here));
   if (section === undefined) return null;
-  // What waits on a page without a link of its own is reached from the section's first page.
+  // Tasks on a page without its own link are reached from the section's first page.
   const pageOf = (path: string): string =>
     section.pages.some((page) => page.path === path) ? path : section.pages[0].path;
   const countOf = (page: string): number =>

@@ -7,7 +7,10 @@ import { worklist } from '../state/worklist.ts';
 import { minuteText, timeText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 
-/** The one place that reports trouble with the connection or the network. Always in the page, so that a change is heard. */
+/**
+ * The only place that reports connection or network trouble. It is always in the page, so that screen readers
+ * announce changes.
+ */
 export function NetworkBanner() {
   const [headline, ...details] = sentences();
   return (

@@ -41,7 +41,7 @@ export function watchSessionEnd(): void {
     if (typeof data !== 'string') void endInThisTab(data.kind);
   });
   window.addEventListener('online', () => void endSessionAtNode());
-  // Runs now, and whenever the node is heard from.
+  // Runs now, and on every event from the node.
   lastEventAtMs.subscribe(() => void endSessionAtNode());
   effect(() => {
     if (session.value.kind !== 'signed-in') return;

@@ -23,7 +23,7 @@ export function thinMarks(marks: readonly Mark[]): Mark[] {
   return [...new Map(mildestFirst.map((mark) => [cellOf(mark), mark])).values()];
 }
 
-/** Every single value is looked at, also where the line shows only each day's median. */
+/** Check every value, even where the line shows only each day's median. */
 export function drawMarks(
   plot: UPlot,
   { timesMs, lines }: PlotSeries,

@@ -22,7 +22,7 @@ import { RecoverySheet } from './recovery-sheet.tsx';
 import { KeyChangeTasks } from './key-change-tasks.tsx';
 import { takePendingReplacement, type PendingReplacement } from './pending-replacement.ts';
 
-/** The page can take the account over and has no lock, so it forgets the codes when it is left alone. */
+/** The page can take over the account and has no lock, so it discards the codes when it is left idle. */
 const ABANDONED_MS = 15 * 60_000;
 
 type Replaced = OutputOf<'account.replace-keys'>;

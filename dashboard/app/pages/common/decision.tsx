@@ -7,9 +7,9 @@ import { ConfirmDialog } from './confirm-dialog.tsx';
 /** A decision about a recovery, a guardianship or an erasure, with what its confirmation shows. */
 export interface Proposal {
   decision: Decision;
-  /** Of the patient, or of the guardian where the patient decides about one. */
+  /** The name of the patient, or of the guardian if the patient is deciding about one. */
   name: string;
-  /** Of a recovery's new keys. */
+  /** The fingerprint of a recovery's new keys. */
   fingerprint?: string;
 }
 

@@ -3,7 +3,7 @@ import type { TranslationKey } from '../../i18n/catalogue-en.ts';
 
 type KindKey = Extract<TranslationKey, `administrator.kind.${string}`>;
 
-/** What a transaction did, in words; a kind that came later stands for itself. */
+/** Describes a transaction in words. A kind that was added later is shown by its name. */
 export function transactionKindText(kind: string): string {
   const key = `administrator.kind.${kind}`;
   return hasTranslation(key) ? t(key as string as KindKey) : kind;

@@ -9,7 +9,7 @@ import { parseTypedNumber } from '../common/parse-input.ts';
 
 export const BLOOD_PRESSURE = '85354-9';
 
-/** Each field with its LOINC code, its unit as people write it, and the values that a body can have. */
+/** Each field with its LOINC code, its display unit and its physiologically possible range. */
 export const MANUAL_MEASURES = [
   { field: 'systolic', code: '8480-6', unit: 'mmHg', low: 20, high: 300 },
   { field: 'diastolic', code: '8462-4', unit: 'mmHg', low: 20, high: 300 },

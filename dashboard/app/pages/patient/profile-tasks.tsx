@@ -16,7 +16,7 @@ const TASKS = [
 interface ProfileTasksProps {
   /** Empty for the reader's own profile. */
   ward: string;
-  /** The ward's name, on the guardian's own home page. */
+  /** The pending tasks of one profile. */
   name?: string;
   /** Counts that the page has before the menu does, by path. */
   known?: Partial<Record<(typeof TASKS)[number][0], number>>;

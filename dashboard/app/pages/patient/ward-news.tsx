@@ -5,7 +5,7 @@ import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ProfileTasks } from './profile-tasks.tsx';
 
-/** The urgent values of a guardian's wards, about which she is mailed, and what waits for her answer. */
+/** The urgent values of a guardian's wards, about which she is mailed, and her pending tasks. */
 export function WardNews() {
   const state = useCall('patient.guardians', undefined);
   if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;

@@ -68,7 +68,7 @@ export function EraseRecord({
   );
 }
 
-/** Takes the place of the record, which must not stay on the screen. */
+/** Replaces the record, which must not stay on the screen. */
 export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result: ErasureView }) {
   const isRequest = result.waiting.includes('version');
   return (

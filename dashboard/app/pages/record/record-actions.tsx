@@ -86,7 +86,7 @@ function RecordAction(props: {
   call: 'entry.strike' | 'entry.cancel-appointment';
   words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off';
   locator: InputOf<'entry.strike'>;
-  /** The reader's version will stand beside a clinician's entry. */
+  /** The user's version will be attached to a clinician's entry as a correction. */
   standsBeside?: boolean;
   onDone: (height: number) => void;
 }) {

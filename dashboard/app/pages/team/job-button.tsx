@@ -40,7 +40,7 @@ function JobDialog({
   const save = useAction('team.add-member');
   const [chosen, setChosen] = useState<string>(person.job ?? '');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  // The call has stopped to warn of a loss of keys, and goes on if it is made again.
+  // The call stopped to warn about losing keys, and proceeds if it is repeated.
   const allowKeyLoss = save.error?.reason === 'last-key-holder';
   const action = person.job === undefined ? title : t('team.job.save');
   const submit = async (): Promise<void> => {

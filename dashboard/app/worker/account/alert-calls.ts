@@ -9,7 +9,7 @@ import { alertsAmong, type Alert } from './alerts.ts';
 /** Ids and keys are hex; `person` is whom the decision is about. */
 export type Decision = { person: string } & (
   | { act: 'stop-recovery' | 'hold-recovery' | 'cancel-erasure' }
-  /** Of the whole account. */
+  /** Whether it concerns the whole account. */
   | { act: 'request-erasure' | 'erase-without-duplicates' }
   | { act: 'endorse-recovery'; key: string }
   | { act: 'accept-guardian' | 'vouch-guardian' | 'end-guardian'; guardian: string }

@@ -97,7 +97,7 @@ export function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {
   return person?.status === 'suspended' || requests !== undefined;
 }
 
-/** A first, small read sorts out the quiet ones. */
+/** A small first read filters out the people without alerts. */
 async function findAlerts(context: WorkerContext, around: readonly Uint8Array[]): Promise<Alert[]> {
   const { client } = context.signedIn();
   const [me, options] = [client.keys.id, { signal: context.signal }];
@@ -232,7 +232,7 @@ function erasureAlerts({ get, now: { timeMs: nowMs }, id, me, amActive }: Subjec
   });
 }
 
-/** Of somebody else: a suspended user sees nothing but the page that says so. */
+/** Only for other people, since a suspended user sees nothing but the page that says so. */
 function suspensionAlert({ get, id, isSelf }: Subject): Alert[] {
   const person = readPerson(get, id);
   if (isSelf || person?.status !== 'suspended') return [];

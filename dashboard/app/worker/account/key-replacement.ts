@@ -99,7 +99,7 @@ export async function replaceKeysAndSignIn(
   return { result, isDepositWithdrawn, pending: pending.length };
 }
 
-/** What stands in the way of a replacement, and how many running shares it would make unreadable. */
+/** Any obstacles to a replacement, and how many active shares it would make unreadable. */
 export async function replacementStatus({
   signedIn,
   signal,

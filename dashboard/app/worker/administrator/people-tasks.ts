@@ -1,4 +1,6 @@
-/** What waits for an administrator on the pages under "People", apart from applications and second approvals. */
+/**
+ * An administrator's pending tasks on the pages under "People", apart from applications and second approvals.
+ */
 import { equalBytes, toHex } from '#crypto';
 import { PERSON_ROLES } from '#consensus/ledger';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';

@@ -25,7 +25,7 @@ export interface AlertEmails {
   hasDoctor: boolean;
 }
 
-/** A patient's recent alerts, and what has become of them. */
+/** A patient's recent alerts and their outcomes. */
 export interface PatientAlerts extends AlertEmails {
   alerts: (AlertView & { seenBy: DoctorAt | null })[];
   /** The nodes were told of at least one of the open ones. */
@@ -78,7 +78,7 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
 }
 
 export interface LimitsView {
-  /** For her age. */
+  /** The defaults for her age. */
   defaults: PatientLimits;
   own: PatientLimits;
   silenceHours: number;

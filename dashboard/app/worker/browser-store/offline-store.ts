@@ -6,7 +6,7 @@ export const browserOfflineStore: OfflineStore = {
   list: async (prefix) => {
     // Names are hex, so every name with the prefix sorts before this bound.
     const range = (): IDBKeyRange => IDBKeyRange.bound(prefix, `${prefix}g`);
-    // A browser that keeps nothing has refused every `put` too.
+    // A browser without storage has refused every `put` too.
     const rows = (await storeRequest('reports', 'readonly', (reports) => reports.getAll(range())).catch(
       () => [],
     )) as StoredReportRow[];

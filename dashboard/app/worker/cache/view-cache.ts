@@ -1,4 +1,7 @@
-/** Keeps what a page last showed, sealed at the node for the person's other devices, and on this device where that pays. */
+/**
+ * Caches a page's last content, encrypted at the node for the user's other devices, and on this device where
+ * that is worthwhile.
+ */
 import type { PhrClient } from '#client/sdk';
 import { mapPerClient } from './per-client.ts';
 import {
@@ -123,7 +126,7 @@ async function write(client: PhrClient, name: string, slot: Slot, options: SaveO
   const toDevice = async (): Promise<void> => {
     slot.devicePages = (await writeText(deviceStore(client), name, head, slot.devicePages)).pages;
   };
-  // Some private windows keep nothing, and the node's copy then serves alone.
+  // Some private windows have no storage, in which case only the node's copy is used.
   const isOnDevice = options.isOnDevice === true || slot.devicePages > 0;
   const written = isOnDevice ? toDevice().catch(() => undefined) : undefined;
   try {

@@ -1,6 +1,7 @@
 /**
- * Stores a text of any length in a store of small boxes. A short text is one box. A long one is compressed and split into
- * pages, and its box holds their number and digest, so that pages of two versions are never taken for one.
+ * Stores a text of any length in a store of small boxes. A short text is one box. A long one is compressed
+ * and split into pages, and its box holds their number and digest, so that pages of two versions are never
+ * mixed.
  */
 import { concatBytes, draftKeys, sha256, toHex, utf8, type DraftKeys } from '#crypto';
 import { ClientError, type PhrClient } from '#client/sdk';

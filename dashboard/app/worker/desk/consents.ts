@@ -23,7 +23,10 @@ const consentRow = (one: AwaitedConsent) =>
     ? { kind: one.kind, key: toHex(one.subject), letters: recoveryKeyFingerprint(personIdOf(one.keys)) }
     : { kind: one.kind, key: toHex(one.subject), untilMs: one.untilMs };
 
-/** What waits for a patient's consent. `isOurs` says that the user works for her institution or her home team. */
+/**
+ * The acts that await a patient's consent. `isOurs` means that the user works for her institution or her home
+ * team.
+ */
 export async function listAwaitedConsents(
   context: WorkerContext,
   input: { card: string } | { patient: string },

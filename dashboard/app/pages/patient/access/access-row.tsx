@@ -25,7 +25,7 @@ interface AccessRowProps {
   whoCanEnd: WhoCanEnd;
   /** The buttons that end it. */
   end: ComponentChildren;
-  /** Other buttons, which stand before those. */
+  /** Other buttons, shown before those. */
   actions?: ComponentChildren;
   children?: ComponentChildren;
 }
@@ -128,7 +128,7 @@ interface EndAccessProps extends SectionProps {
   row: { id: string };
   name: string;
   action: string;
-  /** What else follows. */
+  /** Any further consequences. */
   children?: ComponentChildren;
 }
 
