@@ -18,7 +18,9 @@ export function openAccounts(file: string): DatabaseSync {
   }
 }
 
-/** Opens a database that the node deletes when it is damaged, and whose last changes a power cut may take. */
+/**
+ * Opens a database that the node deletes if it is damaged, and whose last changes may be lost in a power cut.
+ */
 export function openDisposable(file: string, schema: string): DatabaseSync {
   const database = openDatabase(file, 'NORMAL');
   database.exec(schema);

@@ -47,7 +47,7 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
   });
 
   test(
-    'a node works on while its bucket hangs, erases there, backs it up and refills it',
+    'a node keeps working while its bucket hangs, erases there, backs it up and refills it',
     { timeout: 600_000 },
     async () => {
       const s3 = await createTestBucket(server.backend);

@@ -55,7 +55,7 @@ afterAll(async () => {
 });
 
 describe('disaster recovery', () => {
-  it('after two lost disks says that the network has stopped, and goes on with every record', async () => {
+  it('after two lost disks reports that the network has stopped, and continues with every record', async () => {
     await writer.write(1);
     const refused = await disaster.approve('north', (await disaster.look('north')).point);
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('needs no restart') });
@@ -74,7 +74,7 @@ describe('disaster recovery', () => {
     expect(await patient().consortium.restarts()).toMatchObject([{ height: Number.parseInt(point, 10) }]);
   });
 
-  it('after the loss of all disks goes on from the newest backup, which starts last', async () => {
+  it('after the loss of all disks continues from the newest backup, which starts last', async () => {
     await backUpInTurn();
     await writer.write(5);
     await disaster.restart(await disaster.loseDisks(NODE_NAMES));
@@ -132,7 +132,7 @@ describe('disaster recovery', () => {
     expect(await run('member', 'list')).toMatchObject({ code: 0, err: '' });
   });
 
-  it('goes on without a member that is away, which stops when it returns and can then rejoin', async () => {
+  it('continues without a member that is down, which stops when it returns and can then rejoin', async () => {
     await backUpInTurn();
     await stop('west');
     const others = NODE_NAMES.slice(0, 3);

@@ -207,7 +207,7 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
       await expect.poll(async () => (await statusAt(name))?.futureBlock?.lastGoodHeight, WAIT).toBeDefined();
     const { height, futureBlock } = (await statusAt('west'))!;
     expect(futureBlock?.lastGoodHeight).toBeLessThan(height);
-    // For five seconds, statements that go back in time are taken for replays.
+    // For five seconds, statements that go back in time are treated as replays.
     await expect.poll(() => readyz('west'), WAIT).toBe(503);
     for (const command of ['status', 'doctor', 'recover'])
       expect(await run('west', command)).toMatch(/^exit 3 .*365 days in the future/);

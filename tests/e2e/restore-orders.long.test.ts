@@ -17,7 +17,7 @@ describe('four nodes that are restored from backups of different ages, north hav
   afterAll(() => nodes.close(false));
 
   it.each(permutations(NODE_NAMES))(
-    'go on after starting as %s, %s, %s, %s, and each record opens or is reported',
+    'continue after starting as %s, %s, %s, %s, and each record opens or is reported',
     async (...order: NodeName[]) => {
       const writer = new Writer(await nodes.admit(order.join(), 'patient', 'north'));
       for (const name of NODE_NAMES) {

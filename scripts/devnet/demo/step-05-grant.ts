@@ -10,7 +10,10 @@ export const GRANTED_CATEGORY = 'vital-signs';
 export const GRANTED_MONTH = '2026-11';
 export const GRANT_THRESHOLD = 3;
 
-/** One category of one month and its new records, three of four proxies; then the doctor goes away. */
+/**
+ * Alice shares one category of one month and its new records through three of four proxies, and then goes
+ * offline.
+ */
 export const grantStep: DemoStep = {
   number: 5,
   title: "Alice shares Maria's vital signs with Bob, and goes offline.",

@@ -13,7 +13,7 @@ beforeAll(async () => {
 afterAll(async () => fixture?.close());
 
 describe('the pages after the network was restored', () => {
-  it('say what went back until that is dismissed, and turn emergency access off again', async () => {
+  it('say what was undone until that is dismissed, and turn emergency access off again', async () => {
     const disaster = new Disaster(fixture.nodes);
     const maria = await fixture.admit('maria', {
       role: 'patient',

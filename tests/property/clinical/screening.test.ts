@@ -99,7 +99,7 @@ test('whatever joins a trend is screened or marked as not checked', () => {
             unchecked === undefined &&
             ![...ROUTINE].some((one) => JSON.stringify([name, code]).includes(one))
           ) {
-            // It passes for screened. Then an extreme number, written in the same way, must raise an alert.
+            // It counts as screened, so an extreme number written in the same way must raise an alert.
             const specimen = more.filter((one) => 'specimen' in one);
             expect([0, 1e12].some((extreme) => raisesAlert(build(extreme / 10, '', ...specimen)))).toBe(true);
           }

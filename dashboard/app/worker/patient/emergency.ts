@@ -53,7 +53,7 @@ export async function getEmergencySummary(
   return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;
 }
 
-/** The emergency accesses that wait for a second person or are open now. */
+/** The emergency accesses that await a second person or are open now. */
 export async function countRunningEmergencies({ client, patient, options }: ChartAccess): Promise<number> {
   const ids = await client.emergencies.of(patient, options);
   if (ids.length === 0) return 0;

@@ -26,7 +26,9 @@ interface LastImportView extends Partial<Record<'ids' | 'withdrawn' | 'parts', s
   isUndone?: true;
 }
 
-/** What a node without views, or a browser without storage, could not keep. It lasts for one sign-in. */
+/**
+ * Holds what a node without views, or a browser without storage, could not keep. It lasts for one sign-in.
+ */
 const inMemory = mapPerClient<unknown>();
 
 function ignoreMissingRoute(error: unknown): undefined {

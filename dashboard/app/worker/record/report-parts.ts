@@ -6,10 +6,10 @@ import { loadDisplayContext } from './display-context.ts';
 import { allowingGaps, findHits, openHits } from './find-and-open.ts';
 import type { RecordFacts } from './resource-view.ts';
 
-/** How many of the records that were written around the same time are opened in one step, and at most. */
+/** How many records written around the same time are opened per step, and in total. */
 const NEIGHBOURS = { step: 64, max: 1_024 };
 
-/** Each record that has a row of its own, with the records that stand behind it. */
+/** Each record that has its own row, with the records that are grouped under it. */
 export function foldReports(
   records: readonly OpenedRecord[],
   context: RecordContext,

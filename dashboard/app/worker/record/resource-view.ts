@@ -61,7 +61,7 @@ export interface ResourceDisplayView {
   entryKind?: EntryKind;
   /** For the patient's or a guardian's correction: the hex id of the clinician's entry. */
   corrects?: string;
-  /** For a clinician's entry: the hex id of a correction that stands beside it. */
+  /** For a clinician's entry: the hex id of a correction attached to it. */
   correction?: string;
 }
 

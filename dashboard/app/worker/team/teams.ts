@@ -32,7 +32,7 @@ export const teamRow = (client: PhrClient, team: CareTeam): TeamRow => ({
   isMine: team.job !== null || team.members.some(({ person }) => equalBytes(person, client.keys.id)),
 });
 
-/** Names teams. A patient may bar any id, so one that is no team gets its first digits. */
+/** Names teams. A patient may bar any id, so one that is not a team is shown by its first digits. */
 export async function lookUpTeams(
   client: PhrClient,
   ids: readonly Uint8Array[],

@@ -196,7 +196,7 @@ describe('during the cut', () => {
     await signInToHome(ward, 'alice', 'doctor');
   });
 
-  it('a chart names a record that the node cannot get, and is whole otherwise', async () => {
+  it('a chart names a record that the node cannot get, and is otherwise complete', async () => {
     const context = ward.context();
     const error = { code: 'block-unavailable', message: '', safe: '', action: '' };
     await context.route(new RegExp(`/store/(read|${String(written[31]!.header)})$`), (route) =>
