@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { join } from 'node:path';
 import { sha256, toHex } from '#crypto';
 
-/** The ways in which a disk or a person spoils a file. */
+/** The ways in which a disk or a person can damage a file. */
 export const FILE_FAULTS = {
   deleted: (file: string): void => rmSync(file),
   truncated: (file: string): void => truncateSync(file, statSync(file).size >> 1),

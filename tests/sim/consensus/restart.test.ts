@@ -144,7 +144,8 @@ describe('after more disks are lost than the network tolerates', () => {
       const { ledger } = cluster.node(0);
       expect(ledger.blocks.slice(0, kept.length)).toEqual(kept);
       expect(ledger.restartTermAfter(decodeBlock(ledger.blocks[kept.length]!.block))).toBe(1);
-      // Nodes whose administrators did not approve vote again too, once they are past what they may have signed.
+      // Nodes whose administrators did not approve also vote again, once they are past the heights that they
+      // may have signed.
       expect(
         await cluster.until(() => cluster.nodes.every(({ driver }) => !driver!.status().recalls), 90_000),
       ).toBe(true);
@@ -216,22 +217,25 @@ describe('after more disks are lost than the network tolerates', () => {
     },
   );
 
-  test.each(seeds(400))('old approvals release nobody after a second disaster (seed %i)', async (seed) => {
-    const site = new Site(4, seed);
-    const { all } = site;
-    await site.work();
-    await site.restore(all);
-    const first = site.agreement(all.slice(1), 1);
-    await site.deliver(first, all);
-    expect(await site.decides(all)).toBe(true);
+  test.each(seeds(400))(
+    'old approvals let no node vote again after a second disaster (seed %i)',
+    async (seed) => {
+      const site = new Site(4, seed);
+      const { all } = site;
+      await site.work();
+      await site.restore(all);
+      const first = site.agreement(all.slice(1), 1);
+      await site.deliver(first, all);
+      expect(await site.decides(all)).toBe(true);
 
-    await site.restore(all);
-    await site.deliver(first, all);
-    expect(await site.decides(all, 15_000)).toBe(false);
-    await site.deliver(site.agreement(all.slice(0, 3), 2), all);
-    expect(await site.decides(all)).toBe(true);
-    site.expectSafe();
-  });
+      await site.restore(all);
+      await site.deliver(first, all);
+      expect(await site.decides(all, 15_000)).toBe(false);
+      await site.deliver(site.agreement(all.slice(0, 3), 2), all);
+      expect(await site.decides(all)).toBe(true);
+      site.expectSafe();
+    },
+  );
 
   test.each(seeds(600))(
     'a restart is abandoned when a member returns with newer blocks (seed %i)',

@@ -38,7 +38,7 @@ export const TEAMS: Readonly<Record<string, { leads: readonly string[]; members:
   casualty: { leads: ['erik'], members: ['bob'] },
 };
 
-/** Everybody who may come near the record. */
+/** Everybody who may interact with the record. */
 export const PEOPLE = Object.keys(CAST).filter(
   (name) => !['administrator', 'auditor'].includes(CAST[name]!.role),
 );

@@ -35,7 +35,7 @@ export class Exposure {
     return entryNumber <= (this.#reach.get(holder)?.[scope].last ?? 0);
   }
 
-  /** Notes a person's present scope. What she has just lost is due on the given day. */
+  /** Records a person's current scope. Access that she has just lost must be cut off by the given day. */
   follow(name: string, present: Scope | undefined, due: number): void {
     for (const scope of SCOPES) {
       const reach = this.#of(name)[scope];
@@ -62,7 +62,7 @@ export class Exposure {
         Object.assign(reach, { last: lastEntry, due: undefined });
   }
 
-  /** A restart brings back the keys of the backup, and makes nobody forget what she learnt since. */
+  /** A restart restores the keys in the backup, but people keep the keys that they learnt since. */
   restart(backup: Exposure, today: number): void {
     for (const [holder, both] of this.#reach)
       for (const scope of SCOPES) {

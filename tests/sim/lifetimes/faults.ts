@@ -28,9 +28,9 @@ interface Fault {
 const HOLD_MS_MAX = 2_000;
 const NTH = ['1', '1', '2', '2', '3', '4'];
 
-/** Upkeep that fails does not fail its call, and is left to the next writer. */
+/** Failed key maintenance does not fail the call, and is left to the next writer. */
 function interrupt({ before, after, step }: Transition): boolean {
-  // A sign-in is all upkeep, so it may have shut nobody out.
+  // A sign-in consists only of key maintenance, so it may not have locked anybody out.
   if (step.name === 'sign-in') after.exposure = before.exposure.clone();
   after.summaryMayLag = after.sharesMayLag = true;
   for (const name of before.behind) after.behind.add(name);
@@ -182,7 +182,9 @@ async function repeatOnce(world: World, call: () => Promise<unknown>, heal: () =
   });
 }
 
-/** The client, with every asynchronous method of it and of its parts passed through `around`. */
+/**
+ * Wraps the client so that every asynchronous method, including those of its parts, goes through `around`.
+ */
 function repeating<T extends object = PhrClient>(
   target: T,
   around: (call: () => Promise<unknown>) => unknown,

@@ -1,4 +1,4 @@
-/** Plays a script in a new world, beside the model. */
+/** Plays a script in a new world, in step with the model. */
 import { ClientError } from '#client/sdk';
 import { ACTS } from './acts/index.ts';
 import { Failure, mustWork } from './checks/failure.ts';

@@ -1,4 +1,4 @@
-/** Lives written by hand: combinations of features that must go on working. */
+/** Hand-written lifetimes: combinations of features that must keep working. */
 import { describe, expect, it } from 'vitest';
 import { CATEGORIES } from '#client/clinical';
 import { DAY_MS, outcomeOf, World } from './world.ts';
@@ -41,7 +41,7 @@ describe('a practice', () => {
 });
 
 describe('a ward', () => {
-  it('goes on after its only lead was recovered', async () => {
+  it('continues after its only lead was recovered', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'ward');

@@ -24,7 +24,10 @@ export interface Entry {
   readonly writer: string | undefined;
   /** Who wrote it, if that is not `writer`. */
   author?: string;
-  /** For a correction by the patient or a guardian: the number of the clinician's entry that it stands beside. */
+  /**
+   * For a correction by the patient or a guardian: the number of the clinician's entry that it is attached
+   * to.
+   */
   corrects?: number;
   isGone?: boolean;
   isAcknowledged?: boolean;
@@ -64,7 +67,7 @@ export interface Share {
   readonly until: number;
   /** Entries of later months are outside the share. */
   readonly lastDay: number;
-  /** The teams whose bar ends it. */
+  /** The teams that would end it if they were barred. */
   readonly via: readonly string[];
   /** It must reach the entries up to this number, and may miss later ones if it says so. */
   promised: number;
@@ -200,7 +203,10 @@ export class Model {
     return period && period.until > this.day ? period : undefined;
   }
 
-  /** The teams whose bar ends what this person gives: none if her right is her own. */
+  /**
+   * The teams whose barring would end the access that this person grants. Empty if she has access in her own
+   * right.
+   */
   teamsBehind(name: string): string[] {
     const namedBy = this.roleOf(name) === 'cover' ? this.appointments.get(name)!.namedBy! : name;
     if (
@@ -260,7 +266,10 @@ export class Model {
     return share && this.isLiving && !share.isRevoked && share.until > this.day ? share : undefined;
   }
 
-  /** Whether every team and the record still have somebody who holds all their keys. Honest people keep it so. */
+  /**
+   * Whether every team and the record still have somebody who holds all their keys. Honest users maintain
+   * this.
+   */
   get isViable(): boolean {
     const isKept = ([team, { leads, behind }]: [string, Team]): boolean =>
       leads.size > 0 && this.cliniciansOf(team).some((name) => this.isActive(name) && !behind.has(name));
@@ -318,7 +327,7 @@ export class Model {
     if (share) share.isForFormerKeys = true;
   }
 
-  /** Draws the consequences of a step in which these people took part. */
+  /** Applies the side effects of a step in which these people took part. */
   settle(before: Model, participants: readonly string[]): void {
     this.step += 1;
     this.periods = this.periods.filter(({ team, until }) => until > this.day && this.periodOf(team));
@@ -335,7 +344,8 @@ export class Model {
       const isPaused = isAppointed && (isShutOut || (name !== 'pat' && !this.roleOf(name)));
       if ((isPaused && isWrittenOn) || (isGapPassedOn && is && is !== was && !this.isBehind(name)))
         this.behind.add(name);
-      // docs/security/CARE.md, "Care teams and cards": who leaves a team's care in the ordinary way reads up to a day longer.
+      // docs/security/CARE.md, "Care teams and cards": somebody who leaves a team's care in the ordinary way
+      // can read for up to a day longer.
       const wasCarer = before.periodsOf(name).length > 0 || before.emergencyDoctor === name;
       this.exposure.follow(name, is, before.day + Number(wasCarer));
     }
@@ -343,7 +353,8 @@ export class Model {
     for (const [delegate, share] of this.shares)
       if ((share.by !== 'pat' && !this.readsAll(share.by)) || !this.isActive(delegate))
         share.promised = Math.min(share.promised, this.entriesWritten);
-    // SDK.md: the summary is behind if "the keys changed during an emergency", which holds a deposit fast.
+    // SDK.md: the summary is behind if "the keys changed during an emergency", because an emergency locks the
+    // deposit.
     if (this.emergencyAccess === 'deposit' && this.emergencyDoctor) this.summaryMayLag = true;
   }
 }

@@ -25,7 +25,7 @@ describe('random lifetimes', () => {
 });
 
 describe('scripts', () => {
-  it('are fixed by their seed, and survive being printed', () => {
+  it('are determined by their seed, and survive being printed', () => {
     const text = formatScript(drawScript(7));
     expect(formatScript(drawScript(7))).toBe(text);
     expect(formatScript(drawScript(8))).not.toBe(text);

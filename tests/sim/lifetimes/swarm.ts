@@ -111,7 +111,7 @@ function drawStep(random: Random, swarm: Swarm, model: Model): Step | undefined 
     .filter(({ name }) => isInSeason(model, name))
     .map((act) => ({ ...act, choices: act.choices.filter((args) => ACTS[act.name]!.when(model, ...args)) }))
     .filter(({ choices }) => choices.length > 0);
-  // Older rules may lack the swarm's way to begin.
+  // Older rules may not support the swarm's opening steps.
   if (model.patient === 'unknown' && model.rules < swarm.beginsUnderRules)
     return { name: 'register', args: [] };
   let point = random.fraction() * possible.reduce((sum, { weight }) => sum + weight, 0);

@@ -70,7 +70,10 @@ const profileOf = (given: string) => ({ ...emptyProfile, given, family: 'Example
 let backendLoading: Promise<Backend> | undefined;
 
 type SavedNetwork = ReturnType<FakeNetwork['save']>;
-/** By version of the rules, a network that has just dealt its key, which takes as long as five steps of a lifetime. */
+/**
+ * For each version of the rules, a network that has just dealt its key. Dealing takes as long as five steps
+ * of a lifetime.
+ */
 const foundedNetworks = new Map<number, SavedNetwork>();
 const copyOf = (saved: SavedNetwork): SavedNetwork => ({
   ...saved,
@@ -183,7 +186,7 @@ export class World {
     return client;
   }
 
-  /** The person goes on with a new device, which remembers nothing. */
+  /** Switches the person to a new device, which remembers nothing. */
   async changeDevice(name: string): Promise<void> {
     this.person(name).client = await this.fresh(name);
   }

@@ -1,4 +1,4 @@
-/** What offloading promises, against any S3 server. */
+/** Tests of offloading that run against any S3 server. */
 import { createHash } from 'node:crypto';
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
@@ -109,7 +109,7 @@ function moving(newBucket: NewBucket): void {
     expect(s3.link.requests).toBeLessThanOrEqual(5);
   });
 
-  test('keeps a pack that does not come back as it was sent', async () => {
+  test('keeps a pack locally if the bucket returns different bytes', async () => {
     const s3 = await newBucket();
     const node = await openNode(s3.settings);
     await node.store.putBatch(BLOCKS);
@@ -163,7 +163,7 @@ function outages(newBucket: NewBucket): void {
     ]);
   });
 
-  test('a bucket that hangs holds up neither writes nor a stop, and only the first three reads', async () => {
+  test('a bucket that hangs blocks neither writes nor shutdown, and delays only the first three reads', async () => {
     const s3 = await newBucket();
     const node = await offloadedNode(s3, { readTimeoutMs: 50 });
     await node.store.putBatch([10, 11, 12].map(block));
@@ -187,7 +187,7 @@ function outages(newBucket: NewBucket): void {
     expect(await node.readable([FIRST])).toBe(1);
   });
 
-  test('wrong or missing settings lose no pack, until the operator gives the bucket up', async () => {
+  test('wrong or missing settings lose no pack, until the operator abandons the bucket', async () => {
     const s3 = await newBucket();
     const first = await offloadedNode(s3);
     await first.store.close();

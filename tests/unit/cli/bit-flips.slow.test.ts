@@ -106,7 +106,7 @@ describe('one flipped bit', () => {
     [DATABASE, byTier(30, 400)],
     [PAGES, byTier(8, 100)],
     [BLOCK_INDEX, byTier(4, 50)],
-  ])('in %s is named and repaired, or changes nothing', async (name, numRuns) => {
+  ])('in %s is reported and repaired, or changes nothing', async (name, numRuns) => {
     let repairs = 0;
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -130,7 +130,7 @@ describe('one flipped bit', () => {
     expect(repairs).toBeGreaterThan(0);
   });
 
-  it('in a pack is named, and the repair keeps the other blocks', async () => {
+  it('in a pack is reported, and the repair keeps the other blocks', async () => {
     const name = relative(original, packFiles(join(original, 'blocks'))[0]!);
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -141,7 +141,7 @@ describe('one flipped bit', () => {
     await fc.assert(property, { numRuns: byTier(3, 50) });
   });
 
-  it('in the chain is named with its block, and a rebuild never shortens the chain', async () => {
+  it('in the chain is reported with its block, and a rebuild never shortens the chain', async () => {
     const name = join('ledger', basename(findChainFile(join(original, 'ledger'))!));
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -155,7 +155,7 @@ describe('one flipped bit', () => {
   });
 });
 
-it('names and repairs files that were cut, deleted or emptied', async () => {
+it('reports and repairs files that were truncated, deleted or emptied', async () => {
   expect(await findDamage(original, {})).toEqual([]);
   const cut = (file: string): void => truncateSync(file, file.endsWith(BLOCK_INDEX) ? 1500 : 9000);
   for (const [name, spoil] of [

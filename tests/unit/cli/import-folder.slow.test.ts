@@ -51,7 +51,7 @@ async function filesOf(client: PhrClient) {
   return listAttachedFiles(await client.records.openAll(hits));
 }
 
-it('imports a folder whole, finds its text, stores no copy twice, and undoes it', async () => {
+it('imports a whole folder, indexes its text, stores no duplicates, and undoes the import', async () => {
   const { maria } = await openClinic();
   const patient = maria.keys.id;
   writeFolder('first');

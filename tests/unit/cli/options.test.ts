@@ -57,7 +57,7 @@ describe('options', () => {
     expect(await parse('backup create --config c --backup b --peers')).toContain("unknown option '--peers'");
   });
 
-  it('do not take the next option for their value', async () => {
+  it('do not mistake the next option for their value', async () => {
     expect(await parse('init --name n --dir --devnet')).toContain('--dir needs a value');
     expect(await parse('upload --title=--draft f')).toEqual({ title: '--draft' });
   });
@@ -92,7 +92,7 @@ describe('defaults from the environment', () => {
     expect(await parse('keys --out o --public q')).toEqual({ out: 'o', public: 'q' });
   });
 
-  it('are not taken for settings of the node, or for misspelt ones', async () => {
+  it('are not mistaken for node settings or misspelt settings', async () => {
     const variables = allCommands(buildProgram(line)).flatMap(({ options }) =>
       options.flatMap(({ envVar }) => envVar ?? []),
     );
@@ -170,7 +170,7 @@ describe('completion in bash', () => {
     ['phr backup create --s', '--since'],
     ['phr export --format b', 'bundle bulk'],
     ['phr completion z', 'zsh'],
-    // Without an offer, bash completes file names.
+    // When there are no suggestions, bash completes file names.
     ['phr status --config s', ''],
   ])('completes "%s" with "%s"', async (text, offered) => {
     const { out } = await phr(['completion', 'bash']);

@@ -87,7 +87,7 @@ describe('a key box', () => {
     expect(verifyKeyBox(generation, reader, flipped(box, 8))).toBe(false);
   });
 
-  it('names its patient in a mark, which counts only when whole', () => {
+  it('identifies its patient in a mark, which is valid only when complete', () => {
     for (const marked of [box, box.slice(0, 40)]) expect(markedOwner(marked)).toEqual(generation.patient);
     for (const unmarked of [box.slice(0, 39), flipped(box, 0), flipped(box, 7), new Uint8Array()])
       expect(markedOwner(unmarked)).toBeUndefined();

@@ -70,7 +70,7 @@ describe('a box with two locks', () => {
       expect(openLockedBox({ box, label, E, ...keys, ...lacking })).not.toEqual(secret);
   });
 
-  it('has a capsule that holds for its own place and box alone', () => {
+  it('has a capsule that is valid only for its own position and box', () => {
     expect(verifyLockCapsule(backend, label, link, capsule)).toEqual(E);
     const moved = [
       boxLabel({ ...generation, patient: bytes(9) }, reader),
@@ -101,7 +101,7 @@ it('a team’s id is the hash of its network, home and nonce', () => {
   expect(teamIdOf(bytes(1), bytes(2), nonce)).toEqual(hash('phr-mesh/v1/team', bytes(1), bytes(2), nonce));
 });
 
-it('a member takes only the secret of the team’s public key, and reaches the one before', async () => {
+it('a member accepts only the secret that matches the team’s public key, and derives the previous one', async () => {
   const nurse = derivePersonKeys(backend, bytes(8));
   const name = { team: bytes(1), number: 2 };
   const key = { ...name, seal: deriveTeamKeys(name, bytes(2)).publicKey };
@@ -121,12 +121,12 @@ it('a member takes only the secret of the team’s public key, and reaches the o
 describe('a card', () => {
   const text = encodeCard(bytes(1), bytes(2), bytes(7));
 
-  it('has other keys than an account with the same root', () => {
+  it('has different keys from an account with the same root', () => {
     expect(card.sign.publicKey).not.toEqual(derivePersonKeys(backend, bytes(7)).sign.publicKey);
     expect([card.publicKeys, { ...card.publicKeys, sign: bytes(0) }].map(areCardKeys)).toEqual([true, false]);
   });
 
-  it('reads as scanners and people give it', () => {
+  it('is parsed as scanners and people enter it', () => {
     expect(text).toMatch(/^PHR1[0-9A-Z]{112}$/);
     for (const form of [
       text,
@@ -138,7 +138,7 @@ describe('a card', () => {
     expect(decodeCard(bytes(9), text)).toBe('other-network');
   });
 
-  it('is unreadable when cut, mistyped or something else', () => {
+  it('is rejected when truncated, mistyped or not a card', () => {
     const wrong = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.nat(115).map((at) => text.slice(0, at)),

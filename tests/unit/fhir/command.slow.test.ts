@@ -145,7 +145,7 @@ it("files a result that follows a discharge, and pages staff for a stranger's on
 });
 
 it.skipIf(spawnSync('openssl', ['version']).status !== 0)(
-  'takes MLLP over TLS from the command in HL7.md, and only with a certificate from the named authority',
+  'accepts MLLP over TLS from the command in HL7.md, and only with a certificate from the named authority',
   async () => {
     const issue = (name: string, more = ''): void => {
       const key = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${name}.key`;

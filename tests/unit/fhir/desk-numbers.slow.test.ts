@@ -55,7 +55,7 @@ it("keeps each institution's number when another adds its own", async ({ onTestF
   });
 });
 
-it('does not take the number of a patient who has moved here for its own', async () => {
+it('does not mistake the number of a patient who has moved here for its own', async () => {
   const { network, program, ward } = hospital;
   const maria = await hospital.join('maria', 'patient', 0);
   const { id } = maria.keys;

@@ -190,7 +190,7 @@ describe('shared resources', () => {
     await expect(ward.start(ward.bob)).rejects.toMatchObject({ code: 'open-failed' });
   });
 
-  it('holds a file until a document says whose it is', async () => {
+  it('holds a file until a document identifies its patient', async () => {
     const files = ward.disk.size;
     const data = 'AAAA'.repeat(70_000);
     const url = await ward.create({ resourceType: 'Binary', contentType: 'image/png', data });
@@ -213,7 +213,7 @@ describe('shared resources', () => {
 });
 
 describe('conditions and transactions', () => {
-  it('creates once when two conditional creates meet', async () => {
+  it('creates one resource when two conditional creates race', async () => {
     const pair = (value: string) => ['first', 'second'].map((text) => result(ward.a, text, numbered(value)));
     const raced = await Promise.all(
       pair('race').map((one) => ward.post(one, { 'if-none-exist': 'identifier=race' })),

@@ -266,7 +266,7 @@ describe("an institution's FHIR server", () => {
     expect((await server.post(result(byNumber('Benedict'), 'Urea'))).status).toBe(422);
   });
 
-  it("holds up only the patient whose record cannot be read, and doesn't claim completeness", async () => {
+  it("blocks only the patient whose record cannot be read, and doesn't claim completeness", async () => {
     const { records } = server.client;
     const { search } = records;
     const broken = vi

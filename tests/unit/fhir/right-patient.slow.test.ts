@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterAll(() => ward.router.close());
 afterEach(() => void vi.restoreAllMocks());
 
-/** Writes past the server, as an import or an earlier release did. */
+/** Writes to the record without the server, as an import or an earlier release did. */
 const upload = (patient: string, ...resources: object[]) =>
   ward.alice.records.upload({
     patient: fromHex(patient.slice(8)),
@@ -62,7 +62,7 @@ describe('matching a patient', () => {
     expect(await ward.total(`Observation?patient=${mia}`)).toBe(0);
   });
 
-  it('does not take the number of a relative in a record for that of its owner', async () => {
+  it("does not mistake a relative's number in a record for the patient's own", async () => {
     await upload(ward.a, person('Mother', { id: 'mother', birthDate: '1990-01-01' }));
     for (const subject of [{ identifier: mrn('Mother') }, to('Patient?identifier=urn:mrn|Mother')])
       expect((await ward.post(result('', 'K', { subject }))).status).toBe(422);
@@ -96,7 +96,7 @@ describe('matching a patient', () => {
     expect(responseResources(found)).toMatchObject([coverage, coverage, person('Ben')]);
   });
 
-  it('gives no entry the patient of its neighbour', async () => {
+  it('never assigns an entry to the patient of a neighbouring entry', async () => {
     const entries = [
       postEntry(result(ward.a, 'neighbour')),
       postEntry(result('', 'orphan', { subject: undefined })),
@@ -302,7 +302,7 @@ describe('registering a patient', () => {
     expect(entryStatuses(again)).toEqual([201, 201]);
   });
 
-  it('registers a namesake who has another number, and suspects one who has only a year of birth', async () => {
+  it('registers a namesake who has another number, and flags one who has only a year of birth', async () => {
     expect((await ward.post(person('Ann', { identifier: undefined, birthDate: '2020' }))).status).toBe(409);
     expect(await ward.create(person('Ann', { identifier: [mrn('Ann II')] }))).not.toBe(ward.a);
   });
@@ -342,7 +342,7 @@ describe('registering a patient', () => {
 });
 
 describe('a Bundle', () => {
-  it('may link the entries of a batch, and a refused link holds up only what depends on it', async () => {
+  it('may link the entries of a batch, and a refused link blocks only what depends on it', async () => {
     const visit = (patient: string) => ({
       resourceType: 'Encounter',
       status: 'planned',
@@ -374,7 +374,7 @@ describe('a Bundle', () => {
     expect(linked).toMatchObject({ extension: [{ valueUri: `Specimen/${specimen?.id}` }] });
   });
 
-  it('may repeat a Patient who has no declared number, but not stand for her twin', async () => {
+  it('may repeat a Patient who has no declared number, but does not confuse her with her twin', async () => {
     const pia = person('Pia', { identifier: [{ system: 'urn:policy', value: 'F-2' }] });
     await ward.put({ ...pia, id: toHex(ward.maria.keys.id) });
     const condition = 'identifier=urn:policy|F-2';

@@ -62,7 +62,7 @@ it('sends an urgent reading at once, and a run again only when it gets worse or 
   expect(await alerts()).toEqual([[192, 3]]);
 });
 
-it('raises an alert for a pressure of which only one half is believed', async () => {
+it('raises an alert for a blood pressure of which only one value is plausible', async () => {
   const reading = { n: 1, timeMs: fixture.time.wallMs, code: '85354-9', values: [62, 18] };
   await fixture.post(url, 'watch', [reading]);
   await sent();

@@ -177,7 +177,7 @@ describe('ADT', () => {
     });
   });
 
-  it('records a death, and does not undo it unasked', () => {
+  it('records a death, and does not undo it implicitly', () => {
     const death = adt(1, 'A08', pid('Ann', { 29: '20260203', 30: 'Y' }));
     expect(stored('Patient', death)).toMatchObject([{ deceasedDateTime: '2026-02-03' }]);
     expect(() => stored('Patient', death, adt(2, 'A08', pid('Ann', { 30: 'N' })))).toThrow('death');
@@ -254,7 +254,7 @@ describe('a file', () => {
   const [first, second] = [potassium(9, 'F', '4'), potassium(10, 'C', '5')];
   const both = message(first, second);
 
-  /** The results that stand after importing these files, and what was left out. */
+  /** The results that remain after importing these files, and what was left out. */
   async function imported(...files: (string | Buffer)[]): Promise<string[]> {
     const [resources, rejected]: [Resource[], string[]] = [[], []];
     for (const file of files)

@@ -208,7 +208,7 @@ it('replaces a final result with a doubtful one only when staff overrule', async
   expect(await results('Ann', 'E')).toEqual(['preliminary 5 v2']);
 });
 
-it('shows the queue as text and only after sign-in, and takes a discarded message again', async () => {
+it('shows the queue as text and only after sign-in, and accepts a discarded message again', async () => {
   const sent = adt(1, 'A01', pid('<i>Zed', { 3: 'Ann^^^EAST' }));
   await deliver(sent);
   for (const page of [`${url}/staff/hl7`, `${url}/staff/hl7/1`]) {

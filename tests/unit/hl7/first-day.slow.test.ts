@@ -143,7 +143,7 @@ it('lists an arrival for the desk, opens nothing, and files her messages once sh
   expect(await arrivals()).toEqual([]);
 });
 
-it('gives the list only to the team, and takes none from a receptionist', async () => {
+it('gives the list only to the team, and accepts none from a receptionist', async () => {
   await deliver(movement('A01', pid('Bea'), place('W4')));
   expect(await arrivals()).toEqual(['Bea Bea new']);
   expect(await hospital.network.client(hospital.gp.keys).arrivals.list(hospital.ward)).toMatchObject({

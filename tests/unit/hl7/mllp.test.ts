@@ -36,7 +36,7 @@ it('finds the same frames wherever the stream is cut', () => {
   );
 });
 
-it('bounds a frame, and reads the next one', () => {
+it('limits the size of a frame, and reads the next one', () => {
   const frames = [...new FrameReader().read(Buffer.from(framed('x'.repeat(2 * MESSAGE_BYTES_MAX), 'y')))];
   expect(frames.map(({ length }) => length)).toEqual([MESSAGE_BYTES_MAX + 1, 1]);
 });

@@ -1,4 +1,4 @@
-/** A report is one thing: what a reader sees after its versions, addenda, panels and cancellations have arrived. */
+/** Tests that a reader sees one report after its versions, addenda, panels and cancellations have arrived. */
 import { describe, expect, it } from 'vitest';
 import {
   at,
@@ -134,7 +134,7 @@ describe('a narrative', () => {
     expect(filed(noted, scan(12, 'NTE|||No embolus.')).timeline).toEqual(['CT head: No embolus.']);
   });
 
-  it('is not what a series of notes is', () => {
+  it('is not confused with a series of notes', () => {
     const note = (time: number, value: string) =>
       report(time, {}, text(value, { 3: 'N^Note', 14: hour(time) }));
     expect(filed(note(9, 'She is wide awake.'), note(12, 'She is now drowsy.')).timeline).toEqual([
@@ -290,7 +290,7 @@ describe('a susceptibility', () => {
     ]);
   });
 
-  it('without an interpretation is known by its unit and OBX-4', () => {
+  it('without an interpretation is recognised by its unit and OBX-4', () => {
     const measured = (subId: string) => obx({ 3: 'M^Mero', 4: subId, 5: subId, 6: 'mg/L' });
     expect(susceptibilities(filed(report(9, CULTURE, ...both, measured('1'), measured('2'))))).toEqual([
       `Mero (${COLI}): 2 mg/L`,
@@ -298,7 +298,7 @@ describe('a susceptibility', () => {
     ]);
   });
 
-  it('is not what a reflex test is', () => {
+  it('is not confused with a reflex test', () => {
     const screen = obx({ 2: 'ST', 3: 'HCV^HCV antibody', 4: '1', 5: 'Reactive', 6: '' });
     const reflex = [
       obr({ 4: 'RNA^RNA', 26: 'HCV^1^Reactive' }),

@@ -1,4 +1,4 @@
-/** What hospitals send: other message types, faults that must not cost a result, and each sender's habits. */
+/** What hospitals send: other message types, faults that must not lose a result, and each sender's quirks. */
 import { describe, expect, it } from 'vitest';
 import {
   at,
@@ -239,7 +239,7 @@ describe('an allergy update', () => {
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
   });
 
-  it('is warned of only if a message may have one that was not converted', () => {
+  it('causes a warning only if a message may contain one that was not converted', () => {
     const after = (...more: string[]): string =>
       allergies(filed(adt(1, 'A01', pid(), 'AL1|1||NKA'), adt(2, 'A08', pid(), ...more)));
     expect(after('OBX|1|ST|^Smoker||No', 'DG1|1||^Pneumonia')).not.toContain('document');
@@ -249,7 +249,7 @@ describe('an allergy update', () => {
 });
 
 describe('a routine event', () => {
-  it('changes the class of its visit, or nothing, and stands behind the visit on the timeline', () => {
+  it('changes the class of its visit, or nothing, and is grouped under the visit on the timeline', () => {
     const arrival = adt(1, 'A04').replace('PV1||I', 'PV1||E');
     const chart = filed(
       arrival,
@@ -311,7 +311,7 @@ describe('a document', () => {
   });
 });
 
-describe('a sender’s habits', () => {
+describe('a sender’s quirks', () => {
   const habits = {
     category: 'procedure',
     obx14: 'reported',

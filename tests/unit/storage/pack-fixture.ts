@@ -20,7 +20,7 @@ export async function missingFrom(store: DurableBlockstore, count: number): Prom
   return seeds(count).filter((seed) => found[seed] === undefined);
 }
 
-/** What a kill at this moment would leave. */
+/** The files that would remain if the process were killed now. */
 export function snapshotOf(directory: string): string {
   const copy = scratchDirectory();
   cpSync(directory, copy, { recursive: true });

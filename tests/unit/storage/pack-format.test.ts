@@ -41,7 +41,7 @@ it('writes a CARv1 file that keeps the codec of each block', () => {
   );
 });
 
-it('reports every flipped bit, and loses no block but the one that it hits', () => {
+it('reports every flipped bit, and loses only the affected block', () => {
   const { sections } = scan(pack);
   expect(sections).toHaveLength(blocks.length);
   for (const [at, byte] of pack.entries()) {
@@ -72,7 +72,7 @@ it('accounts for every byte of any input', () => {
   );
 });
 
-it('gets through a torn block that is full of imitation sections', () => {
+it('recovers from a torn block that is full of fake sections', () => {
   // Each claims 1 MiB, so trying all of them would hash 150 GB.
   const torn = Buffer.alloc(2 << 20, '80804001551220', 'hex');
   expect(scan(Buffer.concat([pack, torn]))).toEqual({

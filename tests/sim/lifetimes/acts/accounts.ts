@@ -10,7 +10,7 @@ const RECOVERY_DAYS = 8;
 const hasAccount = (model: Model, name: string): boolean =>
   model.registered.has(name) && model.isActive(name);
 
-/** Whether administrators can act on the account, which nobody can once its institution has left. */
+/** Whether administrators can act on the account. Nobody can once its institution has left. */
 const hasOffice = (model: Model, name: string): boolean => name !== 'mum' || model.consortium !== 'left';
 
 function givesKeys(model: Model, by: string, to: string): boolean {

@@ -33,7 +33,7 @@ const widens = (model: Model, team: string, scope: string): boolean =>
 function openCare(model: Model, team: string, scope: string, terms: Partial<Period> = {}): void {
   const until = model.day + CARE_DAYS;
   model.periods.push({ team, scope: scope as Scope, until, consentStep: model.step, via: [], ...terms });
-  // Before version 5 a team has only one ground for its care.
+  // Before version 5 a team can have only one legal basis for its care.
   const strongest = model.periodOf(team);
   if (model.rules < 5) endCare(model, (period) => period.team === team && period !== strongest);
 }
@@ -42,7 +42,10 @@ function endCare(model: Model, isEnded: (period: Period) => boolean): void {
   model.periods = model.periods.filter((period) => !isEnded(period));
 }
 
-/** A team doctor's referral rests on her team's period, and inherits its end. Any other counts as a new consent. */
+/**
+ * A team doctor's referral is based on her team's care period and inherits its end. Any other referral counts
+ * as a new consent.
+ */
 function referralBy(model: Model, by: string): Partial<Period> {
   const source = model.periodsOf(by).find(({ scope }) => scope === 'full');
   if (!source || (model.isKeyHolder(by) && model.roleOf(by) !== 'cover'))

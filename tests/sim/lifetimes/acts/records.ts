@@ -49,7 +49,8 @@ export const RECORD_ACTS: Acts = {
     when: (model, by, kind) => model.readsAll(by) && !model.isBehind(by) && oldest(model, kind),
     apply(model, by, kind) {
       const entry = oldest(model, kind)!;
-      // A patient's or guardian's version stands beside a clinician's entry, and replaces only an earlier correction.
+      // A patient's or guardian's version is attached to a clinician's entry, and replaces only an earlier
+      // correction.
       const standsBeside = FAMILY.includes(by) && !FAMILY.includes(entry.author ?? entry.writer!);
       removeCorrections(model, entry);
       entry.isGone = !standsBeside;

@@ -1,6 +1,8 @@
 import { reasonOf } from '../world.ts';
 
-/** A promise of the manual that did not hold. The shrinker keeps `kind`, so it names no person or entry. */
+/**
+ * A violated promise of the manual. The shrinker preserves `kind`, so `kind` must not name a person or entry.
+ */
 export class Failure extends Error {
   readonly kind: string;
 

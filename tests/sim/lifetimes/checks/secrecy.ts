@@ -87,7 +87,7 @@ export class Hoards {
     }
   }
 
-  /** Tries all seeds on an entry. Its writer's must open it, which shows that trying works. */
+  /** Tries all seeds on an entry. The writer's seed must open it, which shows that the check works. */
   #openerOf({ token, kind, day, writer, isGone }: Entry): string | undefined {
     const { network, written } = this.#world;
     const link = written.get(token)?.header;

@@ -28,7 +28,7 @@ const concept = fc.oneof(
 const quantity = fc.record({ value: fc.integer({ min: 5, max: 999 }), unit: oneOf('mg mL U tablet') });
 const ratio = fc.record({ numerator: quantity, denominator: quantity });
 const notes = few(word.map((text) => ({ text })));
-/** Texts with the digits, rhythms and words that tempt a reader to take them for the whole dose. */
+/** Texts with digits, frequencies and words that a parser could mistake for the whole dose. */
 const sig = fc.oneof(
   word,
   fc.constantFrom('Inject at 22:00', '1-0-1', 'one daily', 'if needed', '2 x every week'),

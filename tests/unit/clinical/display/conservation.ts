@@ -1,6 +1,7 @@
 /**
- * Finds what a resource says and its line does not. It walks the source by shape and shares no code with the reader, so a
- * member that the reader has never heard of counts as lost until it is shown or listed here.
+ * Finds facts that a resource contains but its display line omits. It walks the source by shape and shares no
+ * code with the reader, so a member that the reader does not know counts as lost until it is shown or listed
+ * here.
  */
 type Json = Record<string, unknown>;
 

@@ -59,7 +59,7 @@ function throughIps(resources: readonly Resource[]): RecordContext {
 const coded = (code: string, system = 'urn:test') => ({ coding: [{ system, code }] });
 const one = fc.constantFrom;
 const date = one(undefined, '2015-01-01', '2026-11-01', '2026-12-17', '2027-02-01');
-/** Few names and codes, so that entries meet. */
+/** Few names and codes, so that entries collide. */
 const concept = fc
   .tuple(one('Alpha', 'alpha', 'Beta', 'Gamma allergy', 'None known'), one(undefined, '1', '2'))
   .map(([text, code]) => ({ text, ...(code === undefined ? {} : coded(code)) }));
@@ -151,7 +151,7 @@ describe('the summaries of any record', () => {
     let spared = 0;
     fc.assert(
       fc.property(anyRecord, fc.nat(2), (drawn, added) => {
-        // History repeats itself.
+        // The history contains repeated entries.
         const copies = ['a', 'b'].flatMap((suffix) =>
           drawn.slice(added).map((entry) => ({ ...entry, id: `${String(entry['id'])}${suffix}` })),
         );

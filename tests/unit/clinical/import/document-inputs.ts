@@ -69,7 +69,10 @@ const slot = (name: string, value: string): string =>
   `<rim:Slot name="${name}"><rim:ValueList><rim:Value>${value}</rim:Value></rim:ValueList></rim:Slot>`;
 const named = (text: string): string => `<rim:Name><rim:LocalizedString value="${text}"/></rim:Name>`;
 
-/** What a patient brings: a portal's package, a disc, a table, a photo and a long letter, with the usual litter. */
+/**
+ * What a patient brings: a portal's package, a disc, a table, a photo and a long letter, with the usual junk
+ * files.
+ */
 export const FOLDER: Readonly<Record<string, Uint8Array>> = {
   '.DS_Store': strToU8('\0\0\0\u0001Bud1'),
   'IMG_20230817_101500.jpg': Uint8Array.of(0xff, 0xd8, 0xff, 0xe0, 1, 2, 3),

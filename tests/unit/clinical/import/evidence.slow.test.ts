@@ -1,4 +1,4 @@
-/** An import keeps what stands around a value, and does not store a guess against it. */
+/** An import keeps the context of a value, and does not store a guess that contradicts it. */
 import { describe, expect, it } from 'vitest';
 import {
   createRecordContext,
@@ -101,7 +101,7 @@ describe('a result without a date', () => {
       ({ resource }) => resource.resourceType === 'Observation',
     )!;
 
-  it('is filed and shown under the date of its report, wherever that stands', async () => {
+  it('is filed and shown under the date of its report, wherever that report appears', async () => {
     for (const item of [await imported(result, report), await imported(report, result)]) {
       expect(importedRecord(item).month).toBe('2014-05');
       const alone = createRecordContext([withOrigin(item.resource, item.origin)], { nowMs: NOW_MS });
@@ -114,7 +114,7 @@ describe('a result without a date', () => {
   });
 });
 
-it("takes an entry of the patient's document whose patient reference leads to nobody", () => {
+it("accepts an entry of the patient's document whose patient reference does not resolve", () => {
   const patient = { resourceType: 'Patient', id: 'p', name: [{ family: 'Lund' }], birthDate: '1961-05-09' };
   const takenWith = (listed: string): string[] => {
     const people = new FilePeople();

@@ -24,7 +24,7 @@ async function read(text: string, answers: ImportAnswers & { name?: string } = {
   return { isRefused, items, records, rejects: items.filter((item) => item.kind === 'reject') };
 }
 
-/** Reasons that stand once for all rows of a table, until an answer settles them. */
+/** Reasons that are reported once for all rows of a table, until an answer resolves them. */
 const QUESTIONS = /^(?:zone-missing|date-order-missing|date-number|person-missing|other-person)$/;
 
 /** Cells that can be emptied without changing any record or any count, and that no reason names. */
@@ -42,7 +42,7 @@ async function lostCells(
   const lost: string[] = [];
   for (const [i, row] of rows.entries())
     for (const [k, cell] of row.entries()) {
-      // Words and times may name or date a value; that the value arrives is what counts.
+      // Words and times may name or date a value, so it is enough that the value is stored.
       if (i === 0 || !/^[<>]?\d[\d.,/]*$/.test(cell) || /[./].*[./]/.test(cell)) continue;
       const isReported = whole.rejects.some(
         ({ line, code }) =>

@@ -33,7 +33,7 @@ describe('the condition of a running grant', () => {
     expect(openCondition(key, sealContent(encode(condition)))).toEqual(condition);
   });
 
-  it('has one size, and is never sealed twice alike', () => {
+  it('has a fixed size, and is sealed differently each time', () => {
     for (const months of [0, 1, 2000]) {
       const box = seal(ofMonths(months));
       expect([box.length, openCondition(key, box)]).toEqual([SEALED_BYTES, ofMonths(months)]);

@@ -35,7 +35,7 @@ describe('what a share covers', () => {
     expect(exactMonthsText(['2027-01', '2021-03', '2026-12'])).toBe(`March 2021, ${run}`);
   });
 
-  it('names the current entries from before only if they are included', () => {
+  it('mentions earlier current entries only if they are included', () => {
     const [text, whole] = [false, true].map((includeCurrent) =>
       sharePeriodText({ ...share, includeCurrent }),
     );

@@ -35,7 +35,7 @@ describe('a time inside a record', () => {
     ['2026-12-24T23:30', '24-Dec-2026 23:30'],
     ['2026-02-30T10:00:00Z', '30-Feb-2026 10:00 UTC'],
     ['last winter', 'last winter'],
-  ])('does not move when it is no instant: %s', (date, shown) => {
+  ])('is not shifted when it is not an instant: %s', (date, shown) => {
     expect(formatPhrase({ date })).toBe(shown);
   });
 });

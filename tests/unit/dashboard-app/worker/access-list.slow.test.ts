@@ -1,4 +1,7 @@
-/** "Who can read my record" against who can really open it, and against what the ledger lets the reader end. */
+/**
+ * Compares "Who can read my record" with who can really open it, and with what the ledger lets the reader
+ * revoke.
+ */
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
@@ -38,7 +41,7 @@ async function pageOf(world: World, name: string) {
 }
 
 describe('ending an access', () => {
-  it('keeps each kind of key holder from the next reading of a device', async () => {
+  it('stops each kind of key holder from opening a device’s next reading', async () => {
     using world = await World.open();
     await world.assign('alice');
     await world.appoint('dad');
@@ -93,7 +96,7 @@ describe('ending an access', () => {
     expect(await outcomeOf(pat.end('team', teams[0]!.id))).toBe('ok');
   });
 
-  it('warns before the last holder of a key goes', async () => {
+  it('warns before the last holder of a key is removed', async () => {
     using world = await World.open();
     await world.assign('alice');
     await world.write('alice', 'allergy', 'zqlatex');

@@ -122,7 +122,7 @@ it('a ward’s doctor shares and its nurse does not, and the home doctor bars th
   expect(await outcomeOf(chief('doctor.whose', { patient }))).toMatch(/^no-access/);
 });
 
-it('a home doctor connects and disconnects a wearable, and reads the reason of an emergency', async () => {
+it('a home doctor connects and disconnects a wearable, and reads the reason for an emergency', async () => {
   using world = await World.open();
   const patient = toHex((await world.enrol()).patient);
   const gp = await pagesOf(world, 'gp');

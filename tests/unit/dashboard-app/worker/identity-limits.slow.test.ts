@@ -39,7 +39,7 @@ it('finishes a check later, and leaves a possible duplicate to the administrator
   expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([{ id: toHex(patient) }]);
 });
 
-it('names the limit, gives an enrolment’s check back, and keeps an audited allowance for emergencies', async () => {
+it('reports the limit, refunds an enrolment’s check, and keeps an audited allowance for emergencies', async () => {
   const { gp, network, patient, practice } = region;
   const doctor = contextOf(gp);
   for (let i = 1; i < IDENTITY_SEARCHES_PER_DAY; i++) await gp.identities.find(identityOf(ERNA));

@@ -50,8 +50,8 @@ function fieldsOf({ properties, items, anyOf }: JsonSchema, path: readonly strin
 // The server checks every answer against its route's schema, so the schema bounds what it can send.
 it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0', (key, fields) => {
   const route = ROUTES.find(({ method, path }) => `${method} ${path}` === key)!;
-  // `isFormer` is sent only for doors, which that release never asks for: hardening.test.ts checks this.
-  // A limit is sent only in answer to a `purpose`, which that release never names.
+  // `isFormer` is sent only for sign-in methods, which that release never asks for: hardening.test.ts checks
+  // this. A limit is sent only in answer to a `purpose`, which that release never sends.
   const onRequest: Record<string, string> = {
     'POST /unlock': ' isFormer',
     'POST /identity/evaluations': ' refusals.limit.max refusals.limit.name refusals.limit.untilMs',

@@ -48,7 +48,7 @@ describe('a request', () => {
     [api.tagsRequestSchema, { patient: ID, tags: 'AAAA' }, 'tags invalid_format'],
     [api.viewRequestSchema, { view: ID, box: '!'.repeat(400_000) }, 'box too_big'],
     [api.releasesRequestSchema, { ground: 'whim', id: ID, items: [] }, 'ground invalid_value'],
-  ])('is refused in the words of earlier releases: case %#', (schema, value, fault) => {
+  ])('is refused with the same message as in earlier releases: case %#', (schema, value, fault) => {
     expect(faultOf(schema, value)).toBe(fault);
   });
 

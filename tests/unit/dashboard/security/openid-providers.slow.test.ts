@@ -139,7 +139,7 @@ it.each([
   ['AD FS', { microsoft_multi_refresh_token: true }, ['login'], 'login'],
   ['a provider that lists its values', { prompt_values_supported: ['login'] }, ['login'], 'login'],
   ['any other provider', {}, ['login'], 'login consent'],
-])('asks %s for a prompt that it takes', async (_, metadata, prompts, prompt) => {
+])('asks %s for a prompt that it supports', async (_, metadata, prompts, prompt) => {
   const { state, signIn } = await imitate(metadata);
   await signIn(prompts);
   expect(state.asked.get('prompt')).toBe(prompt);

@@ -262,7 +262,7 @@ describe('an outage', () => {
   });
 });
 
-it('takes a callback only once, in time, and in the browser that began it', async () => {
+it('accepts a callback only once, in time, and in the browser that started the sign-in', async () => {
   const [browser, other] = [new Browser(), new Browser()];
   const [callback, late] = [await browser.visitProvider('alice'), await other.visitProvider('bob')];
   const garbled = new Browser();

@@ -26,7 +26,7 @@ const OFFLINE = 'user/*.cruds offline_access';
 const { privateKey, publicKey } = await generateKeyPair('ES384');
 const keys = [{ ...(await exportJWK(publicKey)), kid: 'k1' }];
 const fetched: string[] = [];
-/** Serves a client's keys and takes notifications. */
+/** Serves a client's keys and receives notifications. */
 const neighbour = createServer(({ url = '' }, response) => {
   fetched.push(url);
   response.end(JSON.stringify({ keys, padding: url === '/large' ? 'x'.repeat(70_000) : '' }));
@@ -104,7 +104,7 @@ describe('staff sign-in', () => {
     expect(await smart.status(held, 'Patient')).toBe(401);
   });
 
-  it("takes neither the server's token nor an unregistered app in place of a sign-in", async () => {
+  it("accepts neither the server's token nor an unregistered app in place of a sign-in", async () => {
     const typed = await new CookieJar().fetch(smart.authorizeUrl(OFFLINE), { token: SERVER_TOKEN });
     expect(locationOf(typed).origin).toBe(smart.provider.issuer);
     for (const change of [{ client_id: 'unknown' }, { redirect_uri: 'http://127.0.0.1/app/' }])
@@ -122,7 +122,7 @@ describe('staff sign-in', () => {
     expect((await doctor.fetch(`${smart.base}/Patient`)).status).toBe(401);
   });
 
-  it('finds the patient by number or name, and lists nobody unasked', async () => {
+  it('finds the patient by number or name, and lists nobody without a search', async () => {
     const namesFor = async (search: string) =>
       (await (await submit(doctor, smart.authorizeUrl('patient/*.rs'), { search })).text())
         .match(/(?<=LIND, )\w+/g)

@@ -77,7 +77,7 @@ describe('Patient/$match', () => {
     ]);
   });
 
-  it('keeps to the scopes and the patient of the token', async () => {
+  it('is limited to the scopes and the patient of the token', async () => {
     const body = person('Ann');
     expect((await ward.call('POST', 'Patient/$match', { body, scopes: 'system/Patient.r' })).status).toBe(
       403,

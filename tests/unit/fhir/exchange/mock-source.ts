@@ -36,7 +36,7 @@ export async function startMockSource() {
     origin,
     requests,
     files,
-    /** Answers that a path gives, once each, before its usual one. */
+    /** Responses that a path returns, once each, before its usual one. */
     faults,
     /** The `_since` of each export that was started. */
     exports: () =>

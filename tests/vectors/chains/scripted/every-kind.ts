@@ -8,7 +8,9 @@ import { addVersion4, bodyOf, createMatrixFixture, type Patient } from '../../..
 import type { Recorder } from './recorder.ts';
 import { addTeam, enrolment, jobs, teamChange, useCareKinds } from '../../../unit/ledger/care-teams.ts';
 
-/** Kinds that the scene of the role matrix has not used yet, in an order in which all of them apply. */
+/**
+ * Transaction kinds that the role matrix scenario has not used yet, in an order in which all of them apply.
+ */
 const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?: Patient])[] = [
   ['north-admin-1', 'person.refuse'],
   ['north-admin-1', 'person.reinstate'],
