@@ -30,14 +30,15 @@ import { choiceText, notesPhrase } from './datatypes/value.ts';
 
 const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
 
-/** Whom or what it is about, when that is not the patient whose record it is in. */
+/** The subject of a resource, if it is not the patient who owns the record. */
 export function otherSubject(resource: JsonObject, context: RecordContext): Phrase | null {
   for (const { url, valueCodeableConcept } of objectsOf(resource['extension']))
     if (url === FOCUS_CODE) return conceptName(valueCodeableConcept, context.language);
   const subject = resourceSubject(resource);
-  // FHIR R4: what an observation in her record is about when it is not she, a fetus or a donor.
+  // In FHIR R4, `focus` names the subject of an observation that is not the patient, such as a fetus or a
+  // donor.
   const focus = resourceTypeOf(resource) === 'Observation' ? objectsOf(resource['focus'])[0] : undefined;
-  // Or about a tumour, an implant or an order of hers, which is no other person.
+  // The focus may also be a tumour, an implant or an order, which is not another person.
   const type =
     context.resolve(focus, resource)?.resourceType ?? textOf(focus?.['type'] ?? focus?.['reference']);
   const isThing = /^(.*\/)?(?!Patient|RelatedPerson|Person|Practitioner|Group)[A-Z][a-z]/.test(type ?? '');
@@ -47,10 +48,16 @@ export function otherSubject(resource: JsonObject, context: RecordContext): Phra
   return isEmptyPhrase(name) ? keyedPhrase('somebody-else') : name;
 }
 
-/** FHIR R4, NarrativeStatus: such a text may say what no member does. */
+/**
+ * A narrative with the status `additional` may contain information that no element has (FHIR R4,
+ * NarrativeStatus).
+ */
 const isMore = ({ text }: JsonObject): boolean => textOf(at(text, 'status')) === 'additional';
 
-/** What a code without a name was called: beside its element, as converters of older documents leave it. */
+/**
+ * The original text of an unnamed code, which converters of older documents put in an extension of the
+ * element.
+ */
 const besideOf = (resource: JsonObject): string | undefined =>
   extensionOriginalText(
     ['_code', '_type', '_medicationCodeableConcept', '_vaccineCode', '_title'].map(
@@ -66,7 +73,10 @@ const remarksOf = ({ extension }: JsonObject, language: string): Phrase[] =>
     .filter(({ url }) => REMARK.test(textOf(url) ?? ''))
     .map((one) => choiceText(one, 'value', language));
 
-/** Labels that name a kind of thing, and could say it twice: `Consent: Consent Document`. */
+/**
+ * Labels that name a kind of resource and could be repeated by its statement, as in `Consent: Consent
+ * Document`.
+ */
 const KINDS: ReadonlySet<string> = new Set<DisplayMessageKey>([
   'allergy',
   'intolerance',
@@ -86,7 +96,10 @@ const KINDS: ReadonlySet<string> = new Set<DisplayMessageKey>([
 ]);
 const isKind = (label: Phrase): boolean =>
   typeof label === 'string' || ('word' in label && KINDS.has(label.word));
-/** In words with spaces around them; ours say in their keys what they say in English. */
+/**
+ * The phrase as lower-case words padded with spaces. For our own messages the key is used, which matches the
+ * English text.
+ */
 function spaced(phrase: Phrase): string {
   const text = typeof phrase === 'string' ? phrase : 'word' in phrase ? phrase.word : '';
   return ` ${text.toLowerCase().replaceAll(/[^\p{L}\p{N}]+/gu, ' ')} `;
@@ -101,7 +114,10 @@ function correctionPhrase(resource: JsonObject, context: RecordContext): Phrase 
   );
 }
 
-/** What a person reads of a resource. Without a record around it nothing is known of other versions, age and sex. */
+/**
+ * Builds the display form of a resource. Without a record context, other versions and the patient's age and
+ * sex are unknown.
+ */
 export function displayResource(
   resource: unknown,
   context: RecordContext = createRecordContext([resource], { nowMs: Date.now() }),
@@ -113,7 +129,7 @@ export function displayResource(
   const about = otherSubject(json, context);
   const warnings = isVoid || about !== null ? [] : identityWarnings(json, context);
   const safe = hasOnlyKnownModifiers(json);
-  // A flag is a word about the patient: there is none on what is void, doubtful or somebody else's.
+  // Flags describe the patient, so void or implausible values and those of other people get none.
   const isUsed =
     !isVoid && safe && about === null && draft.isBelieved !== false && draft.standing !== 'not-done';
   const valueFlags = isUsed ? (draft.valueFlags ?? []) : [];
@@ -121,13 +137,13 @@ export function displayResource(
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
   const more = isMore(json) || isBareCode(named) ? narrativeText(json['text']) : '';
   const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;
-  // Requests word a prohibition themselves; on any other type it must not get lost.
+  // The rules for requests render a prohibition themselves; for every other type it is added here.
   const isForbidden =
     isDoNotPerform(json) && !JSON.stringify([draft.labels, draft.qualifiers]).includes('"do-not');
   const labels = [...(draft.labels ?? []), isForbidden ? keyedPhrase('do-not') : ''].filter(
     (label) => !isEmptyPhrase(label) && !isSaidBy(statement, label),
   );
-  // `Observation (LOINC 48018-6)`: a code alone tells nobody what it is of.
+  // A bare code is meaningless, so name the type too: `Observation (LOINC 48018-6)`.
   const isAlone = isBareCode(statement) && !labels.some(isKind);
   const word = draft.kind === 'drug' ? keyedPhrase('medication') : resourceTypeText(json);
   const isSaid = more !== '' && JSON.stringify(draft.value ?? '').includes(JSON.stringify(more).slice(1, -1));
@@ -178,7 +194,10 @@ export function displayResource(
   };
 }
 
-/** Whom else the resources are about, with how many each has: before they become a part of her record. */
+/**
+ * The other people whom the resources are about, with a count for each. Used to check resources before they
+ * are added to a record.
+ */
 export function otherSubjects(context: RecordContext): { readonly who: Phrase; readonly count: number }[] {
   const found = new Map<string, { who: Phrase; count: number }>();
   for (const resource of context.resources) {

@@ -1,15 +1,17 @@
-/** A text with `{facts}` in it, or one for each plural form of the language; `count` chooses. */
+/**
+ * A message with `{placeholders}`, or one message for each plural form of the language, selected by `count`.
+ */
 export type DisplayMessage =
   | string
   | ({ readonly other: string } & Partial<Readonly<Record<Intl.LDMLPluralRule, string>>>);
 
-/** Our words around the record's own. Another language has the same keys. */
+/** The messages that surround a record's own text. Other languages use the same keys. */
 export const ENGLISH_DISPLAY_MESSAGES = {
-  /** For plural forms, and for the direction of what is not in this language. */
+  /** Selects plural forms, and the text direction of content in other languages. */
   language: 'en',
   months: 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec',
 
-  // Standing: before the statement.
+  // Status labels, shown before the statement.
   'entered-in-error': 'Entered in error',
   'older-version': 'Older version',
   'not-understood': 'Cannot be read safely, a modifier is not understood',
@@ -63,7 +65,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'ruled-out': 'Ruled out',
   'status-after': 'Status after',
 
-  // What kind of thing it is, where the statement alone could be taken for another.
+  // Type labels, for statements that would be ambiguous alone.
   allergy: 'Allergy',
   intolerance: 'Intolerance',
   family: 'Family',
@@ -100,7 +102,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   unnamed: 'unnamed',
   'without-name': 'without a name',
 
-  // Qualifiers: behind the statement.
+  // Qualifiers, shown after the statement.
   'high-risk': 'high risk',
   unconfirmed: 'unconfirmed',
   provisional: 'provisional',
@@ -190,7 +192,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
     other: '{count} later readings were not believed',
   },
 
-  // Signs, where the record has no words of its own.
+  // Names of vital signs, used when the record has none.
   'sign.8867-4': 'Heart rate',
   'sign.8480-6': 'Systolic blood pressure',
   'sign.8462-4': 'Diastolic blood pressure',
@@ -282,7 +284,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'then-dose': 'then {step}',
   excipient: 'inactive ingredient',
 
-  // Who she is.
+  // Demographics.
   male: 'male',
   female: 'female',
   'other-sex': 'other sex',

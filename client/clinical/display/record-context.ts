@@ -12,7 +12,7 @@ export { isSamePerson } from '../identity/people.ts';
 export { resourceSubject } from '../identity/reference.ts';
 export { isEnteredInError } from '../identity/versions.ts';
 
-/** What the record leaves open about a resource. A view shows the resource all the same, with a warning. */
+/** Uncertainties about a resource's identity. Views still show the resource, with a warning. */
 export interface IdentityDoubts {
   /** Its subject may not be the patient. */
   readonly isSubjectUnsure: boolean;
@@ -24,7 +24,7 @@ export interface IdentityDoubts {
 
 /** What the rest of a record says about one resource of it. */
 export interface RecordContext {
-  /** Whose record it is; null when no Patient in it says so. */
+  /** The patient who owns the record; null if no Patient resource identifies her. */
   readonly patient: Resource | null;
   readonly resources: readonly Resource[];
   /** Counts of further entries that are not among `resources`, because the key information only counts them. */
@@ -33,7 +33,7 @@ export interface RecordContext {
   readonly limits: PatientLimits;
   /** The patient's date of birth, as a FHIR date. A reader may know it without having her Patient resource. */
   readonly birthDate: string | undefined;
-  /** Language of the reader, for names that come in several. */
+  /** The reader's language, used to choose among translated names. */
   readonly language: string;
   readonly nowMs: number;
   /**
@@ -45,7 +45,7 @@ export interface RecordContext {
   candidatesFor(reference: unknown, from?: JsonObject): readonly Resource[];
   /** Whether a reference is to somebody who is not the patient. */
   isSomebodyElse(reference: unknown, from?: JsonObject): boolean;
-  /** A newer version of the same resource is there. */
+  /** Whether the record has a newer version of the same resource. */
   isSuperseded(resource: unknown): boolean;
   /** For a patient's or guardian's correction: the clinician's entry that it is attached to. */
   correctedEntry(resource: unknown): Resource | undefined;
@@ -59,7 +59,7 @@ export interface RecordContext {
 export interface RecordContextInit extends SubjectsInit, Pick<RecordContext, 'history'> {
   readonly nowMs: number;
   readonly language?: string;
-  /** Resources by the full URL that a document gives them, beside the one in their origin. */
+  /** Resources by the full URL that a document gives them, in addition to the URL in their origin. */
   readonly urls?: ReadonlyMap<string, Resource>;
 }
 
@@ -67,7 +67,10 @@ export interface RecordContextInit extends SubjectsInit, Pick<RecordContext, 'hi
 export const isSameReference = (a: unknown, b: unknown): boolean =>
   referenceKeyOf(a) !== undefined && referenceKeyOf(a) === referenceKeyOf(b);
 
-/** Reads a whole record once: who it is about, what replaces what. Imported resources come `withOrigin`. */
+/**
+ * Analyses a whole record once to find its patient and the superseded versions. Pass imported resources
+ * through `withOrigin` first.
+ */
 export function createRecordContext(resources: readonly unknown[], init: RecordContextInit): RecordContext {
   const all = resources.map(toR4).filter((one): one is Resource => resourceTypeOf(one) !== '');
   const { superseded, clashing, corrections } = findVersions(all);

@@ -11,7 +11,7 @@ import { bundleSchema } from './schemas/documents.ts';
 /** An International Patient Summary as one FHIR document. @throws RecordsError `profile-violated` */
 export function encodeSummary(init: SummaryInit): Uint8Array {
   const { composition, entries } = composeSummary(init);
-  // The Composition passes its schema before it is wrapped.
+  // Validate the Composition before wrapping it.
   encodeResource(composition);
   const document = {
     resourceType: 'Bundle' as const,

@@ -8,12 +8,12 @@ import { referencesIn } from '../identity/reference.ts';
 import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';
 
-/** For an element that a profile demands and a record does not have. */
+/** Placeholder for an element that a profile requires but the record lacks. */
 export const DATA_ABSENT_UNKNOWN = {
   extension: [{ url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' }],
 };
 
-/** Times that the profiles of the guide demand, in whichever form a resource has them. */
+/** The time element that the IPS profiles require for each type, in any of its forms. */
 const TIMES: Readonly<Record<string, string>> = {
   MedicationStatement: 'effective',
   Immunization: 'occurrence',
@@ -28,7 +28,10 @@ function timed(resource: Resource): Resource {
   return { ...resource, [`_${time}DateTime`]: DATA_ABSENT_UNKNOWN };
 }
 
-/** A copy of a resource in which each literal reference, except those to what it contains, is what `replace` makes of it. */
+/**
+ * Copies a resource, passing each literal reference through `replace`, except references to contained
+ * resources.
+ */
 function mapReferences(
   resource: Resource,
   replace: (reference: JsonObject, text: string) => JsonObject,
@@ -54,8 +57,9 @@ function patientReferenceIn(resource: Resource, context: RecordContext): string 
 const TAKEN_ALONG = /^(?:Medication|Substance|Device|Specimen|Patient)$/;
 
 /**
- * The entries of a document in which every reference resolves: the patient, the named entries and the drugs and devices that
- * they refer to. A reference to anything else, such as a visit, gives way to the name of its target.
+ * The entries of a document in which every reference resolves: the patient, the named entries and the drugs
+ * and devices that they refer to. Any other reference, such as to a visit, is replaced by the name of its
+ * target.
  */
 export function selfContained(
   patient: SummaryEntry,
@@ -93,10 +97,12 @@ export function selfContained(
 }
 
 /**
- * A whole record as entries of one document: its patient, and resources whose references lead to each other there. What is
- * hers names her by the entry of the document, whichever hospital's number for her it had; what is somebody else's does not.
- * @param init.known Patient that says who she is, where that is known beside the record
- * @param init.unknown in the place of a Patient, where nothing says who she is
+ * Turns a whole record into the entries of one document, with references that resolve within it. The
+ * patient's resources refer to the document's Patient entry, whichever hospital's id they used before. Other
+ * people's resources do not.
+ *
+ * @param init.known the patient's identity, if it is known from outside the record
+ * @param init.unknown the placeholder Patient to use if nothing identifies the patient
  */
 export function linkSummaryEntries(
   entries: readonly SummaryEntry[],
@@ -110,7 +116,8 @@ export function linkSummaryEntries(
   const urlOfResource = new Map(entries.map(({ fullUrl, resource: one }) => [one, fullUrl]));
   return {
     patient,
-    // Linking changes what tells a version from a namesake, so older versions go first.
+    // Linking changes the data that distinguishes versions from id clashes, so older versions are removed
+    // first.
     entries: entries
       .filter((entry) => entry === patient || !context.isSuperseded(entry.resource))
       .map((entry) => {

@@ -1,24 +1,24 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { personReference } from './consent.ts';
 
-/** What people write into the key information by hand. */
+/** The kinds of key information that users can enter by hand. */
 export const KEY_INFORMATION_ENTRY_KINDS = ['allergy', 'condition', 'drug'] as const;
 export type KeyInformationEntryKind = (typeof KEY_INFORMATION_ENTRY_KINDS)[number];
 
-/** An entry as a form has it; texts are empty where nothing was said. */
+/** The values of the entry form; blank fields are empty strings. */
 export interface KeyInformationEntry {
   readonly kind: KeyInformationEntryKind;
-  /** To what, which condition, which drug. */
+  /** The allergen, condition or drug. */
   readonly name: string;
-  /** What it does to her, or how the drug is taken. */
+  /** The reaction, or the dosage instructions. */
   readonly detail: string;
   readonly severity: '' | 'mild' | 'moderate' | 'severe';
   /** `2009`, `2009-03` or `2009-03-12`. */
   readonly since: string;
-  /** It holds no more. */
+  /** Whether the entry has ended. */
   readonly isOver: boolean;
   readonly note: string;
-  /** Instead of an entry: that she has none. */
+  /** Set to state that the patient has none of this kind, instead of adding an entry. */
   readonly isNone: boolean;
 }
 
@@ -40,20 +40,20 @@ const TYPES: Readonly<Record<KeyInformationEntryKind, string>> = {
 
 export interface KeyInformationAuthor {
   readonly id: string;
-  /** `Patient/…` of whom it is about. */
+  /** The `Patient/…` reference of the subject. */
   readonly subject: string;
-  /** Hex id of who writes it; a professional's word is confirmed. */
+  /** Hex id of the author. An entry by a professional is marked as confirmed. */
   readonly author: string;
   readonly isProfessional: boolean;
-  /** With zone. */
+  /** Date and time with zone. */
   readonly now: string;
 }
 
 const coded = (system: string, code: string) => ({ coding: [{ system: HL7 + system, code }] });
 
 /**
- * An entry as a FHIR resource. `before`: what it corrects; of that everything stays that the form does not have, and what it
- * has and nobody changed keeps its codes.
+ * Builds the FHIR resource for an entry. When correcting `before`, members that the form does not cover are
+ * preserved, and unchanged fields keep their codes.
  */
 export function keyInformationResource(
   entry: KeyInformationEntry,
@@ -75,7 +75,7 @@ export function keyInformationResource(
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Resource;
 }
 
-/** Undefined takes a member away. */
+/** Returning undefined removes the member. */
 const filled = <T>(text: string, make: (text: string) => T): T | undefined =>
   text.trim() === '' ? undefined : make(text.trim());
 
@@ -84,7 +84,7 @@ const updated = (before: Resource, { now }: KeyInformationAuthor): JsonObject =>
   lastUpdated: now,
 });
 
-/** What is said once, by whoever wrote it first. */
+/** The members that only the original author sets. */
 function firstWords(
   { kind }: KeyInformationEntry,
   { id, subject, author, isProfessional, now }: KeyInformationAuthor,
@@ -117,7 +117,7 @@ function stated({ kind, isOver }: KeyInformationEntry): JsonObject {
   return { clinicalStatus: coded(system, isOver ? 'resolved' : 'active'), ...(isOver ? {} : ended) };
 }
 
-/** The other ways to say when it began go: a resource has one of them. */
+/** Sets the onset and clears its other forms, since a resource may have only one. */
 function begun({ kind, since }: KeyInformationEntry): JsonObject {
   if (kind === 'drug')
     return { effectiveDateTime: undefined, effectivePeriod: filled(since, (start) => ({ start })) };
@@ -130,7 +130,7 @@ function begun({ kind, since }: KeyInformationEntry): JsonObject {
   return { ...others, onsetDateTime: filled(since, (start) => start) };
 }
 
-/** The form has the first of several: the others stay. */
+/** The form edits only the first reaction or dosage; the others are preserved. */
 function detailed({ kind, detail, severity }: KeyInformationEntry, before: Resource | undefined): JsonObject {
   if (kind === 'condition') return {};
   const member = kind === 'drug' ? 'dosage' : 'reaction';
@@ -143,7 +143,7 @@ function detailed({ kind, detail, severity }: KeyInformationEntry, before: Resou
   return { [member]: all.length === 0 ? undefined : all };
 }
 
-/** A stored resource as a form can correct it; undefined for what has no form. */
+/** Converts a stored resource to form values; undefined if its type has no form. */
 export function toKeyInformationEntry(resource: Resource): KeyInformationEntry | undefined {
   const kind = KEY_INFORMATION_ENTRY_KINDS.find((one) => TYPES[one] === resource.resourceType);
   if (kind === undefined) return undefined;

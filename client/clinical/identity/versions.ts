@@ -191,13 +191,13 @@ export const writtenMs = (resource: JsonObject): number =>
 const versionOf = (resource: JsonObject): number =>
   Math.max(decimalOf(at(resource, 'meta', 'versionId')) ?? 0, correctedVersionOf(resource).version);
 
-/** Oldest first. Where nothing tells them apart, what was withdrawn counts, then what stands later. */
+/** Oldest first. On a tie, a withdrawn version counts as newer, then the one that comes later. */
 const byVersion = (a: Resource, b: Resource): number =>
   writtenMs(a) - writtenMs(b) ||
   versionOf(a) - versionOf(b) ||
   Number(isEnteredInError(a)) - Number(isEnteredInError(b));
 
-/** Entered in error, wherever the type says so. */
+/** Whether a resource was entered in error, in whichever status member its type uses. */
 export function isEnteredInError(resource: JsonObject): boolean {
   const members = ['status', 'verificationStatus', 'docStatus', 'lifecycleStatus'];
   return members.some((member) =>

@@ -36,18 +36,18 @@ import {
 
 interface Indexed {
   readonly all: readonly ResourceView[];
-  /** With those that were deleted. */
+  /** Includes deleted resources. */
   readonly byKey: ReadonlyMap<string, ResourceView>;
   readonly byType: ReadonlyMap<string, readonly ResourceView[]>;
-  /** By the id that a resource had where it came from, as `Type/id`. */
+  /** By the resource's id in its source system, as `Type/id`. */
   readonly byOwnKey: ReadonlyMap<string, ResourceView>;
 }
 
 /** What a record holds at one height of the ledger. */
 export interface ChartView extends Indexed {
-  /** Everything anchored up to this block was looked through. */
+  /** Everything anchored up to this block has been searched. */
   readonly height: number;
-  /** Proven: nothing can have been left out. */
+  /** Whether the view is proven to be complete. */
   readonly isComplete: boolean;
   /** Some records are sealed under keys that this account lacks, so waiting does not make the view complete. */
   readonly lacksKeys?: boolean;
@@ -60,13 +60,13 @@ export interface ChartView extends Indexed {
 /** By the patient's hex id. */
 export type ChartViews = ReadonlyMap<string, ChartView>;
 
-/** Who somebody is stands in one category; a list of patients opens no more than that. */
+/** A patient's identity is in one category, and a patient list opens only that. */
 const SCOPES = { person: ['demographics'], all: CATEGORIES } as const;
 export type ChartScope = keyof typeof SCOPES;
 
-/** Opened together, so that a long record is not in memory twice. */
+/** Records opened per batch, so that a long chart is not held in memory twice. */
 const OPENED_TOGETHER = 512;
-/** How long a patient's erasure may take to reach what is in memory here. */
+/** Maximum delay before a patient's erasure reaches this cache. */
 const ERASED_CHECK_MS = 60_000;
 
 /** The only trace of erased resources, without which their deletion could not be reported. */
@@ -76,20 +76,20 @@ export interface ErasureMemory {
   readonly erased: readonly { readonly key: string; readonly timeMs: number }[];
 }
 
-/** Stands for a record that cannot be shown. */
+/** Placeholder for a record that cannot be shown. */
 export const EMPTY_CHART: ChartView = { ...indexResources([]), height: 0, isComplete: false };
 
 interface Known {
   readonly chart: ChartView;
-  /** Of the search that it was made from. */
+  /** The marker of the search that the view was built from. */
   readonly mark: string;
-  /** When it was true. */
+  /** When the view was known to be current. */
   readonly atMs: number;
 }
 
 /**
- * One patient's record in the memory of this process, followed by its proven log: every question looks for what is new,
- * and only that is fetched and opened.
+ * An in-memory cache of one patient's record that follows its proven log. Each request checks for new
+ * records, and fetches and opens only those.
  */
 export class ChartCache {
   readonly #client: PhrClient;
@@ -101,7 +101,7 @@ export class ChartCache {
   #erased: readonly ResourceView[];
   readonly #refreshes = new SerialQueue();
   #checkedMs: number;
-  /** Here, so far. */
+  /** The number of writes made by this process. */
   #writes = 0;
   #term: number | undefined;
 
@@ -126,12 +126,12 @@ export class ChartCache {
     void this.#refreshes.run(() => (this.#checkedMs = 0));
   }
 
-  /** Records that are held here. */
+  /** The number of cached records. */
   get size(): number {
     return this.#opened.size;
   }
 
-  /** What is there now, or was so long ago at most. @throws ClientError */
+  /** The current view, or one that is at most `ageMs` old. @throws ClientError */
   view(scope: ChartScope, options: CallOptions, ageMs = 0): Promise<ChartView> {
     const known = this.#known.get(scope);
     if (known !== undefined && performance.now() - known.atMs < ageMs) return Promise.resolve(known.chart);
@@ -140,7 +140,7 @@ export class ChartCache {
 
   /** Notes a write of this process. Without `bytes`, the record is opened when it is next needed. */
   remember(recordId: Uint8Array, bytes: Uint8Array | undefined): void {
-    // A prescription is opened like anybody else's, because readers get it marked if its writer is staff.
+    // A prescription is opened like any other record, because readers get it marked if its writer is staff.
     const resource = bytes && markStaffEntry(bytes) === bytes ? tryParseStoredResource(bytes) : undefined;
     if (resource !== undefined) this.#opened.set(toHex(recordId), [resource]);
     this.#known.clear();
@@ -155,7 +155,7 @@ export class ChartCache {
     this.#forgetEarlierTerm();
     const newest = hits.reduce((max, hit) => Math.max(max, hit.height), 0);
     const mark = `${hits.length}/${newest}/${isListed}`;
-    // What was looked for while something was written may be without it.
+    // A search that overlapped a write may have missed it.
     const seenMs = (): number => (writes === this.#writes ? startMs : Number.NEGATIVE_INFINITY);
     const known = this.#known.get(scope);
     if (known?.mark === mark) {
@@ -184,7 +184,10 @@ export class ChartCache {
     return chart;
   }
 
-  /** After a restart of the network, what is held here may be stored nowhere else, and must be accepted again. */
+  /**
+   * After a restart of the network, cached records may be stored nowhere else, so they must be accepted
+   * again.
+   */
   #forgetEarlierTerm(): void {
     const { term } = this.#client.vault;
     if (term === this.#term) return;
@@ -225,7 +228,10 @@ export class ChartCache {
     return buildResourceView({ patient: toHex(this.#patient), key, kept });
   }
 
-  /** A search finds an erased record until somebody tries to open it; here it was opened before. */
+  /**
+   * Searches keep finding an erased record until somebody tries to open it, and the cache has opened these
+   * already.
+   */
   async #forgetErased(options: CallOptions): Promise<void> {
     if (Date.now() - this.#checkedMs < ERASED_CHECK_MS) return;
     const ids = [...this.#opened.keys()];
@@ -240,7 +246,7 @@ export class ChartCache {
   }
 }
 
-/** A view that does not rest on a proven search of the record. */
+/** A view that is not based on a proven search of the record. */
 export function unprovenChartView(patient: string, kept: readonly StoredResource[]): ChartView {
   return { ...indexResources(buildResourceViews(patient, kept, Date.now())), height: 0, isComplete: false };
 }
@@ -260,7 +266,7 @@ export function indexResources(whole: readonly ResourceView[]): Indexed {
   };
 }
 
-/** As if the record held nothing else: no answer, condition or reference leads to the rest. */
+/** Filters a view by type, so that no response, condition or reference can reach the other resources. */
 export function filterChartView(chart: ChartView, isSeen: (type: string) => boolean): ChartView {
   if (isSeen('*')) return chart;
   const seen = (views: Iterable<ResourceView>): ResourceView[] =>
@@ -275,7 +281,10 @@ export function withinCategories(chart: ChartView, access: AccessScopes): ChartV
   return { ...chart, ...indexResources(seen), isRestricted: true };
 }
 
-/** The record as it stood at a time. Later pages of a list are cut from this, so that updates do not shift them. */
+/**
+ * The record as it was at a given time. Later pages of a list are taken from this, so that updates do not
+ * shift them.
+ */
 export function chartAsOf(chart: ChartView, timeMs: number): ChartView {
   const isOlder = ({ updatedMs }: ResourceView): boolean => updatedMs <= timeMs;
   const views = [...chart.byKey.values()];
@@ -304,7 +313,10 @@ function resourcesOf(record: OpenedRecord, account: Uint8Array): Resource[] {
   return equalBytes(record.hit.writer, account) ? resources.map(withReportedAsSent) : resources;
 }
 
-/** Undefined for what calls itself FHIR and is none: it must not close a whole record. */
+/**
+ * Undefined for data that claims to be FHIR but is not. One such record must not make the whole chart
+ * unreadable.
+ */
 export function tryParseStoredResource(bytes: Uint8Array): Resource | undefined {
   try {
     const value = parseExactJson(new TextDecoder().decode(bytes));
@@ -320,7 +332,7 @@ function splitAtUpheld(chain: readonly Hit[]): (readonly Hit[])[] {
   return end === 0 ? [chain] : [chain.slice(0, end), chain.slice(end)];
 }
 
-/** The resources behind these hits: records that replace one another are versions of one resource. */
+/** Groups hits into resources: records that replace one another are versions of one resource. */
 function groupVersions(
   hits: readonly Hit[],
   opened: ReadonlyMap<string, readonly Resource[]>,
@@ -336,7 +348,7 @@ function groupVersions(
       });
       const [first, last] = [versions[0], versions.at(-1)];
       if (first === undefined || last === undefined || isReplaced(last.hit)) return [];
-      // A document that is no FHIR comes as its description and its bytes.
+      // A non-FHIR document yields two resources: its description and its bytes.
       return last.resources.map((_, part) => ({
         id: first.id,
         versions: versions.flatMap(({ id: recordId, resources, timeMs, hit }) => {

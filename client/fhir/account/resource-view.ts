@@ -24,20 +24,20 @@ import {
 } from '../write/meta-tags.ts';
 import { hasSeveralSubjects, isShared, mapSubjects, subjectPathOf, subjectReferences } from './subjects.ts';
 
-/** One version of a resource, as it was kept. */
+/** One stored version of a resource. */
 export interface StoredResourceVersion {
   readonly resource: Resource;
   /** When it was anchored. */
   readonly timeMs: number;
-  /** Hex id of the record that holds it; absent for what this server made up. */
+  /** Hex id of the record that holds it; absent for a resource that this server generated. */
   readonly recordId?: string;
-  /** What a newer version replaces; absent for what is no record of its own. */
+  /** The record that a newer version must replace; absent if the resource is not a record of its own. */
   readonly hit?: Hit;
 }
 
-/** A resource of a record with all its versions, the oldest first. */
+/** A resource with all its versions, oldest first. */
 export interface StoredResource {
-  /** Id of its first record: stays when the resource changes. */
+  /** The id of its first record, which stays the same when the resource changes. */
   readonly id: string;
   readonly versions: readonly StoredResourceVersion[];
 }
@@ -58,12 +58,13 @@ export interface ResourceView {
   readonly link: (stored: Resource) => Resource;
 }
 
-/** Stands for the patient of a resource in the `SharedStore`. */
+/** The patient value of a resource in the `SharedStore`. */
 export const NO_PATIENT = '';
 
 /**
- * A record as one server would have it. Its resources came from many systems with ids of their own: here each has one id,
- * and a reference by an old id, by `urn:uuid:` or by an identifier is rewritten to it. `Patient/<account>` is the patient.
+ * Presents a record as if it came from one server. Its resources came from many systems with their own ids.
+ * Here each gets one id, and references by old id, `urn:uuid:` or identifier are rewritten to it.
+ * `Patient/<account>` is the patient.
  */
 export function buildResourceViews(
   patient: string,
@@ -136,7 +137,7 @@ export function newestVersion({ versions }: StoredResource): StoredResourceVersi
 
 export const newestResource = (kept: StoredResource): Resource => newestVersion(kept).resource;
 
-/** Whether the server made this Patient up, because the record has none that it can read. */
+/** Whether the server generated this Patient, because the record has none that it can read. */
 export const isPlaceholder = (view: ResourceView): boolean => view.createdMs === 0;
 
 /** A record can also hold the Patient of a relative. */
@@ -165,7 +166,10 @@ const createdMs = ({ versions }: StoredResource): number => versions[0]?.timeMs 
 const wasWrittenHere = ({ versions }: StoredResource): boolean =>
   versions.some(({ resource }) => isWrittenHere(resource));
 
-/** The Patients that describe the record's owner. The first stands for all: the one that clients maintain here, if any. */
+/**
+ * The Patients that describe the record's owner. The first represents them all; it is the one that clients
+ * maintain here, if any.
+ */
 function ownPatients(standing: readonly StoredResource[], { patient }: RecordContext): StoredResource[] {
   const people = standing.filter((kept) => newestResource(kept).resourceType === 'Patient');
   const [maintained] = people.filter(wasWrittenHere).toSorted((a, b) => createdMs(a) - createdMs(b));

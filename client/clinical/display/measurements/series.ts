@@ -13,32 +13,32 @@ import type { ResultFlag, UncheckedReason } from '../types.ts';
 import { createRecordContext, isEnteredInError, type RecordContext } from '../record-context.ts';
 import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
 
-/** System of the ids with which one record names another of this network. */
+/** The identifier system with which one record refers to another on this network. */
 export const RECORD_SYSTEM = 'urn:phr-mesh:record';
 
-/** An opened record and what the ledger says about it. Ids as hex. */
+/** A decrypted record with its ledger metadata. Ids are in hex. */
 export interface SeriesRecord {
   readonly recordId: string;
   readonly writer: string;
-  /** A newer version of it is there: it is not shown. */
+  /** Whether a newer version exists, in which case this one is not shown. */
   readonly isAmended: boolean;
   readonly resource: unknown;
 }
 
 export interface SeriesReading {
   readonly timeMs: number;
-  /** The date as it was written; absent for one of a row of samples. */
+  /** The date as written; absent for a sample within sampled data. */
   readonly written?: string;
   /** In the sign's unit. */
   readonly value: number;
-  /** The value is a limit: what was measured lies below or above it. */
+  /** Set if the value is only a bound, and the true value lies below or above it. */
   readonly bound?: '<' | '>';
   readonly recordId: string;
-  /** By a device, or typed in by somebody. */
+  /** Whether a device measured it or a person entered it. */
   readonly origin: 'sensed' | 'entered';
-  /** `implausible`, `clock`: what is not believed. */
+  /** Quality flags: `implausible` or `clock`. */
   readonly flags: readonly string[];
-  /** Outside the laboratory's own range, or what is usual at her age. */
+  /** Flags from the laboratory's own range, or from the normal range for the patient's age. */
   readonly outside: readonly ResultFlag[];
   /** Set if it was not checked for urgent values. */
   readonly unchecked?: UncheckedReason;
@@ -53,9 +53,10 @@ export interface Series {
 }
 
 /**
- * The patient's readings in these records by sign, each once: a day's object stands for the segments that it covers, a
- * newer version for the older one. A record may cover only what its own writer wrote, so that nobody hides another's.
- * What was struck, is of somebody else, has no unit or a modifier that we do not know is in none.
+ * Groups the patient's readings by vital sign, without duplicates. A daily record replaces the segments that
+ * it covers, and a newer version replaces the older one. A record can cover only records by the same writer,
+ * so that nobody can hide another writer's data. Readings are left out if they were entered in error, concern
+ * somebody else, lack a unit or have an unknown modifier.
  */
 export function seriesOf(
   records: readonly SeriesRecord[],
@@ -109,14 +110,14 @@ export function isCounted(resource: JsonObject, context: RecordContext): boolean
 /** When and how an Observation was measured. */
 export interface Measurement extends Pick<SeriesReading, 'timeMs' | 'recordId' | 'origin'> {
   readonly resource: JsonObject;
-  /** Itself and its components: each may have a value. */
+  /** The Observation itself and its components, each of which may have a value. */
   readonly parts: readonly JsonObject[];
   readonly written: string;
-  /** What a device did not believe of it. */
+  /** Quality flags set by the device. */
   readonly doubts: readonly string[];
 }
 
-/** Undefined for what is no measurement of the patient, or has no date. */
+/** Undefined if the resource is not a measurement of the patient, or has no date. */
 export function measurementOf(
   { recordId, resource }: Pick<SeriesRecord, 'recordId' | 'resource'>,
   context: RecordContext,
@@ -167,25 +168,28 @@ function readingsOf(record: SeriesRecord, context: RecordContext): Found[] {
   });
 }
 
-/** The newest value that can be believed: of one sign, or both parts of one blood pressure. */
+/** The newest plausible value of one vital sign, or both components of one blood pressure. */
 export interface LatestValue {
-  /** LOINC code of the sign; of the panel for a pressure. */
+  /** LOINC code of the vital sign, or of the panel for a blood pressure. */
   readonly code: string;
   readonly ucum: string;
-  /** For a pressure systolic and diastolic; undefined where that part was not measured. */
+  /** For a blood pressure: systolic and diastolic, each undefined if it was not measured. */
   readonly readings: readonly (SeriesReading | undefined)[];
   readonly timeMs: number;
   readonly written?: string;
   readonly outside: readonly ResultFlag[];
   readonly unchecked?: UncheckedReason | undefined;
-  /** Later readings that were not believed. */
+  /** The number of later readings that were rejected as doubtful. */
   readonly doubted: number;
 }
 
-/** A clock that is a day ahead is wrong: what it says is not the newest. */
+/** A reading more than a day in the future comes from a wrong clock and does not count as the newest. */
 const AHEAD_MS = DAY_MS;
 
-/** One tile for each sign, and one for a pressure: yesterday's diastolic never stands beside today's systolic. */
+/**
+ * The latest value of each vital sign. Blood pressure is one value, so that yesterday's diastolic is never
+ * shown with today's systolic.
+ */
 export function latestValues(series: readonly Series[], nowMs: number): LatestValue[] {
   const isPressure = ({ sign }: Series): boolean => sign === SYSTOLIC || sign === DIASTOLIC;
   const groups = series.filter((one) => !isPressure(one)).map((one) => [one]);

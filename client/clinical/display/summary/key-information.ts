@@ -69,7 +69,7 @@ export interface KeyInformationGroup extends Listing {
   readonly section: KeyInformationSectionId;
   /** Newest first. */
   readonly quotes: readonly Quote[];
-  /** What stands in a section that has no items or quotes: "none known" with its date, or "no information". */
+  /** Shown in a section that has no items or quotes: "none known" with its date, or "no information". */
   readonly absence: {
     readonly text: Phrase;
     /** `none`: somebody stated that there is nothing at all. `partial`: that there is nothing of one kind. */
@@ -82,7 +82,7 @@ export interface KeyInformationGroup extends Listing {
   readonly confirmation?: ListConfirmation | undefined;
 }
 
-/** Sections whose silence would be taken for "none". */
+/** Sections that are always shown, because omitting them would be read as "none". */
 const REQUIRED: ReadonlySet<KeyInformationSectionId> = new Set(['allergies', 'conditions', 'drugs']);
 /** Each letter repeats the medication and problem lists of its day, so those of old letters are only counted. */
 const REPEATED: ReadonlySet<KeyInformationSectionId> = new Set(['drugs-quoted', 'conditions']);
@@ -165,7 +165,7 @@ function buildGroupsWithout(left: ReadonlySet<Resource>, context: RecordContext)
   });
 }
 
-/** The sections that have something to say, and the three whose silence would mislead. */
+/** The non-empty sections, plus the three that are always shown. */
 export function buildKeyInformation(context: RecordContext): KeyInformationGroup[] {
   const groups = buildGroups(context);
   // A heading such as "Pregnancy" above a mere count would suggest something that is not there.
@@ -210,8 +210,8 @@ function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials
 }
 
 /**
- * Whether a document that is not quoted could change the allergy list. A warning about every document would stand on
- * every banner, and nobody would read it.
+ * Whether a document that is not quoted could change the allergy list. Warning about every document would put
+ * a warning on every banner, and readers would ignore it.
  */
 function allergyDocumentTest(
   { entries, quotes, absences }: Material,
@@ -229,7 +229,10 @@ function allergyDocumentTest(
   };
 }
 
-/** A document's medication list has its own title and statuses, so it must not stand under "Current medication". */
+/**
+ * A document's medication list has its own title and statuses, so it must not appear under "Current
+ * medication".
+ */
 const quotesFor = (section: KeyInformationSectionId, materials: Materials): Quote[] =>
   materials[section === 'drugs' ? 'drugs-quoted' : section].quotes;
 

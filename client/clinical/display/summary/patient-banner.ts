@@ -14,12 +14,12 @@ import { currentNameOf, deathOf, demographicPhrases } from '../datatypes/person.
 import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 
-/** What every page of a record shows above it. */
+/** The banner shown above every page of a record. */
 export interface PatientBannerData {
   /** `MAIER, Eva`; '' when the record does not say. */
   readonly name: string;
   readonly hasDied: boolean;
-  /** Sex, birth with age, death, number: as far as they are known. */
+  /** Sex, date of birth with age, death and record number, where known. */
   readonly identity: readonly Phrase[];
   /** `Do not: resuscitation` and the like, with what was refused. */
   readonly directives: readonly Phrase[];
@@ -31,7 +31,7 @@ export interface PatientBannerData {
   readonly allergyAuthors?: readonly (readonly LineAuthor[])[];
   /** Texts from sections and entries that are coded as "none" or "no information". They are not allergies. */
   readonly allergyNotes: readonly Phrase[];
-  /** In place of allergies: none known, or no information. '' when there are some. */
+  /** Shown instead of allergies: "none known" or "no information". '' if there are allergies. */
   readonly noAllergies: Phrase;
   /** Counts the allergy entries that are not shown and the unread documents that may name one; '' when there are none. */
   readonly omittedAllergies: Phrase;

@@ -29,7 +29,7 @@ export interface SummarySection {
   /** Counts of what the section leaves out. */
   readonly omitted: readonly string[];
   readonly resources: readonly Resource[];
-  /** Why it has no resource: somebody said that there is none, or the record is silent. */
+  /** Why the section has no resources: an absence was stated, or the record has no information. */
   readonly empty: 'nilknown' | 'unavailable' | null;
 }
 
@@ -66,8 +66,9 @@ export const countFindings = (resources: readonly Resource[]): FindingCounts => 
 });
 
 /**
- * What a stranger should know of a person, by the sections of an International Patient Summary: the key information, then
- * the newest of each result and sign. The three that the IPS requires are there even when they are empty.
+ * Builds the sections of an International Patient Summary: the key information, then the newest value of each
+ * result and vital sign. The three sections that the IPS requires are included even when empty.
+ *
  * @param totals the counts of the whole record, if the context holds only the findings that can be shown
  */
 export function patientSummarySections(
@@ -86,7 +87,7 @@ export function patientSummarySections(
   );
   const bloodGroups = groups.get('blood-group');
   const known = new Set([...groups.values()].flatMap(shownResources));
-  // A directive that a newer one took back is no result either.
+  // A directive that a newer one revoked is not a result either.
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
   const results = [...(bloodGroups?.items ?? []), ...newestResults(context, isOther)];

@@ -62,7 +62,7 @@ function Correction(props: ChartFormProps) {
   return <CallResult state={state}>{(entry) => <EntryForm {...props} initial={entry} />}</CallResult>;
 }
 
-/** Arabic digits are digits too. */
+/** Accept Arabic-Indic digits too. */
 const plainDate = (text: string): string =>
   text.trim().replaceAll(/[٠-٩]/g, (digit) => String(digit.charCodeAt(0) - 0x660));
 

@@ -40,7 +40,7 @@ const SECTION_ICONS = new Map<string, IconName>([
 const ORDER = [...SECTION_ICONS.keys()];
 const rankOf = ({ section }: KeyInformationSectionView): number =>
   ORDER.includes(section) ? ORDER.indexOf(section) : ORDER.length;
-/** What may harm at the next contact. */
+/** The sections whose content could cause harm at the next contact. */
 const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-disputed'];
 
 /** The form that an empty section offers. */
@@ -52,9 +52,9 @@ const ENTRY_FORMS = new Map<string, ChartFormKind>([
 
 interface KeyInformationProps {
   sections: readonly KeyInformationSectionView[];
-  /** Why there may be more. */
+  /** Why entries may be missing. */
   gap?: MissingReason | null;
-  /** Where the pages of the record are. */
+  /** The path of the record's pages. */
   base?: string;
   /** Absent in a summary, which offers no actions. */
   scope?: ActionScope | undefined;
@@ -84,9 +84,9 @@ export function ChartKeyInformation(props: {
   );
 }
 
-/** The key information, whatever its date, under the name of its section. */
+/** The key information of any date, grouped by section. */
 export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInformationProps) {
-  // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
+  // Each empty section says so itself. For a share, which omits most sections, one line covers them all.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
   const seen = sections.flatMap(({ records = [] }) => records);

@@ -28,7 +28,7 @@ import { Vitals } from './measurements/vitals.tsx';
 
 interface PatientChartProps {
   chart: ChartLocation;
-  /** All that the reader may open, where that is not all. */
+  /** The categories that the user may open, if that is not all of them. */
   categories?: readonly string[];
   /** Further tabs. */
   tabs?: Parameters<typeof Tabs>[0]['tabs'];

@@ -19,7 +19,7 @@ const FORMS: Readonly<Record<string, ChartFormKind>> = {
   MedicationStatement: 'drug',
   Appointment: 'appointment',
 };
-/** Whose standard has a word for "entered in error". */
+/** Types that have an "entered in error" status in FHIR. */
 const STRUCK = new Set(
   `AllergyIntolerance Appointment CarePlan Condition Device DeviceUseStatement DiagnosticReport DocumentReference Encounter
   FamilyMemberHistory Flag Immunization MedicationRequest MedicationStatement Observation Procedure RelatedPerson ServiceRequest`.split(
@@ -27,7 +27,7 @@ const STRUCK = new Set(
   ),
 );
 
-/** What whoever may write here can do about one record: correct it, call it off, or strike it out. */
+/** The actions on a record for users who may write: correct it, cancel it, or mark it as entered in error. */
 export function RecordActions(props: { chart: ChartLocation; view: RecordView; read: ResourceDisplayView }) {
   const { view, read } = props;
   const { id: record, rights, isOwn, writerRole } = view;
@@ -81,7 +81,7 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   );
 }
 
-/** Done after a question: what everybody reads changes with it. */
+/** An action that needs confirmation, because it changes what every reader sees. */
 function RecordAction(props: {
   call: 'entry.strike' | 'entry.cancel-appointment';
   words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off';

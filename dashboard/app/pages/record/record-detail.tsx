@@ -46,7 +46,7 @@ import { StoredFileDownload } from './stored-file.tsx';
 import { referenceRangeText } from './measurements/reference-range.ts';
 import { PatientSummarySheet } from './patient-summary.tsx';
 
-/** One record in full, to whoever may read it. */
+/** The full view of one record, for any user who may read it. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const state = useCall('record.open', { ...chart.chartRef, record: parameters['id'] ?? '' });
@@ -74,7 +74,7 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-/** What it is, with all that may turn it around; empty when it does not say. */
+/** The record's title with its status and qualifiers; empty if it has none. */
 const titleOf = ({ read }: RecordView): string => (read === null ? '' : resourceTitleText(read));
 
 function Opened({
@@ -150,12 +150,14 @@ function CorrectionNotice({
   );
 }
 
-/** Whose value is a finding or a dose; that of others is what stands beside them, as the note of an appointment does. */
+/**
+ * Types whose value is a finding or a dose. For other types it is a detail, such as an appointment's note.
+ */
 const HAS_FINDING = /^(Observation|AllergyIntolerance|Medication)/;
-/** A value is read at a glance; a letter is read line by line. */
+/** Maximum length of a value shown in large type; longer ones are shown as text. */
 const GLANCE_LENGTH_MAX = 80;
 
-/** What was found, large enough for who has a second. */
+/** The finding, in large type. */
 function Finding({ read }: { read: ResourceDisplayView }) {
   const value = formatPhrase(read.value);
   return (
@@ -259,10 +261,10 @@ function rowsOf(record: RecordView) {
   ];
 }
 
-/** For who looks after the network, or exports to another system. */
+/** Technical details, for operators and for exports to other systems. */
 function Technical({ record }: { record: RecordView }) {
   const { period, read, mediaType, bytes, height, json, attachments, file } = record;
-  // That of the document, not of the few lines that name it.
+  // The size of the document, not of the resource that refers to it.
   const size = file?.bytes ?? (attachments.reduce((sum, one) => sum + one.bytes.length, 0) || bytes);
   return (
     <>
@@ -296,7 +298,10 @@ function Technical({ record }: { record: RecordView }) {
   );
 }
 
-/** Shown from memory (`blob:`), with a type from our own list: a picture, text, or a PDF in a frame without rights. */
+/**
+ * Shows an attachment from memory (`blob:`), with a type from our allowlist: an image, text, or a PDF in an
+ * unprivileged frame.
+ */
 function Attachment({
   attachment,
   pageTitle,
@@ -337,7 +342,7 @@ function Attachment({
   );
 }
 
-/** The browser's own viewer has a process without rights of its own; one that has no viewer gets the file. */
+/** The browser's PDF viewer runs in its own unprivileged process. A browser without one gets a download. */
 function Pdf({ url, name }: { url: string; name: string }) {
   return navigator.pdfViewerEnabled ? (
     <iframe class="document-frame" src={url} title={name} />

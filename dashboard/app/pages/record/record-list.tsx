@@ -22,7 +22,10 @@ const CODES = Object.keys(clinical)
   .map((key) => key.slice(PREFIX.length));
 const COMMON_CODES = new Set(['vital-signs', 'laboratory', 'medication', 'encounter', 'document']);
 
-/** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
+/**
+ * Lists records by category and keyword, newest first. `categories` are those that the user may open; with
+ * `isSearch`, nothing is listed without a query.
+ */
 export function RecordList(props: {
   chart: ChartLocation;
   categories?: readonly string[] | undefined;
@@ -30,7 +33,7 @@ export function RecordList(props: {
 }) {
   const { chart, categories, isSearch = false } = props;
   const [category, setCategory] = useState('');
-  // A page that counted something leads here to see it.
+  // Other pages link here with a query, to show the records that they counted.
   const [words, setWords] = useState(new URLSearchParams(currentQuery.value).get('words') ?? '');
   const [typed, setTyped] = useState(words);
   const search = (event: SubmitEvent): void => {
@@ -130,7 +133,10 @@ function NothingFound({
   );
 }
 
-/** Copies of shares and summaries for emergencies are written by the pages, not by people: they stand under their kinds. */
+/**
+ * Hides copies of sharing terms and emergency summaries, which the pages generate. They appear under their
+ * own categories.
+ */
 function withoutCopies(list: RecordListView): RecordListView {
   const rows = list.rows.filter(
     ({ category, read }) =>
@@ -140,7 +146,7 @@ function withoutCopies(list: RecordListView): RecordListView {
   return rows.length === 0 ? list : { ...list, rows };
 }
 
-/** How many there are, and by which words they were found where these are not those that were typed. */
+/** The number of results, and the words that matched if they differ from the query. */
 function SearchResults({
   list: { rows, coming, left, similar, alsoSearched },
   words,

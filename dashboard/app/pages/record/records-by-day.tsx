@@ -20,7 +20,7 @@ export function RecordsByDay(props: {
   children?: ComponentChildren;
 }) {
   const { rows, base, children } = props;
-  // A file lies beside the document that names it.
+  // A Binary is shown with the document that refers to it.
   const listed = rows.filter(({ read }) => read?.type !== 'Binary');
   const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
@@ -50,7 +50,7 @@ interface RowRun {
 
 const isMeasured = (rows: readonly RecordListRow[]): boolean => rows.every(({ series }) => series !== null);
 
-/** Days that have nothing but what devices measured stand together. @param days the newest first */
+/** Groups consecutive days that have only device measurements. @param days newest first */
 function groupIntoRuns(days: readonly [string, RecordListRow[]][]): RowRun[] {
   const runs: RowRun[] = [];
   for (const [day, rows] of days) {

@@ -5,11 +5,11 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** Of a letter, a list has the beginning; its page has all. */
+/** Lists show only the start of a letter; its own page shows all of it. */
 const LINE_LENGTH_MAX = 200;
 const LETTERS: ReadonlySet<string> = new Set(['Communication', 'DocumentReference']);
 
-/** A resource in a list: what it is, what was found, and whether it counts. `href`: its page. */
+/** A resource in a list, with its title, value and status. `href` links to its page. */
 export function ResourceRow({ read, href }: { read: ResourceDisplayView; href?: string }) {
   const title = <ResourceTitle read={read} />;
   return (
@@ -24,7 +24,7 @@ export function ResourceRow({ read, href }: { read: ResourceDisplayView; href?: 
   );
 }
 
-/** What was found; struck through when it no longer counts. `isExcerpt` shortens a letter. */
+/** The resource's value, struck through if it is void. `isExcerpt` shortens a letter. */
 export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; isExcerpt: boolean }) {
   const whole = resourceValueText(read);
   const isCut = isExcerpt && LETTERS.has(read.type) && whole.length > LINE_LENGTH_MAX;
@@ -32,18 +32,20 @@ export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; 
   return read.struck === null ? <>{text}</> : <s>{text}</s>;
 }
 
-/** What it is. `[Mass/volume]` in a name of LOINC says what the unit of the value says better. */
+/**
+ * The resource's title. The `[Mass/volume]` in a LOINC name is dropped, since the value's unit says the same.
+ */
 export const resourceTitleText = ({ head, type }: ResourceDisplayView): string =>
   type === 'Observation' ? formatPhrase(head).replace(/ \[[^\]]+\](?= in )/, '') : formatPhrase(head);
 
-/** What it is; struck through when it counts for nothing. */
+/** The resource's title, struck through if it is void. */
 export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
   const { type, struck } = read;
   const text = resourceTitleText(read) || type || t('clinical.untitled');
   return struck === null ? <>{text}</> : <s>{text}</s>;
 }
 
-/** Why it counts for nothing, or what is outside the usual. */
+/** Tags that say why a resource is void, or which values are abnormal. */
 export function ResourceTags({
   read: { struck, flags, unchecked, correction },
 }: {
@@ -58,7 +60,7 @@ export function ResourceTags({
   );
 }
 
-/** A report's flags are those of all its results, so they must not stand behind the last one. */
+/** A report's flags cover all its results, so they must not appear after the last one. */
 export const hasSeveralResults = ({ type, parts }: ResourceDisplayView): boolean =>
   type === 'DiagnosticReport' && parts.length > 1;
 

@@ -10,9 +10,9 @@ import {
 import { answerCorrection, changeEntry, confirmMedication } from './clinical-actions.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 
-/** Key information and appointments that are written by hand, by whoever may. */
+/** Calls for key information and appointments that are entered by hand, by any role that may write. */
 export const entryCalls = {
-  /** What a record says, for the form that corrects it. */
+  /** Reads a record for the form that corrects it. */
   'entry.read': readEntry,
   'entry.has': hasEntries,
   'entry.misses-summary': isSummaryOutdated,

@@ -20,7 +20,10 @@ function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Prom
     await read(await requireReadAccess(context, input), input);
 }
 
-/** How a record is read, whoever may: her own, a patient's of hers, of somebody in her care, or what is shared with her. */
+/**
+ * Calls that read a record, for every kind of reader: the patient, her clinicians, a guardian or the
+ * recipient of a share.
+ */
 export const recordCalls = {
   'record.holds': getKeyInformation,
   'record.key-helpers': getKeyHelpers,
@@ -28,7 +31,7 @@ export const recordCalls = {
   'record.assess-observations': assessObservations,
   'record.list': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
     buildRecordList(await requireReadAccess(context, input), input, context.part),
-  /** Of the same list, while a long log is being read for it. */
+  /** The newest rows of the same list, shown while a long log is being read. */
   'record.newest': reading(newestRecordRows),
   'record.some': reading(listRecordsById),
   'record.series': reading((chart, input: Parameters<typeof loadSeriesPlots>[1]) =>
@@ -39,9 +42,9 @@ export const recordCalls = {
     await listRemovedEntries(await requireReadAccess(context, input)),
   'record.open': reading(recordView),
   'record.node-view': reading(encryptedView),
-  /** The results before those of one record. */
+  /** The earlier results of the tests in one record. */
   'record.course': reading(getTrend),
-  /** For whoever has the keys, or a grant. */
+  /** Works with the patient's keys or with a grant. */
   'record.save-file': saveStoredFile,
   ...outboxCalls,
   'record.printed': reportPrinted,

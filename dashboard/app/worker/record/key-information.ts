@@ -32,12 +32,15 @@ import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 import { saveCachedView } from '../cache/view-cache.ts';
 
-/** Why a list may be silent although there is something: not shared with the reader, out of reach of her keys, it did not come, or it is on its way. */
+/**
+ * Why a list may lack entries: they are not shared with the user, her keys cannot open them, they failed to
+ * load, or they are still loading.
+ */
 export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming';
 
-/** What every page of a record shows above it. */
+/** The banner shown above every page of a record. */
 export interface BannerView extends PatientBannerData {
-  /** Why there may be more than it says. */
+  /** Why it may be incomplete. */
   gap: MissingReason | null;
   /** The recorded blood groups and antibodies, with the warning if they disagree. */
   bloodGroup?: Phrase[];
@@ -61,7 +64,7 @@ export interface KeyInformationSectionView {
   }[];
   /** The hex ids of all entries behind the lines. */
   records?: string[];
-  /** Why nothing stands here, when that does not mean that there is nothing. */
+  /** Why the section is empty, if that does not mean that there are no entries. */
   gap: MissingReason | null;
   /** Set on a delegate's allergy, medication or problem list if the share may lack a current entry. */
   isPartial?: boolean;
@@ -95,7 +98,7 @@ const owners = mapPerClient<Resource>();
 /** See `readKeyRecords`. */
 type KeyInformationScope = Parameters<typeof readKeyRecords>[1];
 
-/** Opens everything of a whole life that may hold today. */
+/** Opens all records, of any age, that may still be current. */
 export async function keyInformationRecords(
   chart: ChartAccess,
   scope: KeyInformationScope = {},
@@ -112,7 +115,7 @@ export async function keyInformationRecords(
   };
 }
 
-/** Who the patient is by her account: by her application, or by what was made of it in her record. */
+/** The patient's identity from her account: her application, or its copy in her record. */
 export async function patientIdentity(
   chart: ChartAccess,
   records: readonly OpenedRecord[],
@@ -123,7 +126,7 @@ export async function patientIdentity(
   return inRecord ?? (await identityFromAccount(chart));
 }
 
-/** As far as the reader may open it. */
+/** Loads the key information, as far as the user may open it. */
 export async function loadKeyInformation(
   chart: ChartAccess,
   scope: KeyInformationScope = {},
@@ -142,7 +145,7 @@ export async function loadKeyInformation(
       history,
       ...(urls && { urls }),
     });
-    // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
+    // A share never covers a whole life, so an empty section does not mean that there are no entries.
     const gap = chart.share === undefined ? null : 'unshared';
     const { banner, sections } = buildKeyInformationView(
       displayContext,
@@ -164,7 +167,7 @@ export async function loadKeyInformation(
     };
   } catch (error) {
     if (!(error instanceof ClientError) || chart.options.signal.aborted) throw error;
-    // A page is worth more without it than not at all, as long as it says so.
+    // Show the page without the key information rather than failing, and say that it is missing.
     return await identityOnlyView(chart, 'unread');
   }
 }
@@ -180,14 +183,17 @@ async function markPartialList(
   return { ...view, isPartial: !isComplete || gaps.length > 0 };
 }
 
-/** Who she is by her account, when nothing of her record has been read. */
+/** A view with only the patient's identity from her account, for when none of her record has been read. */
 export async function identityOnlyView(chart: ChartAccess, gap: MissingReason): Promise<KeyInformationView> {
   const displayContext = buildDisplayContext([], await patientIdentity(chart, []));
   const { banner, sections } = buildKeyInformationView(displayContext, [], gap);
   return { banner, sections, proof: null };
 }
 
-/** What was true once, while it is being read again: that there was nothing says nothing now. */
+/**
+ * An earlier view, shown while it is reloaded. Its "none" statements are dropped, since they may no longer
+ * hold.
+ */
 export const asStaleView = ({ banner, sections }: KeyInformationView): KeyInformationView => ({
   banner: { ...banner, gap: 'coming' },
   sections: sections.map((one) => (one.lines.some(({ isItem }) => isItem) ? one : { ...one, gap: 'coming' })),
@@ -201,7 +207,10 @@ function contactOf(patient: RecordContext['patient']): string | undefined {
   return textOf((current.find(({ system }) => system === 'phone') ?? current[0])?.['value'])?.slice(0, 120);
 }
 
-/** `gap`: why something may be missing. What is there is true; that there is nothing is not. */
+/**
+ * `gap` says why entries may be missing. The entries shown are then still valid, but "none" cannot be
+ * claimed.
+ */
 export function buildKeyInformationView(
   displayContext: RecordContext,
   records: readonly OpenedRecord[],
@@ -243,7 +252,10 @@ export function buildKeyInformationView(
   };
 }
 
-/** Who she is, for whoever may open the application: the patient, and her institution's office. Undefined for others. */
+/**
+ * The patient's identity from her application, which only she and her institution's office can open.
+ * Undefined for anybody else.
+ */
 async function identityFromAccount({ client, patient, options }: ChartAccess): Promise<Resource | undefined> {
   const known = owners(client).get(toHex(patient));
   if (known !== undefined) return known;
@@ -255,7 +267,7 @@ async function identityFromAccount({ client, patient, options }: ChartAccess): P
     owners(client).set(toHex(patient), owner);
     return owner;
   } catch {
-    // Sealed to others: then the record says who she is.
+    // The application is encrypted for others, so the record must supply the identity.
     return undefined;
   }
 }

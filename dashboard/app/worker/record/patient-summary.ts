@@ -15,14 +15,17 @@ import {
 import { buildKeyInformationView, type KeyInformationView } from './key-information.ts';
 import { resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
 
-/** A patient summary as a page shows it: the key information as of its day, and whatever else its writer put in. */
+/**
+ * A patient summary as a page shows it: the key information at its date, and anything else that its author
+ * included.
+ */
 export interface SummaryView extends Omit<KeyInformationView, 'proof'> {
-  /** When it was written; null when it does not say. */
+  /** When it was written; null if unknown. */
   asOfMs: number | null;
   others: ResourceDisplayView[];
 }
 
-/** Of the document itself, and what its entries only refer to. */
+/** Types that frame the document or that its entries only refer to. */
 const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practitioner', 'PractitionerRole'];
 
 /** The summary in a FHIR document; undefined for any other record. */

@@ -30,14 +30,14 @@ export interface RecordListRow extends RecordFacts {
   isByPatient: boolean;
   /** The beginning of a note's text; empty for other records. */
   excerpt: string;
-  /** Of a row of measured values: the LOINC code under which its curve is, and how many there are. */
+  /** For sampled data: the LOINC code of its plot, and the number of readings. */
   series: { code: string; readings: number } | null;
 }
 
 export interface RecordListView {
   /** Newest first. */
   rows: RecordListRow[];
-  /** In a list of nothing but laboratory results: the newest of each test. */
+  /** For a list with only laboratory results: the newest of each test. */
   results: LabResultView[];
   /** Abbreviations, brands and synonyms that were searched for besides what was typed. */
   alsoSearched: string[];
@@ -46,21 +46,21 @@ export interface RecordListView {
   /** Older records that were found but are not among these rows. */
   left: number;
   proof: ProofView;
-  /** Nothing was left out of what was found. */
+  /** Whether the search was complete. */
   isComplete: boolean;
-  /** The words were looked for by questions to the institution, which saw what matches. */
+  /** The keywords were searched at the institution, which saw which records match. */
   wasAsked: boolean;
-  /** Null unless a word stands nowhere as it was typed. */
+  /** Null unless a typed word has no exact match. */
   similar: SpellingSuggestion | null;
   /** See `KeyInformationView.hasErasures`. */
   hasErasures?: boolean;
 }
 
-/** What to list of a whole life. */
+/** Selects the records to list. */
 export interface RecordListInput {
   categories?: readonly string[];
   keywords?: readonly string[];
-  /** How many records to open at least; what is older waits until somebody asks for it. */
+  /** The minimum number of records to open. Older ones are opened on request. */
   count: number;
 }
 
@@ -70,12 +70,13 @@ const SHOWN_MIN = 200;
 
 const MONTHS = 3;
 
-/** As long as two of the months are at least: nothing of this one was anchored before. */
+/** At least two months, so no record of the current month was anchored earlier. */
 const SINCE_MS = 62 * 24 * 3_600_000;
 
 /**
- * Finds everything with proofs, opens the newest months, and reads them.
- * @param onPart gets the list as it grows: nobody waits for the last record to read the first
+ * Finds all matching records with proofs, then opens and reads those of the newest months.
+ *
+ * @param onPart receives the list as it grows, so that the first rows appear before the last are opened
  */
 export async function buildRecordList(
   access: ChartAccess,
@@ -90,7 +91,7 @@ export async function buildRecordList(
       ? { ...(await findHits(chart, init)), similar: null }
       : await searchChart(chart, init, keywords);
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
-  // Who looks for a day must find all of it.
+  // A search, such as for a day, must return all its device records.
   const thinned =
     keywords.length === 0 ? await chart.share?.limitDeviceHits(found.hits, wanted, options) : undefined;
   const hits = newestMonths(thinned ?? found.hits, wanted);
@@ -135,7 +136,7 @@ export async function buildRecordList(
   return { ...frame, ...(await listOf()), coming };
 }
 
-/** Opens hits, and leaves out those that a search for a range or a day found beside it. */
+/** Opens hits, and drops the near misses of a search for a range or a day. */
 async function openExactMatches(
   chart: ChartAccess,
   hits: readonly Hit[],
@@ -145,11 +146,11 @@ async function openExactMatches(
   return keywords.length === 0 ? opened : filterExactMatches(opened, keywords);
 }
 
-/** Opened one after the other: a few that are there at once, then as many as one line on the ledger names. */
+/** Batch sizes: a few records that appear at once, then as many as one audit line can name. */
 const FIRST_PART = 12;
 const PART = 64;
 
-/** What was opened before takes no time, and counts for nothing here. */
+/** Records that are already open cost nothing, and do not count towards a batch. */
 function partsOf(hits: readonly Hit[], opened: ReadonlyMap<string, unknown>): Hit[][] {
   const parts: Hit[][] = [[]];
   let fresh = 0;
@@ -164,7 +165,7 @@ function partsOf(hits: readonly Hit[], opened: ReadonlyMap<string, unknown>): Hi
   return parts;
 }
 
-/** Whole months, the newest first, until there are enough; what has no month is always among them. */
+/** Takes whole months, newest first, until there are enough hits. Undated records are always included. */
 function newestMonths(hits: readonly Hit[], count: number): Hit[] {
   const newestFirst = hits.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence);
   const byMonth = Map.groupBy(newestFirst, ({ compartment }) => compartment.period);
@@ -179,7 +180,8 @@ function newestMonths(hits: readonly Hit[], count: number): Hit[] {
 
 /**
  * Records as rows, newest first; those without a time come last.
- * @param entries the records that get a row, each with those that stand behind it
+ *
+ * @param entries the records that get a row, each with the records that are grouped under it
  */
 export async function recordRows(
   { client, options }: ChartAccess,

@@ -39,33 +39,33 @@ import type { ChartAccess } from './chart-access.ts';
 /** A record in full, as the page may show it. */
 export interface RecordView extends RecordFacts {
   banner: BannerView;
-  /** Empty for somebody unknown. */
+  /** Empty for an unknown writer. */
   writerRole: string;
   rights: EntryRights;
   bytes: number;
   /** The newer version of it, if there is one. */
   newerVersion: string;
-  /** Indented, without the narrative: its markup was made by somebody else. Null when it is no JSON. */
+  /** Indented JSON without the narrative, whose markup is untrusted. Null if the record is not JSON. */
   json: string | null;
-  /** What stands in it when it is a patient summary; else null. */
+  /** Its content if it is a patient summary; otherwise null. */
   summary: SummaryView | null;
   /** Its files, as far as they can be shown. */
   attachments: AttachmentView[];
   /** A file too large to be shown, which can be saved. */
   file: FileView | null;
-  /** The results, older versions and originals that stand behind a report from an HL7 message. */
+  /** The results, older versions and originals that are grouped under a report from an HL7 message. */
   behind: Omit<RecordFacts, 'writerName'>[];
   proof: ProofView;
 }
 
-/** What lies at the nodes of this record, and nothing else. */
+/** Exactly what the nodes store of this record. */
 export interface EncryptedView {
   header: string;
   headerBytes: number;
   headerHex: string;
   body: string;
   bodyBytes: number;
-  /** The beginning of what is stored. */
+  /** The start of the ciphertext. */
   cipherHex: string;
   slots: number;
   sequence: number;
@@ -129,7 +129,7 @@ async function openCounterpart(chart: ChartAccess, { upheld, corrects }: Hit): P
   );
 }
 
-/** Where each type of FHIR has files. */
+/** The members in which FHIR types hold attachments. */
 const FILES: readonly (readonly [member: string, inner?: string])[] = [
   ['content', 'attachment'],
   ['content'],
@@ -157,7 +157,10 @@ function originalView(original: JsonObject): AttachmentView[] {
   return text === '' ? [] : [{ mediaType: 'text/plain', title: '', bytes: new TextEncoder().encode(lines) }];
 }
 
-/** Inline, or in a Binary: of the same month where we wrote it, of none where it was imported, for it has no date. */
+/**
+ * Finds an attachment's content, inline or in a Binary. Our own Binaries are filed under their document's
+ * month; imported ones have no date, and so no month.
+ */
 async function attached(
   chart: ChartAccess,
   opened: OpenedRecord,
@@ -200,7 +203,7 @@ const isNextTo = (hit: Hit, document: Hit): boolean =>
 const binaryOf = (json: JsonObject, title: string): AttachmentView[] =>
   [decodeAttachment(textOf(json['contentType']), textOf(json['data']) ?? '', title) ?? []].flat();
 
-/** What the nodes have of a record: they see no more than this, whoever asks. */
+/** The encrypted form of a record, which is all that the nodes can see. */
 export async function encryptedView(chart: ChartAccess, input: { record: string }): Promise<EncryptedView> {
   const { client, options } = chart;
   const { hit } = await recordById(chart, input.record);

@@ -38,7 +38,7 @@ export function openEntryKind(
   return isProblem && display.standing === 'current' ? 'problem' : undefined;
 }
 
-/** A resource as a page prints it: phrases become text there, in the language of the page. */
+/** A resource as sent to a page, which renders its phrases in its own language. */
 export interface ResourceDisplayView {
   /** FHIR type. */
   type: string;
@@ -48,13 +48,13 @@ export interface ResourceDisplayView {
   flags: readonly ResultFlag[];
   unchecked?: UncheckedReason;
   time: Phrase;
-  /** The date as it was written, as precise as that; empty when it does not say. */
+  /** The date at its original precision; empty if there is none. */
   written: string;
   /** The laboratory or the doctor that it names as its source; '' when it names none. */
   by: Phrase;
-  /** Why it counts for nothing: entered in error, or replaced; null when it counts. */
+  /** Why it is void: entered in error, or replaced. Null if it is valid. */
   struck: Phrase | null;
-  /** It does not or did not take place. */
+  /** Whether it was cancelled or not done. */
   isOff: boolean;
   /** Who stated it, according to the ledger. */
   author?: LineAuthor;
@@ -65,7 +65,9 @@ export interface ResourceDisplayView {
   correction?: string;
 }
 
-/** What both a list and a record's own page say of it. Ids are hex, times Unix milliseconds. */
+/**
+ * The facts shown both in a list and on a record's own page. Ids are hex, and times are Unix milliseconds.
+ */
 export interface RecordFacts {
   id: string;
   header: string;
@@ -79,11 +81,11 @@ export interface RecordFacts {
   /** `2026-11` or `all`. */
   period: string;
   mediaType: string;
-  /** Null when it is no FHIR resource. */
+  /** Null if it is not a FHIR resource. */
   read: ResourceDisplayView | null;
 }
 
-/** `isAmended`: its writer or somebody else put a newer version in its place. */
+/** `isAmended` means that a newer version has replaced it. */
 export function resourceDisplayView(
   resource: Resource,
   displayContext: RecordContext,
@@ -140,7 +142,7 @@ export function recordFacts(
   };
 }
 
-/** JSON of a record's bytes, whoever wrote them; undefined when they are none. */
+/** Parses a record's untrusted bytes as JSON; undefined if they are not JSON. */
 export function parseRecordJson(bytes: Uint8Array): JsonObject | undefined {
   try {
     const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
