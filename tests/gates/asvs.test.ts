@@ -36,7 +36,7 @@ describe('the ASVS check', () => {
   it.each<[string, AsvsRow[], string[]]>([
     ['a missing row', [], [`${SAMPLE}: missing`]],
     ['a second row', [SOUND, SOUND], [`${SAMPLE}: twice`]],
-    ['a status of its own', [{ ...SOUND, status: 'mostly' }], [`${SAMPLE}: status mostly`]],
+    ['an unknown status', [{ ...SOUND, status: 'mostly' }], [`${SAMPLE}: status mostly`]],
     [
       'no reason',
       [{ ...SOUND, status: 'not met', note: '', code: [], tests: [] }],
@@ -45,27 +45,27 @@ describe('the ASVS check', () => {
     ['a claim without code', [{ ...SOUND, status: 'partly', code: [] }], [`${SAMPLE}: names no code`]],
     ['a claim without a test', [{ ...SOUND, tests: [] }], [`${SAMPLE}: names no test`]],
     [
-      'code that is not there',
+      'code that does not exist',
       [{ ...SOUND, code: ['dashboard/security/tokens.ts'] }],
       [`${SAMPLE}: no file dashboard/security/tokens.ts`],
     ],
     [
-      'a test file that is not there',
+      'a test file that does not exist',
       [{ ...SOUND, tests: ['tests/unit/dashboard/tokens.test.ts > x'] }],
       [`${SAMPLE}: no file tests/unit/dashboard/tokens.test.ts`],
     ],
     [
-      'a title that is not there',
+      'a title that does not exist',
       [{ ...SOUND, tests: [`${FILE} > hands out tokens of 257 bits`] }],
       [`${SAMPLE}: no test "hands out tokens of 257 bits" in ${FILE}`],
     ],
     [
-      'a requirement that there is not',
+      'a requirement that does not exist',
       [SOUND, { ...SOUND, id: '7.2.9' }],
       ['7.2.9: no requirement of level 1 or 2'],
     ],
     [
-      'a section over what has its own row',
+      'a section that covers a requirement with its own row',
       [SOUND, { ...SOUND, id: '6.1', status: 'not applicable' }],
       ['6.1.1: twice', '6.1.2: twice', '6.1.3: twice'],
     ],

@@ -150,7 +150,7 @@ describe('clocks that jump', () => {
 
   test.each<[string, number[], (cluster: DriverCluster) => void]>([
     ['all four', ALL, () => undefined],
-    ['three of a development network', THREE, (it) => (it.isDevnet = true)],
+    ['three nodes of a development network', THREE, (it) => (it.isDevnet = true)],
     ['three, of which one runs an earlier release', THREE, (it) => it.unguarded.add(1)],
     ['three, of which two run an earlier release', THREE, (it) => it.unguarded.add(0).add(1)],
   ])('%s do not count as agreement', async (_, nodes, prepare) => {

@@ -247,9 +247,9 @@ describe('an interrupted backup', () => {
   });
 
   it.each([
-    ['among the rows begins anew when these have changed', 'rows', 1, 'new'],
-    ['among the blocks keeps its moment', 'block', 1, 'old'],
-    ['more than a day ago begins anew', 'block', DAY_MS + 1, 'new'],
+    ['among the rows starts again when they have changed', 'rows', 1, 'new'],
+    ['among the blocks keeps its snapshot', 'block', 1, 'old'],
+    ['more than a day ago starts again', 'block', DAY_MS + 1, 'new'],
   ])('%s', async (_, words, nowMs, moment) => {
     const { ledger, copy, init } = begin();
     await expect(createBackup(init, brokenAt(words, 20))).rejects.toThrow('aborted');

@@ -264,15 +264,15 @@ describe('phr import and phr export', () => {
     ],
     ['no file', ['import'], /missing/],
     [
-      'a file that is not there',
+      'a file that does not exist',
       ['import', '--node', 'http://x', 'absent.json'],
       /there is no file absent\.json/,
     ],
     ['a folder without files', ['import', '--node', 'http://x', 'bare'], /bare is a folder without files/],
-    ['a zone that is none', ['import', '--dry-run', '--zone', 'CET', 'a.json'], /--zone takes a place/],
-    ['a unit that is none', ['import', '--dry-run', '--unit', 'glucose=x', 'a.json'], /--unit takes a unit/],
+    ['an invalid time zone', ['import', '--dry-run', '--zone', 'CET', 'a.json'], /--zone takes a place/],
+    ['an invalid unit', ['import', '--dry-run', '--unit', 'glucose=x', 'a.json'], /--unit takes a unit/],
     [
-      'another order of dates',
+      'an unknown date order',
       ['import', '--dry-run', '--date-order', 'dym', 'a.json'],
       /--date-order takes dmy/,
     ],
@@ -288,8 +288,8 @@ describe('phr import and phr export', () => {
       ['upload', '--date', '11.12.2026', 'a.json'],
       /--date takes year.*2026-12-11/,
     ],
-    ['a day that is none', ['upload', '--date', '2026-02-30', 'a.json'], /--date takes year/],
-    ['a month that is none', ['export', '--out', 'o', '--from', 'May'], /YYYY-MM/],
+    ['an invalid day', ['upload', '--date', '2026-02-30', 'a.json'], /--date takes year/],
+    ['an invalid month', ['export', '--out', 'o', '--from', 'May'], /YYYY-MM/],
   ])('report %s with exit code 2', async (_, words, said) => {
     writeFileSync(join(folder, 'a.json'), '{}');
     mkdirSync(join(folder, 'bare'), { recursive: true });

@@ -149,9 +149,13 @@ describe('phr setup', () => {
     ['no name', FLAGS.filter((word) => word !== '--name' && word !== 'north'), /--name is missing/],
     ['one administrator', FLAGS.slice(0, -2), /two administrators/],
     ['one administrator twice', [...FLAGS.slice(0, -2), '--administrator', 'anna.json'], /named twice/],
-    ['one port for two things', [...FLAGS, '--port', '7402'], /--port 7402 is also/],
+    ['one port for two services', [...FLAGS, '--port', '7402'], /--port 7402 is also/],
     ['an origin without TLS', [...FLAGS, '--public-origin', 'http://x.example'], /--public-origin: .*https/],
-    ['a certificate that would end the line', [...FLAGS, '--certificate', 'x; }'], /certificate paths/],
+    [
+      'a certificate path with configuration syntax',
+      [...FLAGS, '--certificate', 'x; }'],
+      /certificate paths/,
+    ],
   ])('creates nothing with %s', async (_, words, issue) => {
     expect(await phr(words, { cwd })).toMatchObject({ code: 2, err: expect.stringMatching(issue) as string });
     expect(existsSync(join(cwd, 'node'))).toBe(false);

@@ -62,12 +62,12 @@ function entryTypes(resource: Resource): string[] {
 describe('the external validators', () => {
   const [heartRate] = resources;
   it.each([
-    ['a status that there is not', { status: 'splendid' }],
+    ['an unknown status', { status: 'splendid' }],
     ['no status', { status: undefined }],
     ['no code', { code: undefined }],
-    ['a text for a number', { valueQuantity: { value: 'seventy' } }],
-    ['a member that there is not', { valueQuantitty: { value: 70 } }],
-    ['a category that is no list', { category: { text: 'vital signs' } }],
+    ['a string in place of a number', { valueQuantity: { value: 'seventy' } }],
+    ['an unknown member', { valueQuantitty: { value: 70 } }],
+    ['a category that is not a list', { category: { text: 'vital signs' } }],
   ])('report %s', (_, change) => {
     const broken = JSON.parse(JSON.stringify({ ...heartRate, ...change })) as unknown;
     expect([...fhirPackageErrors(broken), ...medplumErrors(broken)]).not.toEqual([]);
@@ -104,13 +104,13 @@ describe('our own schemas', () => {
   it.each([
     ['an unknown member', { valueQuantitty: { value: 70 } }],
     [
-      'another unit than the profile has',
+      "a unit that differs from the profile's",
       { valueQuantity: { value: 1, unit: 'Hz', system: UCUM, code: 'Hz' } },
     ],
     ['an implausible value', { valueQuantity: { value: 900, unit: 'x', system: UCUM, code: '/min' } }],
     ['two values', { valueString: 'seventy' }],
     ['no subject', { subject: undefined }],
-    ['a time without zone', { effectiveDateTime: '2026-11-22T08:00:00' }],
+    ['a time without a zone', { effectiveDateTime: '2026-11-22T08:00:00' }],
     ['a missing category', { category: undefined }],
   ])('refuse %s without quoting the content', (_, change) => {
     const broken = { ...reading, ...change } as Parameters<typeof encodeResource>[0];
@@ -122,11 +122,14 @@ describe('our own schemas', () => {
       'a consent without a rule',
       { ...consentOf(SAMPLE_GRANT_FACTS, AUTHORED_START_MS), policyRule: undefined },
     ],
-    ['a document that begins with no Composition', { ...(sampleSummaryBundle() as object), entry: [] }],
-    ['an organisation of no name', { resourceType: 'Organization', id: 'x' }],
+    [
+      'a document that does not begin with a Composition',
+      { ...(sampleSummaryBundle() as object), entry: [] },
+    ],
+    ['an organisation without a name', { resourceType: 'Organization', id: 'x' }],
     ['a Binary that is not base64', { resourceType: 'Binary', contentType: 'a/b', data: 'not base64!' }],
     [
-      'a narrative that is no list of ours',
+      'a narrative that is not one of our lists',
       { resourceType: 'Patient', text: { status: 'generated', div: '<script>' } },
     ],
   ])('refuse %s', (_, broken) => {

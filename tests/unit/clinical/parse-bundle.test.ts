@@ -78,8 +78,8 @@ describe('parseBundle', () => {
     ['text after the end', '{"resourceType":"Bundle"} x', 'not-json'],
     ['another resource', '{"resourceType":"Patient"}', 'not-a-bundle'],
     ['a list', '[]', 'not-a-bundle'],
-    ['entries that are no list', '{"resourceType":"Bundle","entry":{}}', 'not-a-bundle'],
-    ['an entry that is no object', '{"resourceType":"Bundle","entry":[1]}', 'not-a-bundle'],
+    ['entries that are not a list', '{"resourceType":"Bundle","entry":{}}', 'not-a-bundle'],
+    ['an entry that is not an object', '{"resourceType":"Bundle","entry":[1]}', 'not-a-bundle'],
     ['a resource without a type', '{"resourceType":"Bundle","entry":[{"resource":{}}]}', 'not-a-bundle'],
     [
       'two resources in one entry',

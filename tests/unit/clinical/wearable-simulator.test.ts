@@ -68,7 +68,7 @@ describe('encodeObservation', () => {
     ['no subject', { subject: undefined }],
     ['a time without a zone', { effectiveDateTime: '2026-11-22T10:00:00' }],
     ['a date that does not exist', { effectiveDateTime: '2026-02-30T10:00:00Z' }],
-    ['a status that is no result', { status: 'entered-in-error' }],
+    ['a status that is not a result', { status: 'entered-in-error' }],
     [
       'a value as text',
       { valueQuantity: { value: '70', unit: 'x', system: 'http://unitsofmeasure.org', code: '/min' } },

@@ -57,7 +57,7 @@ describe('the assets', () => {
     ['an inline script', { 'index.html': '<script>run()</script>' }],
     ['an inline style', { 'index.html': '<p style="color: red"></p>' }],
     ['another host', { 'index.html': '<script src="https://evil.example/x.js"></script>' }],
-    ['a list of pages that is none', { 'routes.json': '{}' }],
+    ['an invalid list of pages', { 'routes.json': '{}' }],
   ])('refuse %s', (_, files) => {
     expect(() => loadAssets(distWith(files))).toThrow(expect.objectContaining({ code: 'assets-invalid' }));
   });

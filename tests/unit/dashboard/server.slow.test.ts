@@ -161,7 +161,7 @@ describe('the host of a request', () => {
   it.each([
     ['is empty', 'Host:\r\n'],
     ['is named twice', 'Host: 127.0.0.1:PORT\r\nHost: evil.example\r\n'],
-    ['is named twice the same', 'Host: 127.0.0.1:PORT\r\nHost: 127.0.0.1:PORT\r\n'],
+    ['is given twice with the same value', 'Host: 127.0.0.1:PORT\r\nHost: 127.0.0.1:PORT\r\n'],
     ['comes with a forwarded one', 'Host: evil.example\r\nX-Forwarded-Host: 127.0.0.1:PORT\r\n'],
   ])('is refused when it %s', async (_, lines) => {
     const { port } = await serve();
@@ -196,7 +196,7 @@ describe('slow and broken clients', () => {
   it.each([
     ['sends half of its headers', 'GET / HTTP/1.1\r\nHost: x\r\nX-Slow: '],
     [
-      'sends nothing but a promise',
+      'announces a body and never sends it',
       'POST /api/v1/transactions HTTP/1.1\r\nHost: 127.0.0.1:PORT\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{',
     ],
   ])('are disconnected when one %s', async (_, text) => {

@@ -59,7 +59,7 @@ describe('the patient of a resource that is written through the FHIR server', ()
     ],
     ['a group', { reference: 'Group/1' }, 422],
     ['a name alone', { display: 'Olga' }, 422],
-    ['an address that can not be read', { reference: 'Patient?identifier=%zz' }, 422],
+    ['an address that cannot be read', { reference: 'Patient?identifier=%zz' }, 422],
   ])('is not guessed from %s', async (_, subject, status) => {
     const error = await catchFhirError(post(glucose({ subject })));
     expect([error.status, error.issues[0]?.expression]).toEqual([status, 'Observation.subject']);

@@ -320,7 +320,11 @@ describe('damage', () => {
     ['a tombstone', (directory: string) => flipBit(`${packFiles(directory)[0]}.deleted`, 35), [3]],
     ['a header', (directory: string) => flipBit(packFiles(directory)[0]!, 0), [3]],
     ['a length prefix', (directory: string) => damageBlock(directory, blockOf(1).cid, 1), [1, 3]],
-    ['a pack that was cut', (directory: string) => truncateSync(packFiles(directory)[1]!, 900), [3, 8, 9]],
+    [
+      'a pack that was truncated',
+      (directory: string) => truncateSync(packFiles(directory)[1]!, 900),
+      [3, 8, 9],
+    ],
     ['a pack that is gone', (directory: string) => rmSync(packFiles(directory)[2]!), [3, 10, 11]],
   ])('is reported, and compaction keeps everything else: %s', async (_name, spoil, missing) => {
     const directory = await filled(12, [3]);

@@ -115,7 +115,10 @@ describe('series of readings', () => {
     ['two dimensions', { ...row([60]), valueSampledData: { ...row([60]).valueSampledData, dimensions: 2 } }],
     ['no period', { ...row([60]), valueSampledData: { ...row([60]).valueSampledData, period: 0 } }],
     ['a text', 'Observation'],
-    ['a code of no sign', { ...row([60]), code: { coding: [{ system: 'http://loinc.org', code: '1-1' }] } }],
+    [
+      'a code that is not a vital sign',
+      { ...row([60]), code: { coding: [{ system: 'http://loinc.org', code: '1-1' }] } },
+    ],
   ])('leaves out what has %s', (_, resource) => {
     expect(seriesOf([record('01', resource)])).toEqual([]);
   });

@@ -144,7 +144,7 @@ describe('a clinical document', () => {
       '| Blood pressure | … | 132/86 |',
     ],
     [
-      'a table in a cell, and a row without a word',
+      'a table in a cell, and a row without text',
       row(
         '<td>Fluoxetine</td>',
         `<td><table>${row('<td>Quantity: 5</td>', '<td>Refills: 0</td>')}</table>Active</td>`,
@@ -158,7 +158,7 @@ describe('a clinical document', () => {
       '| 25 mg |',
     ],
     ['contents without a space', row('<td><content>120</content><content>80</content></td>'), '| 120 80 |'],
-    ['what XML marks as plain', row('<td><![CDATA[<60 mL/min]]></td>'), '| <60 mL/min |'],
+    ['a CDATA section', row('<td><![CDATA[<60 mL/min]]></td>'), '| <60 mL/min |'],
   ])('reads %s', async (_, rows, lines) => {
     expect(await bodyOf(sectionOf('Table', `<table>${rows}</table>`))).toBe(`Table\n\n${lines}`);
   });

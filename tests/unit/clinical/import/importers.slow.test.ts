@@ -156,7 +156,7 @@ describe('importBundle', () => {
     ['no JSON', '{"resourceType":Bundle}', 'not-json'],
     ['cut off', '{"resourceType":"Bundle",', 'breaks-off'],
     ['no FHIR', '{"type":"Patient"}', 'not-a-bundle'],
-    ['entries that are no list', '{"resourceType":"Bundle","entry":{}}', 'not-a-bundle'],
+    ['entries that are not a list', '{"resourceType":"Bundle","entry":{}}', 'not-a-bundle'],
   ])('refuses a file that is %s', async (_, source, code) => {
     expect(await codeOf(importBundle([utf8(source)]))).toBe(code);
   });
@@ -321,10 +321,10 @@ describe('importAppleHealth', () => {
 
   it.each([
     ['another root', '<Other><Record/></Other>', 'format-unknown'],
-    ['a file that breaks off', '<HealthData><Record type="x"', 'breaks-off'],
+    ['a truncated file', '<HealthData><Record type="x"', 'breaks-off'],
     ['no XML', 'hello', 'format-unknown'],
     [
-      'an entity of its own',
+      'a custom entity',
       '<!DOCTYPE HealthData [<!ENTITY a "b">]><HealthData><Record type="&a;"/></HealthData>',
       'breaks-off',
     ],

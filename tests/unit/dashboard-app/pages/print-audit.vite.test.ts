@@ -22,7 +22,7 @@ describe('printing a page', () => {
   it.each([
     ['what the nodes see', `/doctor/patients/${PATIENT}/records/${RECORD}/node`],
     ['the list of patients', '/doctor/patients'],
-    ['somebody with an id that is none', '/doctor/patients/maria'],
+    ['somebody with an invalid id', '/doctor/patients/maria'],
     ['a longer id', `/doctor/patients/${PATIENT}00`],
     ['one’s own record', `/patient/records/${RECORD}`],
     ['the network', '/network'],

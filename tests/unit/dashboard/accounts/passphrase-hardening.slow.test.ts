@@ -171,7 +171,7 @@ describe('a passphrase that is hardened by other institutions', () => {
   it.each<[string, () => Response]>([
     ['nobody answered', () => Response.json({ answers: [], hasFormer: true })],
     [
-      'it is of the first release',
+      'it comes from the first release',
       () =>
         Response.json({ error: { code: 'not-found', message: '', safe: '', action: '' } }, { status: 404 }),
     ],

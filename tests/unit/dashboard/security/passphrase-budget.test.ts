@@ -33,7 +33,7 @@ describe('sign-ins by passphrase', () => {
     ['an IPv6 /64', (i) => `2001:db8::${hex(i)}`, 180],
     ['an IPv6 /48', (i) => `2001:db8:0:${hex(i)}::1`, 420],
     ['an IPv6 /32', (i) => `2001:db8:${hex(i)}::1`, 800],
-    ['forwarded values that are no addresses', (i) => `192.0.2.1:${i}`, 420],
+    ['forwarded values that are not addresses', (i) => `192.0.2.1:${i}`, 420],
   ])('cannot be used up by a stranger with %s', (_, addressOf, most) => {
     const { clock, admits } = open();
     const admitted = flood(clock, (i) => admits(addressOf(i)));

@@ -61,13 +61,7 @@ describe('the log of a node', () => {
       '',
     ],
     ['no session', { path: '/api/v1/sessions' }, 401, 'unauthorized', 'GET /sessions'],
-    [
-      'a shape of its own',
-      { path: '/api/v1/ledger/x', isOwn: true },
-      400,
-      'malformed',
-      'GET /ledger/:height',
-    ],
+    ['a custom shape', { path: '/api/v1/ledger/x', isOwn: true }, 400, 'malformed', 'GET /ledger/:height'],
     ['another method', { path: '/api/v1/status', method: 'PUT' }, 405, 'method-refused', ''],
   ])(
     'records a refusal for %s',
