@@ -4,13 +4,13 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 interface LocalServerInit {
   /** By default 127.0.0.1. */
   readonly host?: string | undefined;
-  /** 0 for any. */
+  /** 0 selects any free port. */
   readonly port: number;
   readonly connectionsMax: number;
   readonly requestTimeoutMs: number;
 }
 
-/** HTTP for this machine alone: whoever comes from another one comes through a proxy with TLS. */
+/** An HTTP server for this machine only. Remote clients connect through a TLS proxy. */
 export abstract class LocalServer {
   readonly #host: string;
   readonly #port: number;
@@ -25,7 +25,7 @@ export abstract class LocalServer {
     this.#server.on('request', (request, response) => void this.serve(request, response));
   }
 
-  /** Answers; never throws. */
+  /** Handles a request; never throws. */
   protected abstract serve(request: IncomingMessage, response: ServerResponse): Promise<void>;
 
   /** @returns the port */
@@ -44,7 +44,7 @@ export abstract class LocalServer {
   }
 }
 
-/** The body of a request; undefined as soon as it is longer than the bound. */
+/** Reads a request's body; returns undefined as soon as it exceeds the limit. */
 export async function readBody(request: IncomingMessage, bytesMax: number): Promise<Uint8Array | undefined> {
   const parts: Uint8Array[] = [];
   let length = 0;

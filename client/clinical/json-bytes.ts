@@ -1,7 +1,7 @@
 /** Locates and compacts JSON values in their original bytes, so that numbers keep their written form. */
 import { RecordsError } from './records-error.ts';
 
-/** Nesting that is followed; FHIR resources stay below 20. */
+/** Maximum nesting depth; FHIR resources stay below 20. */
 export const JSON_DEPTH_MAX = 128;
 
 /** Half-open byte range of one JSON value, without the white space around it. */
@@ -22,7 +22,10 @@ const CLOSE_ARRAY = 0x5d;
 export const withoutBom = (bytes: Uint8Array): Uint8Array =>
   bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
 
-/** Undefined for what is not JSON in UTF-8. The engine's error is dropped, because it quotes a patient's data. */
+/**
+ * Undefined if the bytes are not UTF-8 JSON. The engine's error is dropped, because it quotes a patient's
+ * data.
+ */
 export function tryParseJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes));
@@ -49,10 +52,11 @@ function endOfString(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * The span of the value that begins at or after `at`.
+ * The span of the value that begins at or after `at`. The text must already have passed `JSON.parse`, since
+ * this only locates values and does not validate them.
  *
- * The text must already have passed `JSON.parse`: this finds where values lie, it does not judge grammar.
- * @throws RecordsError `too-large` when the nesting passes `JSON_DEPTH_MAX`, `not-json` when the text ends too soon.
+ * @throws RecordsError `too-large` if the nesting exceeds `JSON_DEPTH_MAX`, `not-json` if the text is
+ * truncated.
  */
 export function jsonValueSpan(bytes: Uint8Array, at: number): JsonSpan {
   const start = skipSpace(bytes, at);
@@ -97,7 +101,7 @@ export function* jsonMembers(
   }
 }
 
-/** Where the value of a member begins in an object whose end may be missing; undefined when the text ends before. */
+/** The offset of a member's value in an object that may be truncated; undefined if the text ends first. */
 export function jsonMemberStart(bytes: Uint8Array, at: number, name: string): number | undefined {
   let i = skipSpace(bytes, skipSpace(bytes, at) + 1);
   while (bytes[i] === QUOTE) {

@@ -7,7 +7,7 @@ export const BUNDLE_ENTRIES_MAX = 100_000;
 export const RESOURCE_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface BundleEntry {
-  /** The resource exactly as it stood in the bundle: a copy of those bytes, white space and number forms kept. */
+  /** A copy of the resource's exact bytes in the bundle, including white space and number formats. */
   readonly bytes: Uint8Array;
   /** The same bytes, parsed. */
   readonly resource: Resource;
@@ -33,10 +33,10 @@ export function parseResource(bytes: Uint8Array): Resource {
 }
 
 /**
- * The resources of a FHIR R4 Bundle, each with its original bytes (FHIR R4, Bundle.entry.resource).
+ * The resources of a FHIR R4 Bundle, each with its original bytes (FHIR R4, Bundle.entry.resource). This
+ * keeps a sender's signature or checksum verifiable, and preserves elements that our schemas do not know.
+ * Entries without a resource (deletes, searches) are left out.
  *
- * A signature or checksum made by the sender over a resource stays checkable, and nothing that our own
- * schemas do not know is lost. Entries without a resource (deletes, searches) are left out.
  * @throws RecordsError `too-large`, `not-json`, `not-a-bundle`, `ambiguous`.
  */
 export function parseBundle(source: Uint8Array): { entries: BundleEntry[] } {

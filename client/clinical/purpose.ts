@@ -2,37 +2,42 @@
 export const PURPOSES = ['TREAT', 'ETREAT', 'BTG', 'HRESCH', 'PATRQT', 'FAMRQT', 'HTEST'] as const;
 export type PurposeCode = (typeof PURPOSES)[number];
 
-/** A study as a grant names it. */
+/** A study, as named in a grant. */
 export interface Study {
-  /** Number of the protocol, as the ethics committee knows it. */
+  /** The protocol number registered with the ethics committee. */
   readonly protocol: string;
   readonly title: string;
 }
 
 export interface Purpose {
   readonly code: PurposeCode;
-  /** With HRESCH alone; null when the text names none. */
+  /** Only for HRESCH; null if the text names no study. */
   readonly study: Study | null;
 }
 
 const RESEARCH = 'HRESCH';
 const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
-/** Of a purpose; the terms of a grant have room for little more. */
+/** Maximum length of a study's title in a purpose; a grant's terms have room for little more. */
 export const STUDY_TITLE_LENGTH_MAX = 80;
 
-/** True for what can be a protocol number: letters, digits, `-./`, at least one digit, no space. */
+/**
+ * Whether a text is a valid protocol number: letters, digits and `-./`, with at least one digit and no space.
+ */
 export const isProtocol = (text: string): boolean => PROTOCOL.test(text);
 
 /**
- * The text of the purpose of a research grant: `HRESCH PHR-2026-014 Night-time heart rate`.
- * @throws RangeError for no protocol number, or a title that is too long
+ * The purpose text of a research grant, e.g. `HRESCH PHR-2026-014 Night-time heart rate`.
+ *
+ * @throws RangeError if the protocol number is invalid or the title is too long
  */
 export function studyPurpose({ protocol, title }: Study): string {
   if (!isProtocol(protocol) || title.length > STUDY_TITLE_LENGTH_MAX) throw new RangeError('study');
   return `${RESEARCH} ${protocol} ${title}`.trim();
 }
 
-/** Reads the purpose of a grant or the beginning of a request; undefined when it begins with no known code. */
+/**
+ * Parses the purpose of a grant, or the start of a request; undefined if it does not start with a known code.
+ */
 export function purposeOf(text: string): Purpose | undefined {
   const [first = '', protocol = '', ...title] = text.trim().split(' ');
   const code = PURPOSES.find((known) => known === first);

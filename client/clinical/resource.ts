@@ -1,4 +1,4 @@
-/** JSON as it came from outside: nothing about it is known but that it is an object. */
+/** An unvalidated JSON object from outside. */
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /** A FHIR resource of any type; only `resourceType` has been validated. */
@@ -15,11 +15,13 @@ export const textOf = (value: unknown): string | undefined => (typeof value === 
 export const numberOf = (value: unknown): number | undefined =>
   typeof value === 'number' && Number.isFinite(value) ? value : undefined;
 
-/** What a table has under a key that came from outside: nothing for `constructor`. */
+/** Looks up an untrusted key among a table's own properties, so that `constructor` finds nothing. */
 export const lookupOwn = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined;
 
-/** Follows member names through objects, the first element of arrays taken; undefined when the path ends. */
+/**
+ * Follows a path of member names, taking the first element of any array; undefined if a member is missing.
+ */
 export function at(value: unknown, ...path: string[]): unknown {
   let here = value;
   for (const name of path) {
@@ -29,7 +31,7 @@ export function at(value: unknown, ...path: string[]): unknown {
   return here;
 }
 
-/** The members in which resources of different types name whom they are about. */
+/** The members in which resources of different types name their subject. */
 export const SUBJECT_MEMBERS = ['subject', 'patient', 'individual', 'beneficiary', 'for'] as const;
 
 /** The unit of a Quantity: its code, or else its text. */
@@ -57,7 +59,10 @@ export function codingsOf(concept: unknown): Coding[] {
 
 export const resourceTypeOf = (resource: unknown): string => textOf(at(resource, 'resourceType')) ?? '';
 
-/** What `make` makes of a value, which is remembered of objects that are frozen, as the constants of our own readings are. */
+/**
+ * Wraps `make` so that its result is cached for frozen objects, such as the constants shared by our own
+ * readings.
+ */
 export function memoizeFrozen<T>(make: (value: unknown) => T): (value: unknown) => T {
   const known = new WeakMap<object, T>();
   return (value) => {

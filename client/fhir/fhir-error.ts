@@ -1,7 +1,7 @@
 import type { Resource } from '#client/clinical';
 import { ClientError } from '#client/sdk';
 
-/** http://hl7.org/fhir/R4/valueset-issue-type.html, as far as this server uses it. */
+/** The codes of http://hl7.org/fhir/R4/valueset-issue-type.html that this server uses. */
 export type OutcomeIssueCode =
   | 'structure'
   | 'required'
@@ -28,13 +28,13 @@ export type OutcomeIssueCode =
 export interface OutcomeIssue {
   readonly severity?: 'error' | 'warning' | 'information';
   readonly code: OutcomeIssueCode;
-  /** For a person; quotes nothing but the caller's own request. */
+  /** A human-readable message, which quotes nothing but the caller's own request. */
   readonly diagnostics: string;
   /** The element or parameter at fault, as a path such as `Observation.component[0].code`. */
   readonly expression?: string | undefined;
 }
 
-/** What the caller is told instead of an answer. */
+/** An error that is returned to the caller as an OperationOutcome. */
 export class FhirError extends Error {
   override readonly name = 'FhirError';
   readonly status: number;
@@ -75,7 +75,7 @@ export const operationOutcome = (issues: readonly OutcomeIssue[]): Resource => (
   })),
 });
 
-/** What the network said, in words that hold nothing of a record. */
+/** Converts a network error to a FhirError whose message contains no record content. */
 export function toFhirError(error: unknown): FhirError {
   if (error instanceof FhirError) return error;
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';

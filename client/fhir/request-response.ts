@@ -2,13 +2,13 @@ import { at, textOf, type Resource } from '#client/clinical';
 import type { CallOptions } from '#client/sdk';
 import type { AccessScopes } from './auth/access.ts';
 
-/** Who asks, and how long she waits. */
+/** The caller's access and call options. */
 export type FhirCaller = CallOptions & { readonly access: AccessScopes };
 
-/** One call as the router takes it, whatever brought it. */
+/** A request as the router receives it, independent of the transport. */
 export interface FhirRequest {
   readonly method: string;
-  /** Behind the base, without its slash: `Observation/12`. */
+  /** The path after the base, without a leading slash, e.g. `Observation/12`. */
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body: Uint8Array;
@@ -26,7 +26,7 @@ export interface FhirResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly resource?: Resource;
-  /** In place of a resource. */
+  /** A response body that is not a resource. */
   readonly text?: { readonly mediaType: string; readonly content: string | Uint8Array };
 }
 
@@ -41,11 +41,11 @@ export const prefersLenient = (request: FhirRequest): boolean =>
 export const prefersStrict = (request: FhirRequest): boolean =>
   /handling\s*=\s*strict/.test(request.header('prefer') ?? '');
 
-/** Whether a writer gets back what is there now; who may not read it does not. */
+/** Whether to return the resource after a write. A caller who may not read it does not get it. */
 export const shouldReturnResource = (request: FhirRequest, type: string): boolean =>
   request.access.allows(type, 'r') && !/return\s*=\s*minimal/.test(request.header('prefer') ?? '');
 
-/** A resource with what caches and careful writers need. */
+/** A resource with the headers needed for caching and version-aware updates. */
 export const resourceResponse = (
   resource: Resource,
   status = 200,

@@ -8,17 +8,17 @@ import { FhirRouter } from './router.ts';
 import { OAuthServer, type OAuthServerInit } from './auth/oauth-server.ts';
 import { acceptsOnlyXml, encodeFhirXml } from './format/xml-encoder.ts';
 
-/** Of one call, which is several Bundles of a laboratory or one large document. */
+/** Maximum request size: enough for several laboratory Bundles or one large document. */
 export const FHIR_BODY_BYTES_MAX = 32 * 1024 * 1024;
 /** The limit for requests that are read before their sender is known. */
 const FORM_BYTES_MAX = 64 * 1024;
 const CONNECTIONS_MAX = 256;
 const REQUEST_TIMEOUT_MS = 60_000;
 const HOST = /^[A-Za-z0-9.-]{1,253}(?::\d{1,5})?$|^\[[0-9a-f:]{2,45}\](?::\d{1,5})?$/;
-/** The token may stand in the address: for programs that can be told where a server is, and nothing more. */
+/** The token may be part of the URL, for clients that can be configured with only a server address. */
 const PATH = /^(?:\/([^/]{32,256}))?\/fhir(?:\/(.*))?$/;
 
-/** Browser programs may call from anywhere: what lets them in is the token, never who or where they are. */
+/** Browser apps may call from any origin, since access depends only on the token. */
 const CROSS_ORIGIN = {
   'access-control-allow-origin': '*',
   'access-control-allow-methods': 'GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS',
@@ -30,13 +30,13 @@ const CROSS_ORIGIN = {
 
 export interface FhirServerInit extends OAuthServerInit {
   readonly router: FhirRouter;
-  /** 0 for any. */
+  /** 0 selects any free port. */
   readonly port: number;
-  /** Told of what is nobody's fault outside; without a word of a request. */
+  /** Called with internal errors. They contain nothing from the request. */
   onFailure(error: unknown): void;
 }
 
-/** The router over HTTP, on this machine alone: others come through a proxy with TLS. */
+/** Serves the router over HTTP on this machine only. Remote clients connect through a TLS proxy. */
 export class FhirServer extends LocalServer {
   readonly #init: FhirServerInit;
   readonly #signIn: OAuthServer;
@@ -65,7 +65,7 @@ export class FhirServer extends LocalServer {
       if (refused.status >= 500) this.#init.onFailure(error);
       const { status, issues, headers } = refused;
       send(response, { status, headers, resource: operationOutcome(issues), isXml });
-      // The rest of an enormous body is not read to its end.
+      // Do not read the rest of an oversized body.
       if (!incoming.complete) incoming.destroy();
     }
   }
@@ -125,11 +125,11 @@ function decoded(path: string): string {
   }
 }
 
-/** The form that a caller wants, as the address or else the header says. */
+/** The response format requested by `_format`, or else by the Accept header. */
 const acceptedFormat = ({ url = '', headers }: IncomingMessage): string =>
   URL.parse(url, 'http://host')?.searchParams.get('_format') ?? headers.accept ?? '';
 
-/** A file can be any XML; a resource that comes so says it. */
+/** A Binary can hold any XML, so it is parsed as a resource only if its content type says so. */
 const isResourceInXml = ({ path, body, header }: FhirRequest): boolean =>
   body.length > 0 &&
   (path.startsWith('Binary') ? /fhir\+xml/i : /\bxml\b/i).test(header('content-type') ?? '');
@@ -146,7 +146,7 @@ async function inJson(request: FhirRequest): Promise<FhirRequest> {
   }
 }
 
-/** @throws FhirError 406 for who takes nothing but another form */
+/** @throws FhirError 406 if the caller accepts no supported format */
 function checkFormat(accepted: string): void {
   const isTaken = accepted === '' || /json|xml|\*\/\*|application\/\*|html/i.test(accepted);
   if (!isTaken)

@@ -55,7 +55,7 @@ export type DropReason = (typeof DROP_REASONS)[number];
 
 export interface MllpServerInit {
   readonly host: string;
-  /** 0 for any. */
+  /** 0 selects any free port. */
   readonly port: number;
   /** The addresses that may connect; by default all that can reach the host. */
   readonly senders?: BlockList | undefined;

@@ -6,10 +6,10 @@ import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject, type Resou
 import { bundleEntryKey } from './fhir/bundle-entries.ts';
 import type { ImportItem } from './import-item.ts';
 
-/** What a source took back: the type and id of a resource, with its last state as far as the file has one. */
+/** A resource that its source retracted: its type and id, plus its last state if the file has one. */
 export type RetractedResource = Resource;
 
-/** What an entry deletes; its id is all that a deletion has to say. */
+/** The resource that an entry deletes. A deletion gives only its type and id. */
 export function deletedResource(entry: JsonObject): RetractedResource | undefined {
   const [resourceType, id] = bundleEntryKey(entry)?.split('/') ?? [];
   if (resourceType === undefined || id === undefined) return undefined;
@@ -23,8 +23,9 @@ const updatedOf = (resource: Resource): number =>
   Date.parse(textOf(at(resource, 'meta', 'lastUpdated')) ?? '');
 
 /**
- * Whether a stored resource can be the one that was taken back. Two hospitals may both have an Observation/1, so it is
- * from the same server, or nothing shows it to be another thing. What was written after the withdrawal stays.
+ * Whether a stored resource can be the retracted one. Two hospitals may both have an Observation/1, so it
+ * must come from the same server, or at least not be known to differ. Resources written after the retraction
+ * are kept.
  */
 export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): boolean {
   if (stored.resourceType !== withdrawn.resourceType || stored['id'] !== withdrawn['id']) return false;
@@ -33,7 +34,9 @@ export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): b
   return isSame && !isEnteredInError(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
 }
 
-/** The stored resources that a withdrawal takes back. None if it could mean any of several different things. */
+/**
+ * The stored resources that a retraction applies to. None if it could mean any of several different things.
+ */
 export function retractedAmong(stored: readonly Resource[], withdrawn: RetractedResource): Resource[] {
   const candidates = stored.filter((one) => isRetractedBy(one, withdrawn));
   if (stored.some((one) => one['id'] === withdrawn['id'] && isSameServer(one, withdrawn)))
@@ -45,7 +48,7 @@ export function retractedAmong(stored: readonly Resource[], withdrawn: Retracted
   return isOneThing ? candidates : [];
 }
 
-/** Types that say otherwise than by `status` that they were entered in error. */
+/** Types that mark entered-in-error with a member other than `status`. */
 const ENTERED_IN_ERROR_MEMBERS: Readonly<Record<string, JsonObject>> = {
   AllergyIntolerance: inError('allergyintolerance-verification'),
   Condition: inError('condition-ver-status'),
@@ -57,10 +60,10 @@ function inError(system: string): JsonObject {
   return { verificationStatus: { coding: [coding] } };
 }
 
-/** The stored resource as it holds from now on: everybody who finds it still reads what was taken back. */
+/** A copy of the stored resource marked as entered in error, so that readers still see what was retracted. */
 export function enteredInErrorCopy(stored: Resource, { meta }: RetractedResource): Resource {
   const struck = lookupOwn(ENTERED_IN_ERROR_MEMBERS, stored.resourceType);
-  // FHIR R4, ait-2 and con-5: what was entered in error has no clinical status.
+  // FHIR R4, ait-2 and con-5: a resource that was entered in error has no clinical status.
   const { clinicalStatus: _, ...kept } = stored;
   return {
     ...(struck !== undefined && 'verificationStatus' in struck ? kept : stored),
@@ -69,7 +72,7 @@ export function enteredInErrorCopy(stored: Resource, { meta }: RetractedResource
   } as Resource;
 }
 
-/** What an item of an import takes back. */
+/** The resource that an import item retracts, if any. */
 export function retractionIn(item: ImportItem): RetractedResource | undefined {
   if (item.kind === 'reject') return item.withdraws;
   return item.kind === 'record' &&

@@ -19,11 +19,11 @@ import { labelsOf, type LocalMeaning } from './local-meaning.ts';
 import { parseWrittenValue } from './written-value.ts';
 
 export interface MeasuredNumber {
-  /** Infinite for what lies off the scale of an instrument, such as a glucose meter's `LO`. */
+  /** Infinite for a value outside an instrument's scale, such as a glucose meter's `LO`. */
   readonly value: number;
   /** The true value lies below or above `value`. */
   readonly bound?: '<' | '>' | undefined;
-  /** After the time of the measurement; not 0 only in a series of samples. */
+  /** Offset from the time of the measurement; non-zero only in a series of samples. */
   readonly offsetMs: number;
 }
 
@@ -31,14 +31,14 @@ export interface MeasuredNumber {
 export interface Measurement {
   /** The Observation or the component, as it was written. */
   readonly part: JsonObject;
-  /** The same with the LOINC code, the quantity and the flags that it stands for. */
+  /** The same part with a normalised LOINC code, quantity and flags. */
   readonly standard: JsonObject;
   readonly test: Test | undefined;
   /** Whether a code says which test it is. Otherwise only its name does. */
   readonly isCoded: boolean;
   /** `other`: urine, spinal fluid or anything else to which the limits for blood do not apply. */
   readonly specimen: 'blood' | 'other';
-  /** The test that it is if the other specimen was a wrong guess. */
+  /** The test that this would be if the specimen is in fact blood. */
   readonly testIfBlood: Test | undefined;
   /** The number in the unit in which it was reported. */
   readonly reported: { readonly value: number; readonly unit: string } | undefined;
@@ -91,7 +91,7 @@ export const effectiveOf = (resource: JsonObject): string | undefined =>
       at(resource, 'effectivePeriod', 'end'),
   );
 
-/** "Target weight after dialysis" has the code of a weight, and nobody has weighed it. */
+/** "Target weight after dialysis" has the code of a weight, but is not a measurement. */
 export function isTargetValue(part: JsonObject): boolean {
   const name = conceptName(part['code'], 'en');
   return typeof name === 'string' && /\b(target|goal|ideal|desired|zielgewicht|sollgewicht)\b/i.test(name);

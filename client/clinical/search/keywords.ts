@@ -7,12 +7,15 @@ import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
-/** Keywords of one record: one search tag each, and an anchor takes 64 tags a record (consensus/ledger). */
+/**
+ * Maximum keywords per record. Each becomes a search tag, and an anchor allows 64 tags per record
+ * (consensus/ledger).
+ */
 export const KEYWORDS_MAX = 64;
 const DEPTH_MAX = 16;
 const WORDS_BESIDE_SAMPLES = 8;
 
-/** Code systems whose codes are clinical facts; codes of billing, status and form are not searched for. */
+/** Code systems for clinical facts. Billing, status and format codes are not searchable. */
 const CLINICAL: Readonly<Record<string, string>> = {
   'http://loinc.org': 'loinc',
   'http://snomed.info/sct': 'snomed',
@@ -27,7 +30,7 @@ const CLINICAL: Readonly<Record<string, string>> = {
   'http://dicom.nema.org/resources/ontology/DCM': 'dcm',
 };
 
-/** Members that hold CodeableConcepts which may come with text alone. */
+/** Members that hold CodeableConcepts, which may have only a text. */
 const CONCEPTS = new Set([
   'code',
   'vaccineCode',
@@ -41,7 +44,7 @@ const CONCEPTS = new Set([
   'manifestation',
 ]);
 
-/** Members that are about the file and its people, not about the finding. */
+/** Members that describe the resource and the people involved rather than the finding. */
 const SKIPPED = new Set([
   'contained',
   'extension',
@@ -60,14 +63,17 @@ const SKIPPED = new Set([
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
 
 export interface KeywordContext {
-  /** Room for keywords when a record has more lanes than one, see `UploadRecord.labels`; default KEYWORDS_MAX. */
+  /**
+   * A lower keyword limit, for a record with more than one lane (see `UploadRecord.labels`). Defaults to
+   * KEYWORDS_MAX.
+   */
   readonly keywordsMax?: number;
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;
   /** Id of the writer as hex. */
   readonly author?: string;
-  /** Her Patient resource, for what is usual at her age and sex; an adult's limits hold without it. */
+  /** The Patient resource, for age- and sex-specific ranges. Without it, adult ranges apply. */
   readonly patient?: unknown;
 }
 
@@ -118,16 +124,16 @@ const normalised = (keyword: string): string[] => {
   try {
     return [normaliseKeyword(keyword)];
   } catch {
-    // Longer than a keyword may be: it cannot be typed into a search either.
+    // Too long for a keyword, so it could not be searched for either.
     return [];
   }
 };
 
-/** The record's own words in a phrase. */
+/** The parts of a phrase that come from the record, without our messages. */
 const ownWords = (phrase: Phrase): string[] =>
   typeof phrase === 'string' ? [phrase] : 'length' in phrase ? phrase.flatMap(ownWords) : [];
 
-/** `flag:abnormal` is on everything that is outside the usual; the others say how. */
+/** Every abnormal value gets `flag:abnormal`; the other flags say in what way. */
 const flagKeywords = ({ flags }: ResourceDisplay): string[] =>
   flags.length === 0 ? [] : [...new Set(['abnormal', ...flags])].map((flag) => `flag:${flag}`);
 
@@ -146,7 +152,8 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     resource,
     createRecordContext([...people, resource], { nowMs: Date.now() }),
   );
-  // What it is called, also where a reference or a contained resource has the name. People are not searched by theirs.
+  // Index the display name, even if it comes from a reference or a contained resource. People's names are not
+  // indexed.
   const isNamed = display.kind !== 'person' && display.kind !== 'other';
   const texts = [...(isNamed ? ownWords(display.statement) : []), ...found.texts].flatMap(wordsOf);
   const named = [
@@ -160,10 +167,11 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     ...flagKeywords(display),
     ...found.codes,
   ];
-  // Rows of samples take what is left beside names and a few words, and say it more coarsely when that is little.
+  // Sampled data gets the slots left after the named keywords and a few words, and uses coarser buckets if
+  // there are few.
   const max = Math.min(context.keywordsMax ?? KEYWORDS_MAX, KEYWORDS_MAX);
   const room = max - named.length - Math.min(texts.length, WORDS_BESIDE_SAMPLES);
-  // A value that is void, of somebody else or not understood is no value of hers.
+  // Values that are void, about somebody else or not understood are not indexed as the patient's.
   const isHers = display.standing !== 'void' && display.about === null && display.isSafe;
   const buckets = type === 'Observation' && isHers ? numericBucketKeywords(resource, room) : [];
   return [...new Set([...named, ...buckets, ...texts].flatMap(normalised))].slice(0, max);

@@ -4,41 +4,47 @@ import { convertUnit, measuredSignOf, ucumOf } from '../vitals/units.ts';
 import { GLUCOSE, LOINC, STEPS, TEMPERATURE, UCUM, type VitalSign } from '../vitals/vital-sign-codes.ts';
 
 /**
- * Numbers as keywords: a value has one bucket in each of the levels of a binary tree, and a range is a few whole
- * buckets (dyadic intervals). A search for a range asks for these few, any of which will do. Both sides count in
- * steps of the sign, from 0 up to 2^LEVELS - 1; what is above is in the last step.
+ * Encodes numbers as keywords. A value falls into one bucket at each level of a binary tree, and any range is
+ * a union of a few whole buckets (dyadic intervals). A range search matches any of those buckets. Both writer
+ * and searcher count in the vital sign's steps, from 0 to 2^LEVELS - 1; larger values fall into the last
+ * step.
  *
- * A row of samples (SampledData) has many values, and its keywords are few: it says which buckets of one level its
- * samples lie in (`span`), the finest level for which there is room, and which of all coarser levels (`range`). A search
- * asks for the `span` buckets that its range cuts at either end as well. So no row with such a sample is missed; one whose
- * samples come only near the end of the range, within one bucket of its level, may be found beside them.
+ * SampledData has many values but few keywords. It lists the buckets that its samples occupy at the finest
+ * level that fits (`span`), and at all coarser levels (`range`). A search also asks for the `span` buckets
+ * that its range partly covers at either end. So no matching series is missed, but a series with samples
+ * within one bucket of the range may be a false positive.
  */
 const LEVELS = 10;
 const LAST = 2 ** LEVELS - 1;
-/** Keywords for all rows of samples of one Observation: with codes and labels about fifty of the 64 that a record has. */
+/**
+ * Maximum keywords for all sampled data in one Observation. With codes and labels, this uses about 50 of a
+ * record's 64.
+ */
 export const SAMPLE_KEYWORDS_MAX = 40;
 
-/** Steps in which a sign is counted: one, or finer where one is coarse. */
+/** The step size of a vital sign: 1, unless that is too coarse or too fine. */
 function stepOf(sign: VitalSign): number {
   if (sign === TEMPERATURE || sign === GLUCOSE) return 0.1;
   return sign === STEPS ? 100 : 1;
 }
 
 const clamp = (index: number): number => Math.min(LAST, Math.max(0, index));
-/** The step in which a value lies; half a thousandth lower, so that 38.0 in binary fractions is not 37.9. */
+/**
+ * The step that contains a value. The small tolerance stops floating-point error from turning 38.0 into 37.9.
+ */
 const indexOf = (sign: VitalSign, value: number): number => clamp(Math.floor(value / stepOf(sign) + 5e-4));
 const keywordOf = (sign: VitalSign, level: number, index: number): string =>
   `range:${sign.code}/${level}/${index}`;
 const spanOf = (sign: VitalSign, level: number, index: number): string =>
   `span:${sign.code}/${level}/${index}`;
 
-/** A value with its sign, in the sign's own unit; undefined when the table has none for it. */
+/** A value with its vital sign, in that sign's unit; undefined for an unknown sign. */
 function measuredOf(part: JsonObject): { sign: VitalSign; value: number } | undefined {
   const value = numberOf(at(part, 'valueQuantity', 'value'));
   const unit = textOf(at(part, 'valueQuantity', 'code'));
   if (value === undefined || unit === undefined || textOf(at(part, 'valueQuantity', 'system')) !== UCUM)
     return undefined;
-  // "Less than 5" is no value.
+  // A bound such as "less than 5" is not an exact value.
   if (at(part, 'valueQuantity', 'comparator') !== undefined) return undefined;
   for (const { system, code } of codingsOf(part['code'])) {
     const sign = system === LOINC ? measuredSignOf(code) : undefined;
@@ -48,7 +54,7 @@ function measuredOf(part: JsonObject): { sign: VitalSign; value: number } | unde
   return undefined;
 }
 
-/** The samples of a part with their sign, in the sign's own unit, in no order. */
+/** The samples of a part with their vital sign, in that sign's unit and in no particular order. */
 function sampledOf(part: JsonObject): { sign: VitalSign; values: number[] } | undefined {
   const samples = part['valueSampledData'];
   const unit = textOf(at(part, 'valueSampledData', 'origin', 'code'));
@@ -57,7 +63,7 @@ function sampledOf(part: JsonObject): { sign: VitalSign; values: number[] } | un
     const sign = system === LOINC ? measuredSignOf(code) : undefined;
     if (!sign || convertUnit(0, ucumOf(unit), sign.ucum) === undefined) continue;
     const values = decodeSamples(0, samples).flatMap(({ value, bound }) =>
-      // "Below 2.2" is no value, as above.
+      // A bound such as "below 2.2" is not an exact value.
       bound === undefined ? (convertUnit(value, ucumOf(unit), sign.ucum) ?? []) : [],
     );
     return { sign, values };
@@ -95,8 +101,8 @@ function bucketsOfSamples({ sign, values }: { sign: VitalSign; values: number[] 
 }
 
 /**
- * The buckets of an Observation's value and of its components' values, in every level: ten keywords a value. Of rows of
- * samples as many as fit into `samplesMax` keywords, shared by the components that have one.
+ * The bucket keywords for the values of an Observation and its components: one per level, so ten per value.
+ * Sampled data gets up to `samplesMax` keywords, shared among the components that have samples.
  */
 export function numericBucketKeywords(
   observation: unknown,
@@ -108,7 +114,7 @@ export function numericBucketKeywords(
   return [...parts.flatMap(bucketsOfPart), ...rows.flatMap((row) => bucketsOfSamples(row, share))];
 }
 
-/** A code, an operator, a number; with `=` also two numbers, both included: `8867-4=150..160`. */
+/** A code, an operator and a number. `=` also accepts an inclusive range, e.g. `8867-4=150..160`. */
 const QUERY =
   /^(?:loinc:|http:\/\/loinc\.org\|)?(\d{1,7}-\d)(>=|<=|>|<|=)(-?\d{1,6}(?:\.\d{1,4})?)(?:\.\.(-?\d{1,6}(?:\.\d{1,4})?))?$/i;
 
@@ -116,7 +122,7 @@ interface Range {
   readonly sign: VitalSign;
   readonly operator: string;
   readonly bound: number;
-  /** The other end of `=`; the same number when it has one. */
+  /** The upper end of an `=` range; the same number if only one is given. */
   readonly upper: number;
 }
 
@@ -128,9 +134,10 @@ function rangeOf(query: string): Range | undefined {
 }
 
 /**
- * The keywords of a range such as `8867-4>=100` or `8867-4=150..160`, any of which a record may have; undefined when the
- * text is no range over a sign that has buckets. Values are those of the sign's own unit. A bound between two steps takes in the
- * whole step: an answer is never too small, and `isInRange` of what was opened makes it exact.
+ * The keywords for a range such as `8867-4>=100` or `8867-4=150..160`; a record matches if it has any of
+ * them. Undefined if the text is not a range over a vital sign with buckets. Values are in the sign's own
+ * unit. A bound inside a step includes the whole step, so no match is missed; filter the opened records with
+ * `isInRange` for an exact result.
  */
 export function rangeKeywordsOf(query: string): string[] | undefined {
   const range = rangeOf(query);
@@ -140,7 +147,7 @@ export function rangeKeywordsOf(query: string): string[] | undefined {
   const isOnStep = Math.abs(bound / stepOf(sign) - index) < 1e-3;
   let [low, high] = [0, LAST];
   if (operator === '>=' || operator === '=') low = index;
-  // Values lie between steps too, so that only a whole step above is "above" for sure; the step itself stays in.
+  // The step that contains the bound may also contain larger values, so it stays included.
   if (operator === '>') low = index;
   if (operator === '<=') high = index;
   if (operator === '=') high = indexOf(sign, upper);
@@ -152,7 +159,7 @@ export function rangeKeywordsOf(query: string): string[] | undefined {
   ];
 }
 
-/** The buckets that lie partly below `low` or partly above `high`, one or two a level. */
+/** The buckets that lie partly below `low` or partly above `high`: one or two per level. */
 function cutBy(low: number, high: number): [level: number, index: number][] {
   return Array.from({ length: LEVELS - 1 }, (_, i) => i + 1).flatMap((level): [number, number][] => {
     const size = 2 ** level;
@@ -181,7 +188,7 @@ function holds({ operator, bound, upper }: Range, value: number): boolean {
   return operator === '<' ? value < bound : value >= bound && value <= upper;
 }
 
-/** The fewest whole buckets that cover steps `low` to `high`, both included: at most two a level. */
+/** The fewest whole buckets that cover steps `low` to `high` inclusive: at most two per level. */
 function coverOf(low: number, high: number): [level: number, index: number][] {
   const cover: [number, number][] = [];
   let [from, to] = [low, high];

@@ -13,10 +13,10 @@ const MONTHS = [
   'december dec ديسمبر',
 ].map((names) => names.split(' '));
 
-/** As pages print it, or as it is said: `12-Dec-2026`, `December 2026`. */
+/** A date with a month name, such as `12-Dec-2026` or `December 2026`. */
 const NAMED = /(?<!\S)(?:(\d\d?)\.?[ -])?(\p{L}+)[ -](\d{4})(?!\S)/gu;
 const DOTTED = /(?<!\S)(\d\d?)\.(\d\d?)\.(\d{4})(?!\S)/g;
-/** With slashes only a number above 12 says which is the day. */
+/** With slashes, the day can be identified only if a number is above 12. */
 const SLASHED = /(?<!\S)(\d\d?)\/(\d\d?)\/(\d{4})(?!\S)/g;
 const WITHOUT_YEAR = /^(\d\d?)\.?[ -](\p{L}+)$/u;
 const DATE = /^\d{4}-(?:0[1-9]|1[0-2])(?:-(?:0[1-9]|[12]\d|3[01]))?$/;
@@ -25,10 +25,10 @@ const YEAR = /^(?:19|20)\d\d$/;
 const dateOf = (year: string, ...rest: (string | undefined)[]): string =>
   [year, ...rest.flatMap((part) => part?.padStart(2, '0') ?? [])].join('-');
 
-/** From 1; 0 for another word. */
+/** The month's number, from 1; 0 if the word is not a month. */
 const monthOf = (name: string): number => MONTHS.findIndex((names) => names.includes(name.toLowerCase())) + 1;
 
-/** A day that was typed alone and without its year is the last such day. */
+/** Completes a day and month without a year to their most recent occurrence. */
 export function completeQueryYear(query: string, today: Date): string {
   const [, day, name = ''] = WITHOUT_YEAR.exec(query) ?? [];
   const month = monthOf(name);
@@ -37,7 +37,7 @@ export function completeQueryYear(query: string, today: Date): string {
   return `${query} ${today.getFullYear() - (isAhead ? 1 : 0)}`;
 }
 
-/** What a person typed, cut at white space; a date is one part, as FHIR writes it. */
+/** Splits a query at white space. A date becomes one part, in FHIR format. */
 export const splitQuery = (query: string): string[] =>
   query
     .replaceAll(DOTTED, (_, day: string, month: string, year: string) => dateOf(year, month, day))
@@ -52,9 +52,12 @@ export const splitQuery = (query: string): string[] =>
     .trim()
     .split(/\s+/u);
 
-/** A month or a day. */
+/** Whether a query part is a month or a day. */
 export const isQueryDate = (part: string): boolean => DATE.test(part);
 
-/** The months of a year that was typed alone: beside words, 2000 may be a dose. Undefined for any other query. */
+/**
+ * The months of a year that is the whole query; undefined for any other query. Next to other words, 2000 may
+ * be a dose.
+ */
 export const monthsOfYear = (query: string): string[] | undefined =>
   YEAR.test(query.trim()) ? MONTHS.map((_, i) => dateOf(query.trim(), String(i + 1))) : undefined;

@@ -3,12 +3,12 @@ import { isInRange, rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, splitQuery } from './query-dates.ts';
 import { measuredSignOf } from '../vitals/units.ts';
 
-/** Why a text that was meant as a range is none. */
+/** The ways in which a range query can be malformed. */
 export type RangeFault = 'range-form' | 'range-code' | 'range-number' | 'range-reversed';
 
 /**
- * Begins like a range: a code and an operator, an operator alone or before a number, or two numbers with dots between.
- * `<name>` is a word in angle brackets.
+ * Matches the start of a range: a code and an operator, an operator alone or before a number, or two numbers
+ * separated by dots. `<name>` is just a word in angle brackets.
  */
 const LOOKS_LIKE_RANGE =
   /^(?:(?:loinc:|http:\/\/loinc\.org\|)?\d{1,7}-\d\s*(?:[<>=]|\.\.)|[<>=]{1,2}(?:$|-?\d)|-?\d+(?:\.\d+)?\.\.-?\d)/i;
@@ -16,8 +16,8 @@ const PARTS = /^(?:loinc:|http:\/\/loinc\.org\|)?(\d{1,7}-\d)(>=|<=|>|<|=)(.*)$/
 const NUMBER = /^-?\d{1,6}(?:\.\d{1,4})?$/;
 
 /**
- * What is wrong with the first part of a query that was meant as a range and is none, which would otherwise be searched
- * for as words and find nothing; undefined when all is well. White space ends a part: `8867-4 >= 100` is three.
+ * The fault in the first malformed range of a query, which would otherwise be searched for as words and find
+ * nothing. Undefined if there is none. White space separates parts, so `8867-4 >= 100` is three.
  */
 export function rangeFaultOf(query: string): RangeFault | undefined {
   for (const part of splitQuery(query)) {
@@ -33,9 +33,10 @@ export function rangeFaultOf(query: string): RangeFault | undefined {
 }
 
 /**
- * Whether an opened resource is in every range of a query, and of its day; true when it has neither. A search over buckets or
- * months may find what lies beside: whoever opens the hits leaves out with this what is not in it.
- * @param query as it was searched for; several texts are one query
+ * Whether an opened resource matches every range and date in a query; true if the query has neither. A search
+ * over buckets or months can return near misses, which callers filter out with this.
+ *
+ * @param query the original query; an array of strings is treated as one query
  */
 export function isInRangesOf(query: string | readonly string[], resource: unknown): boolean {
   return [query]

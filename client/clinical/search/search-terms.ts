@@ -7,7 +7,7 @@ import { searchKeywordsOf, wordsOf } from './tokenizer.ts';
 
 /** A query in phrases. A date, a range or a code is a phrase of its own. */
 function parseQuery(query: string): QueryPhrase[] {
-  // A single letter is no keyword, but "K" on its own can only mean the test.
+  // A single letter is not a keyword, but "K" on its own can only mean the test.
   const symbol = query.trim().length === 1 ? analyteByName(query) : undefined;
   const words = splitQuery(symbol?.name ?? query).flatMap((part) =>
     isQueryDate(part) || rangeKeywordsOf(part) ? [part] : searchKeywordsOf(part),
@@ -16,9 +16,10 @@ function parseQuery(query: string): QueryPhrase[] {
 }
 
 /**
- * What a person typed, as terms that all must match, each a list of keywords of which one is enough: a range such as
- * `8867-4>=100` is the buckets that it consists of, a date its month, `vaccination` also every record of that kind, `high` also
- * every value that is, `AF` also "atrial fibrillation"; all else is one keyword.
+ * Converts a query to terms that must all match. Each term is a list of alternative keywords: a range such as
+ * `8867-4>=100` becomes its buckets, a date becomes its month, `vaccination` also matches every record of
+ * that kind, `high` also matches every high value, and `AF` also matches "atrial fibrillation". Anything else
+ * is one keyword.
  */
 export function searchTermsOf(query: string): string[][] {
   const months = monthsOfYear(query);

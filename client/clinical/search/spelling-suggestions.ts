@@ -5,12 +5,12 @@ import { isObject, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
 const SIMILAR_MAX = 16;
-/** Fewer letters begin, are within, or are one slip away from too many words: "AF" is not "after". */
+/** Shorter input would match too many words as a prefix, a substring or a typo: "AF" is not "after". */
 const PREFIX_LETTERS_MIN = 3;
 const INFIX_LETTERS_MIN = 4;
 const SLIP_LETTERS_MIN = 5;
 
-/** The words by which a resource is found, or the note whose text it is. */
+/** The searchable words of a resource, or of the text of a note. */
 export function searchableWords(resource: unknown): string[] {
   if (!isObject(resource)) return [];
   const keywords = keywordsOf(resource, { category: '', month: '' });
@@ -33,8 +33,9 @@ function proseOf(resource: JsonObject): string {
 }
 
 /**
- * Known words that somebody may have meant, the shortest first, whatever their accents: those that begin with what was typed or
- * have it within; without any, those that begin one slip away. Never two: `hypotension` is not `hypertension`.
+ * Known words that the user may have meant, shortest first and ignoring accents: those that start with or
+ * contain the input, or failing that, those one typo away. Two typos are never allowed, since `hypotension`
+ * is not `hypertension`.
  */
 export function similarWords(typed: string, known: Iterable<string>): string[] {
   const part = stripAccents(typed);
@@ -54,7 +55,7 @@ export function similarWords(typed: string, known: Iterable<string>): string[] {
 
 const stripAccents = (word: string): string => word.normalize('NFD').replaceAll(/\p{M}/gu, '');
 
-/** Whether the word begins so, but for one letter that is wrong, too much, left out, or swapped with the next. */
+/** Whether the word starts with `part`, apart from one wrong, extra, missing or transposed letter. */
 function isTypoOf(part: string, word: string): boolean {
   let i = 0;
   while (i < part.length && part[i] === word[i]) i++;

@@ -1,7 +1,7 @@
 import { ALERT_KEYWORD } from '../vitals/urgent-findings.ts';
 import { wordsOf } from './tokenizer.ts';
 
-/** By which words people look for all records of a kind, though none of these stands in the record itself. */
+/** Words that people use to find all records of a kind, although the records do not contain them. */
 const WORDS: Readonly<Record<string, string>> = {
   AllergyIntolerance: 'allergy allergies حساسية الحساسية',
   Appointment: 'appointment appointments موعد مواعيد',
@@ -29,7 +29,7 @@ const WORDS: Readonly<Record<string, string>> = {
   Procedure: 'procedure procedures operation operations surgery surgeries عملية عمليات إجراء إجراءات',
 };
 
-/** And for all values that are flagged so. */
+/** Words that find all values with a flag. */
 const FLAGS = {
   abnormal: 'abnormal',
   critical: 'critical urgent panic حرج حرجة عاجل',
@@ -39,7 +39,7 @@ const FLAGS = {
   low: 'low منخفض منخفضة',
 };
 
-/** And for measures that records call otherwise, by LOINC. */
+/** Common alternative names of measures, by LOINC code. */
 const SIGNS: Readonly<Record<string, string>> = {
   '85354-9': 'bp ضغط',
   '8867-4': 'pulse hr نبض النبض',

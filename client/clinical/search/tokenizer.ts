@@ -3,25 +3,25 @@ import { normaliseKeyword } from '#crypto';
 export const WORD_LENGTH_MAX = 64;
 
 /**
- * A word: letters with their marks, and digits. Marks and joiners belong to the word, or Hindi and Arabic fall
- * apart in the middle. Scripts that write without spaces (Chinese, Thai) stay one run each: dictionaries differ
- * between engines, and both sides must cut alike.
+ * A word consists of letters, combining marks and digits. Marks and joiners must be included, or Hindi and
+ * Arabic words would be split. Scripts without spaces (Chinese, Thai) are not segmented, because dictionaries
+ * differ between engines, and writers and searchers must tokenise identically.
  */
 const WORD = /[\p{L}\p{N}][\p{L}\p{M}\p{N}\u200c\u200d]*/gu;
 
-/** Words that stand in half of all displays and tell nothing. */
+/** Stop words, which appear in half of all display names. */
 const SILENT = new Set(
   'and by for from in is of on or the to with per der die das den dem des ein eine und oder mit von vom im am bei'.split(
     ' ',
   ),
 );
 
-/** Full case folding as far as the engine has it: upper then lower, so that `Größe` and `GRÖSSE` meet. */
+/** Approximates full case folding by upper-casing, then lower-casing, so that `Größe` and `GRÖSSE` match. */
 const fold = (word: string): string => normaliseKeyword(word.toUpperCase().toLowerCase());
 
 /**
- * The searchable words of a text, once each, in order: at least two characters, one of them a letter.
- * The same cut and fold serve whoever writes and whoever searches.
+ * The distinct searchable words of a text, in order. A word has at least two characters, including a letter.
+ * Indexing and searching both use this function.
  */
 export function wordsOf(text: string): string[] {
   const words = new Set<string>();
@@ -36,8 +36,8 @@ export function wordsOf(text: string): string[] {
 const LABELLED = /^([a-z][a-z0-9-]{0,31}:\S+|https?:\/\/\S+\|\S+)$/i;
 
 /**
- * What a person typed, as keywords that all must match: `*`, `label:value` and `system|code` as they are, everything
- * else word by word. Empty when nothing in it can be searched.
+ * Converts a query to keywords that must all match. `*`, `label:value` and `system|code` are kept as they
+ * are, and the rest is split into words. Empty if nothing is searchable.
  */
 export function searchKeywordsOf(query: string): string[] {
   const keywords = new Set<string>();

@@ -18,7 +18,7 @@ import type { Authored } from '../fhir/encode-resource.ts';
 
 type Observation = Authored<'Observation'>;
 
-/** Who was measured, when, and by what: common to every reading. */
+/** The subject, time and device of a reading. */
 export interface MeasureContext {
   /** FHIR reference: `Patient/...` or `urn:uuid:...`. */
   readonly subject: string;
@@ -27,7 +27,7 @@ export interface MeasureContext {
   readonly id?: string;
   /** FHIR reference of the device. */
   readonly device?: string;
-  /** Who vouches for the reading; the patient for one that she typed in. */
+  /** Who performed the reading; the patient, if she entered it herself. */
   readonly performer?: string;
 }
 
@@ -53,7 +53,7 @@ const conceptOf = (system: string, codes: readonly Code[]): Concept => {
   return Object.freeze({ coding });
 };
 
-/** One object for each sign, which never changes: what looks at a million readings need not look into it again. */
+/** One immutable object per vital sign, so that code processing a million readings can cache its checks. */
 const concepts = new Map<string, Concept>();
 function concept(...codes: readonly [Code, ...Code[]]): Concept {
   const [{ code }] = codes;
@@ -103,8 +103,8 @@ export function toSignQuantity(sign: VitalSign, { value, unit, comparator }: Mea
 }
 
 /**
- * One reading of one sign, in its own unit whatever unit it came in.
- * @throws RecordsError `unit-unknown`, `implausible`.
+ * Builds an Observation for one reading, converted to the vital sign's own unit. @throws RecordsError
+ * `unit-unknown`, `implausible`.
  */
 export function measure(sign: VitalSign, reading: MeasuredValue, context: MeasureContext): Observation {
   const category = sign === GLUCOSE ? 'laboratory' : sign === STEPS ? 'activity' : 'vital-signs';
@@ -127,7 +127,10 @@ export const recordLaboratoryResult = (result: LaboratoryResult, context: Measur
   ...result,
 });
 
-/** Beside a low systolic pressure, a very low diastolic one is no artefact, and refusing it would hide the shock. */
+/**
+ * With a low systolic pressure, a very low diastolic one is not an artefact, and rejecting it would hide the
+ * shock.
+ */
 const DIASTOLIC_IN_SHOCK: VitalSign = { ...DIASTOLIC, plausible: [10, DIASTOLIC.plausible[1]] };
 
 /** A blood pressure with both parts. @throws RecordsError `unit-unknown`, `implausible`. */
@@ -172,17 +175,18 @@ export function recordBloodGroup(group: BloodGroup, context: MeasureContext): Ob
   };
 }
 
-/** Even samples of one sign over a stretch of time. */
+/** Evenly spaced samples of one vital sign. */
 export interface Samples {
   readonly startMs: number;
   readonly periodMs: number;
-  /** In the sign's own unit; null where there is none. */
+  /** In the sign's own unit; null for a missing sample. */
   readonly values: readonly (number | null)[];
 }
 
 /**
- * Many readings as one Observation with SampledData; gaps are `E`, and implausible values are gaps too.
- * @throws RecordsError `implausible` when nothing is left.
+ * Builds one Observation with SampledData from many readings. Missing and implausible values become `E`.
+ *
+ * @throws RecordsError `implausible` if no value remains.
  */
 export function measureSamples(
   sign: VitalSign,

@@ -1,27 +1,28 @@
 import { isObject, numberOf, objectsOf, textOf } from '../resource.ts';
 import { UCUM, type VitalSign } from './vital-sign-codes.ts';
 
-/** FHIR R5 has `SampledData.offsets`; this is how R4 writes an element of R5. */
+/** FHIR R5's `SampledData.offsets`, as an R4 cross-version extension. */
 export const OFFSETS = 'http://hl7.org/fhir/5.0/StructureDefinition/extension-SampledData.offsets';
-/** A grid with more gaps than this to a reading costs more than saying when each was taken. */
+/** With more grid slots per reading than this, listing each reading's offset is smaller. */
 const SLOTS_PER_READING_MAX = 8;
 const SLOTS_FREE = 64;
 const GAP = 'E';
 
-/** FHIR R4 SampledData of one dimension. Nothing is resampled: times and values come back as they were. */
+/** One-dimensional FHIR R4 SampledData. Nothing is resampled, so times and values round-trip exactly. */
 export interface SampledData {
   readonly extension?: readonly { readonly url: string; readonly valueCode: string }[];
   readonly origin: { value: 0; unit: string; system: string; code: string };
-  /** Milliseconds between samples; between the offsets' median neighbours when there are offsets. */
+  /** Milliseconds between samples, or the median interval if there are offsets. */
   readonly period: number;
   readonly dimensions: 1;
   readonly data: string;
 }
 
 /**
- * Samples of one sign. Evenly measured ones stand on a grid, with `E` where one is missing; others name their offset
- * in milliseconds from the first.
- * @param timesMs not falling; as many as values
+ * Encodes the samples of one vital sign. Evenly spaced samples are put on a grid, with `E` for gaps;
+ * otherwise each has its offset in milliseconds from the first.
+ *
+ * @param timesMs non-decreasing, with one time per value
  */
 export function encodeSamples(
   sign: VitalSign,
@@ -50,20 +51,21 @@ export function encodeSamples(
   };
 }
 
-/** A row of a million samples is a month at two a second; more is not read. */
+/** Maximum samples read: about a month at one every two seconds. */
 const SAMPLES_MAX = 1_000_000;
 
 export interface TimedSample {
   readonly timeMs: number;
   readonly value: number;
-  /** The value is the sensor's limit: what was there lies below or above it. */
+  /** Set if the value is the sensor's limit, and the true value lies below or above it. */
   readonly bound?: '<' | '>';
 }
 
 /**
- * The samples of an R4 SampledData of one dimension, ours or anybody's, in the unit of its origin. `L` and `U` are the
- * limit that the row names, marked as below or above it; an error, and a limit that nobody named, is a gap.
- * @returns nothing when it has more dimensions, no period, or more than a million samples
+ * Decodes one-dimensional R4 SampledData from any source, in the unit of its origin. `L` and `U` become the
+ * stated lower and upper limit, marked as bounds. Errors, and `L` or `U` without a stated limit, become gaps.
+ *
+ * @returns nothing if the data has more dimensions, no period, or more than a million samples
  */
 export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] {
   if (!isObject(sampled) || sampled['dimensions'] !== 1) return [];

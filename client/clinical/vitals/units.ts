@@ -10,7 +10,10 @@ interface Conversion {
 /** A mole of glucose weighs 180.156 g: one mmol/L is 18.0156 mg/dL. */
 const GLUCOSE_MG_PER_MMOL = 18.0156;
 
-/** UCUM code to convert to, then from. Inch, pound and degree are exact by definition; pascal and glucose are rounded. */
+/**
+ * Keyed by target UCUM code, then by source. Inch, pound and degree are exact by definition; pascal and
+ * glucose are rounded.
+ */
 const CONVERSIONS: Readonly<Record<string, Readonly<Record<string, Conversion>>>> = {
   Cel: {
     '[degF]': { factor: 5 / 9, offset: -160 / 9 },
@@ -30,7 +33,7 @@ const CONVERSIONS: Readonly<Record<string, Readonly<Record<string, Conversion>>>
   '{steps}': { '1': { factor: 1 }, '{count}': { factor: 1 } },
 };
 
-/** Units as devices, files and people write them, by UCUM code: small letters, without spaces and full stops. */
+/** Common spellings of each UCUM code, in lower case and without spaces or full stops. */
 const SPELLINGS: Readonly<Record<string, string>> = {
   '/min':
     'bpm permin perminute beatspermin breathspermin beats/min beats/minute beatsperminute breaths/min breaths/minute breathsperminute count/min count/minute 1/min /min min-1 {beats}/min rpm brpm spm lpm resp/min schläge/min schläge/minute schlägeprominute atemzüge/min bat/min battementsparminute lat/min latidos/min battiti/min slagen/min 回/分 次/分',
@@ -60,14 +63,14 @@ const SPELLINGS: Readonly<Record<string, string>> = {
 const CODE_OF = new Map(
   Object.entries(SPELLINGS).flatMap(([code, words]) => words.split(' ').map((word) => [word, code])),
 );
-/** HealthKit writes the molar mass of glucose into the unit, with as many digits as it likes. */
+/** HealthKit includes the molar mass of glucose in the unit, with a varying number of digits. */
 const MOLES_OF_GLUCOSE = /^mmol<180\.1[56]\d*>\/l$/;
 
-/** A file writes its few units a million times. */
+/** Size of the cache of spellings; a file repeats its few units a million times. */
 const SPELLINGS_KEPT = 256;
 const read = new Map<string, string | undefined>();
 
-/** The UCUM code of a unit as somebody wrote it; undefined when it is none of ours. */
+/** The UCUM code for a written unit; undefined if we do not know it. */
 export function knownUnit(written: string): string | undefined {
   if (read.has(written)) return read.get(written);
   const code = unitIn(written);
@@ -77,7 +80,7 @@ export function knownUnit(written: string): string | undefined {
 }
 
 function unitIn(written: string): string | undefined {
-  // Compatibility forms: one character for °C, and a raised 2.
+  // NFKC normalises the single character for °C and the superscript 2.
   const word = written
     .normalize('NFKC')
     .toLowerCase()
@@ -85,7 +88,7 @@ function unitIn(written: string): string | undefined {
   return CODE_OF.get(word) ?? (MOLES_OF_GLUCOSE.test(word) ? 'mmol/L' : undefined);
 }
 
-/** The UCUM code of a unit as it was written; what is not known stays as it is. */
+/** The UCUM code for a written unit. An unknown unit is returned as written. */
 export const ucumOf = (written: string): string => knownUnit(written) ?? written.trim();
 
 /**
@@ -96,14 +99,14 @@ export function convertUnit(value: number, from: string, to: string): number | u
   if (from === to) return value;
   const conversion = lookupOwn(lookupOwn(CONVERSIONS, to) ?? {}, from);
   if (!conversion) return undefined;
-  // Twelve digits: what binary fractions add behind them is not a measurement.
+  // Round to twelve digits to remove floating-point noise.
   return Number((value * conversion.factor + (conversion.offset ?? 0)).toPrecision(12));
 }
 
-/** LOINC codes of the same quantity in another unit, by another way or at another place, by the one of our table. */
+/** Maps LOINC codes for the same quantity (with another unit, method or site) to the code in our table. */
 const SAME_QUANTITY: ReadonlyMap<string, string> = new Map(
   Object.entries({
-    // In blood, serum, plasma, capillary blood and tissue; fasting or not.
+    // In blood, serum, plasma, capillary blood and interstitial fluid, fasting or not.
     '15074-8': [
       ...'2339-0 2345-7 14749-6 74774-1 41653-7 14743-9 32016-8 1558-6 14771-0 99504-3 105272-9'.split(' '),
       ...'2340-8 2341-6 14770-2 39480-9 39481-7 41604-0 41651-1 41652-9 51596-5 72516-8 76629-5'.split(' '),
@@ -120,6 +123,6 @@ const SAME_QUANTITY: ReadonlyMap<string, string> = new Map(
   }).flatMap(([code, others]) => others.map((other) => [other, code] as const)),
 );
 
-/** The sign of a LOINC code, other methods of the same quantity included. */
+/** The vital sign for a LOINC code, including other methods of measuring the same quantity. */
 export const measuredSignOf = (code: string): VitalSign | undefined =>
   vitalSignOf(SAME_QUANTITY.get(code) ?? code);

@@ -2,14 +2,14 @@ export const LOINC = 'http://loinc.org';
 export const UCUM = 'http://unitsofmeasure.org';
 export const OBSERVATION_CATEGORY = 'http://terminology.hl7.org/CodeSystem/observation-category';
 
-/** One measured quantity: its unit, what a sensor can plausibly say, and what is usual for an adult at rest. */
+/** A measured quantity with its unit, its plausible range and its normal range for an adult at rest. */
 export interface VitalSign {
   readonly code: string;
   readonly display: string;
   readonly unit: string;
   /** UCUM code. */
   readonly ucum: string;
-  /** Inclusive bounds outside which the reading is an artefact, and is not authored. */
+  /** Inclusive bounds. A reading outside them is an artefact and is not stored. */
   readonly plausible: readonly [number, number];
   /** Inclusive bounds of the usual adult range; outside it a reading is flagged, never interpreted. */
   readonly usual: readonly [number, number];
@@ -47,7 +47,7 @@ export const TEMPERATURE: VitalSign = {
   plausible: [25, 45],
   usual: [35.5, 37.9],
 };
-/** FHIR's profile asks for 2708-6; 59408-5 says that it was measured by pulse oximetry. */
+/** FHIR's profile requires 2708-6; 59408-5 adds that it was measured by pulse oximetry. */
 export const OXYGEN_SATURATION: VitalSign = {
   code: '2708-6',
   display: 'Oxygen saturation in Arterial blood',
@@ -97,7 +97,9 @@ export const BODY_MASS_INDEX: VitalSign = {
   plausible: [5, 210],
   usual: [18.5, 29.9],
 };
-/** Not in FHIR's vital signs profile; measured at home all the same. The usual range is of any time of day. */
+/**
+ * Not in FHIR's vital signs profile, but commonly measured at home. The normal range covers any time of day.
+ */
 export const GLUCOSE: VitalSign = {
   code: '15074-8',
   display: 'Glucose [Moles/volume] in Blood',
@@ -127,7 +129,7 @@ export const SINGLE_SIGNS = [
   BODY_MASS_INDEX,
 ] as const;
 
-/** Everything with a unit that we measure, author and sort into numeric buckets. */
+/** Every quantity that we record and index in numeric buckets. */
 export const MEASURED: readonly VitalSign[] = [...SINGLE_SIGNS, SYSTOLIC, DIASTOLIC, GLUCOSE, STEPS];
 
 /** The measured sign of a LOINC code, pulse oximetry included. */

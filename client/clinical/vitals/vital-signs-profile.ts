@@ -15,9 +15,9 @@ import {
 } from './vital-sign-codes.ts';
 
 /**
- * What we write ourselves: FHIR R4 Observations of the vital signs profile
- * (http://hl7.org/fhir/R4/observation-vitalsigns.html), strict, so that a wrong reading is refused where it is made.
- * Import is tolerant and does not come through here.
+ * Schemas for the vital sign Observations that we write (FHIR R4,
+ * http://hl7.org/fhir/R4/observation-vitalsigns.html). They are strict, so that a bad reading is caught at
+ * the source. Imports are lenient and do not use them.
  */
 const id = z.string().check(z.regex(/^[A-Za-z0-9.-]{1,64}$/));
 const reference = z.strictObject({
@@ -25,10 +25,10 @@ const reference = z.strictObject({
 });
 /** Date and time with zone, seconds required (FHIR dateTime with a time part). */
 const instant = z.iso.datetime({ offset: true });
-/** The profile asks for the day at least (vs-1): a scale's diary knows no more. */
+/** The profile requires at least the day (vs-1), which is all that some scales record. */
 const dayOrInstant = z.union([instant, z.iso.date()]);
 
-/** Most readings share these parts, as one object that never changes: it is looked into once. */
+/** Most readings share these parts as one immutable object, which is validated only once. */
 const once = <T extends object>(schema: z.ZodMiniType<T>): z.ZodMiniType<T> =>
   z.custom<T>(memoizeFrozen((part) => schema.safeParse(part).success));
 
@@ -103,13 +103,15 @@ const SCHEMA_OF = new Map<string, z.ZodMiniType<VitalSignsObservation>>([
   [OXYGEN_SATURATION.code, oxygenSaturationSchema],
   [BLOOD_PRESSURE_PANEL.code, bloodPressureSchema],
 ]);
-/** The one schema that a code can fit: trying all of a union costs ten times as much. */
+/** Selects the schema by code, because trying every member of a union costs ten times as much. */
 const schemaFor = memoizeFrozen((code) => SCHEMA_OF.get(codingsOf(code)[0]?.code ?? '') ?? vitalSignsSchema);
 export type VitalSignsObservation = z.infer<typeof vitalSignsSchema>;
 
 /**
- * Bytes of an Observation that we author.
- * @throws RecordsError `profile-violated`; the facts count the faults, for zod's text would quote values.
+ * Encodes an Observation that we author.
+ *
+ * @throws RecordsError `profile-violated`. The facts only count the violations, because zod's messages would
+ * quote values.
  */
 export function encodeObservation(observation: Resource & { readonly code: unknown }): Uint8Array {
   const checked = schemaFor(observation.code).safeParse(observation);

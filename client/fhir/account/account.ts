@@ -9,15 +9,15 @@ import type { Outline } from '../institution/outline.ts';
 import type { Registrar } from '../registrar/registrar.ts';
 import type { ResourceView } from './resource-view.ts';
 
-/** Audit lines that are sent for one block: a first search needs hundreds. */
+/** Audit lines sent per block; a first search needs hundreds. */
 export const LINES_TOGETHER = 32;
 /** How often queued audit lines are sent. */
 const FLUSH_EVERY_MS = 10_000;
 
-/** Whose account it is: a patient, or what there is to say of a professional. */
+/** The account's holder: a Patient, or the known details of a professional. */
 export type AccountHolder = Resource & { readonly id: string };
 
-/** Whose records this server serves, and with which keys. */
+/** The records that this server serves, and the keys that it uses. */
 export interface FhirAccount {
   /** Undefined for a system. */
   holder(options: CallOptions): Promise<AccountHolder | undefined>;
@@ -39,19 +39,22 @@ export interface FhirAccount {
   ): Promise<void>;
   /** Absent where patients register themselves. */
   readonly registration?: Registrar;
-  /** Writes into this patient's record. */
+  /** The client that writes to this patient's record. */
   clientFor(patient: string): PhrClient;
-  /** What the ledger says of a record, whosever it is. */
+  /** The ledger's entry for a record, whichever patient it belongs to. */
   entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined>;
-  /** Those that this patient does not have yet, named so that the ledger takes each once. */
+  /**
+   * Returns the records that this patient does not have yet, with deterministic ids so that the ledger
+   * accepts each only once.
+   */
   unanchored(
     patient: string,
     records: readonly UploadRecord[],
     options: CallOptions,
   ): Promise<readonly UploadRecord[]>;
-  /** What was written here need not be opened. */
+  /** Caches records written here, so that they need not be fetched and decrypted. */
   remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void;
-  /** Of the newest block. */
+  /** The time of the newest block. */
   ledgerTimeMs(options: CallOptions): Promise<number>;
   close(): Promise<void>;
 }
@@ -74,7 +77,9 @@ export interface PatientDirectory {
   holders(terms: readonly string[]): Promise<string[]>;
   /** Those of these patients whose record's outline passes the test. */
   narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]>;
-  /** An empty view that stands for the records which the index rules out, and says whether that is certain. */
+  /**
+   * An empty view that represents the records which the index rules out, and says whether that is certain.
+   */
   coverage(scope: ChartScope): ChartView;
   /** Her record and her care have not changed after this ledger time. */
   changedMs(patient: string): number;
@@ -187,7 +192,7 @@ export abstract class ClientAccount implements FhirAccount {
     await this.#flushing;
   }
 
-  /** Sends the audit lines that were queued while the network could not commit, by this process or an earlier one. */
+  /** Sends the audit lines that this process or an earlier one queued while the network could not commit. */
   async #flushQueued(): Promise<void> {
     const { signal } = this.#closed;
     try {

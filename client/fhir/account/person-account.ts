@@ -10,10 +10,10 @@ const OPEN_RECORDS_MAX = 200_000;
 /** Maximum age of demographics in a list of many patients, since refreshing takes a request for each. */
 const PERSON_MS = 5_000;
 const FEW_PATIENTS = 16;
-/** How long a doctor whose charge of a patient has ended may still be answered. */
+/** How long a doctor may still be served after her care of a patient has ended. */
 const PATIENTS_MS = 5_000;
 
-/** One's own record, or those of the patients whom a doctor is in charge of. */
+/** An account for a patient's own record, or for the records of a doctor's patients. */
 export class PersonAccount extends ClientAccount {
   readonly registration?: Registrar;
   #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
@@ -30,7 +30,7 @@ export class PersonAccount extends ClientAccount {
       };
   }
 
-  /** Hex ids, as the ledger said a moment ago. */
+  /** Hex ids, from a recent ledger read. */
   async patients(asker: FhirCaller): Promise<readonly string[]> {
     if (asker.access.principal.teams !== undefined) return [];
     while (performance.now() >= this.#patients.untilMs) {

@@ -30,7 +30,7 @@ import { isNeverPersonal, isSharedType } from './subjects.ts';
 /** The form of the ids of accounts and records. */
 export const LEDGER_ID = /^[0-9a-f]{64}$/;
 
-/** Stands in a selection for the records that the index has ruled out. */
+/** Placeholder in a selection for the records that the index has ruled out. */
 const RULED_OUT = 'ruled out';
 /** Records that an institution opens to search the staff, places and drugs which are not in its store. */
 const SHARED_SEARCH_RECORDS_MAX = 64;
@@ -217,7 +217,7 @@ export class RecordSet {
     const [original] =
       this.isInstitution && this.isVisible(NO_PATIENT) ? await this.copies(key, [NO_PATIENT]) : [];
     if (original !== undefined) return original;
-    // Most ids are those of a first record, and the ledger says whose record that is.
+    // Most ids are those of a first record, and the ledger says which patient that record belongs to.
     const entry = LEDGER_ID.test(id)
       ? await this.repository.account.entryOf(fromHex(id), this.caller)
       : undefined;

@@ -39,13 +39,13 @@ export const practitionerOf = ({ id, issuer, subject, name }: StaffUser): Resour
 /** No `client_id` is empty, so this matches no registered system. */
 export const UNKNOWN_PRINCIPAL: Principal = { kind: 'system', id: '' };
 
-/** What one caller may do: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
+/** A caller's permissions: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
 export class AccessScopes {
   /** Everything that the account may do. */
   static readonly whole = new AccessScopes('system/*.cruds');
   static readonly none = new AccessScopes('');
 
-  /** The only patient who exists for this caller. */
+  /** The only patient whom this caller can see. */
   readonly patient: string | undefined;
   readonly scopes: string;
   readonly principal: Principal;
@@ -60,7 +60,7 @@ export class AccessScopes {
     this.#most = most;
   }
 
-  /** An app that asked who let it in. */
+  /** Whether the app asked for the identity of the user who approved it. */
   get knowsUser(): boolean {
     return this.scopes.split(' ').includes('fhirUser');
   }
@@ -70,7 +70,7 @@ export class AccessScopes {
     return this.principal.kind === 'owner' || (this.principal.kind === kind && this.principal.id === id);
   }
 
-  /** As far as `most` allows it too. */
+  /** These scopes, further limited by `most`. */
   within(most: AccessScopes): AccessScopes {
     return new AccessScopes(this.scopes, this.patient, this.principal, most);
   }

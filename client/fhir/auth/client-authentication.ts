@@ -54,13 +54,16 @@ export async function identifyClient(
   return { id: client.client_id, authenticated: client };
 }
 
-/** By which a client names itself, in the header (RFC 6749, 2.3.1) or the form. An app that nobody registered may send any secret. */
+/**
+ * Parses client credentials from the header (RFC 6749, 2.3.1) or the form. An unregistered app may send any
+ * secret.
+ */
 function parseClientCredentials(request: FhirRequest, form: URLSearchParams): { id: string; secret: string } {
   const [, basic] = /^Basic +([\w+/=-]{1,2048})$/i.exec(request.header('authorization') ?? '') ?? [];
   if (basic === undefined)
     return { id: form.get('client_id') ?? '', secret: form.get('client_secret') ?? '' };
   const [id = '', ...secret] = Buffer.from(basic, 'base64').toString().split(':');
-  // Both are encoded as in a form.
+  // Both parts are form-encoded.
   const [first = '', second = ''] = [id, secret.join(':')].map(
     (text) => new URLSearchParams(`_=${text}`).get('_') ?? '',
   );

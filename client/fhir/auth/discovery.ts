@@ -60,8 +60,8 @@ export const smartConfiguration = ({ base, publicBase }: FhirRequest): object =>
 });
 
 /**
- * Where a client that reads the CapabilityStatement finds the same. Who comes with a token in the address is told of no
- * sign-in, since some clients then refuse to go on without one.
+ * The security section of the CapabilityStatement. It omits the sign-in endpoints for a caller whose token is
+ * in the URL, because some clients would otherwise insist on signing in.
  */
 export const capabilitySecurity = (base: string, isSignedIn: boolean): object =>
   isSignedIn ? { cors: true } : { cors: true, ...signInOf(base) };

@@ -1,6 +1,9 @@
 import { exportJWK, generateKeyPair, SignJWT, type CryptoKey, type JWK } from 'jose';
 
-/** The algorithm that every client knows: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
+/**
+ * The algorithm that every client must support:
+ * https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html
+ */
 export const ID_TOKEN_ALGORITHM = 'RS256';
 const LIFETIME = '1h';
 
@@ -17,7 +20,10 @@ interface Keys {
   readonly jwk: JWK;
 }
 
-/** Tells apps who let them in, as OpenID Connect has it. The key is in memory alone and made when an app first asks. */
+/**
+ * Issues OpenID Connect ID tokens, which tell an app who approved it. The key is generated on first use and
+ * kept only in memory.
+ */
 export class IdTokenIssuer {
   #keys: Promise<Keys> | undefined;
 

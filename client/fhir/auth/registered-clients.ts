@@ -20,20 +20,20 @@ const CLOCK_SECONDS_MAX = 30;
 const KEY_SET_CACHE_MS = 60_000;
 const KEY_SET_BYTES_MAX = 64 * 1024;
 
-/** What can be guessed is no secret. */
+/** Minimum length of a secret, so that it cannot be guessed. */
 const SECRET_LENGTH_MIN = 32;
 
-/** Public keys alone: a private one in this file would be everybody's who reads it. */
+/** Only public keys are accepted, since anybody who reads the file would have a private one. */
 const keySchema = z
   .looseObject({ kty: z.enum(['RSA', 'EC']), kid: z.string().min(1) })
   .refine((key) => !('d' in key), 'is a private key');
 
-/** Named as in RFC 7591, where it has a name. */
+/** Member names follow RFC 7591 where it defines one. */
 const clientSchema = z
   .strictObject({
     client_id: z.string().regex(/^[\x21-\x7e]{1,255}$/),
     client_name: z.string().min(1).max(128).optional(),
-    /** The most that it can be granted. */
+    /** The widest scope that the client can be granted. */
     scope: z.string().min(1).max(4096),
     jwks: z.object({ keys: z.array(keySchema).min(1).max(16) }).optional(),
     jwks_uri: secureUrlSchema.optional(),
@@ -59,11 +59,11 @@ export function parseRegisteredClients(value: unknown): readonly RegisteredClien
   return parseSettings(clientsSchema, value);
 }
 
-/** The programs that the hospital has registered, and how those with a key prove that they are it. */
+/** The clients that the hospital has registered, and the authentication of those that have a key. */
 export class RegisteredClients {
   readonly #clients: ReadonlyMap<string, RegisteredClient>;
   readonly #keys = new Map<string, JWTVerifyGetKey>();
-  /** A proof is good for one use. */
+  /** Each assertion can be used only once. */
   readonly #used = new TokenStore<true>((ASSERTION_SECONDS_MAX + 2 * CLOCK_SECONDS_MAX) * 1000);
 
   constructor(clients: readonly RegisteredClient[]) {
@@ -82,7 +82,7 @@ export class RegisteredClients {
     return this.#clients.get(id);
   }
 
-  /** Whether this client has to prove itself, by whatever it has. */
+  /** Whether this client must authenticate, with a key or a secret. */
   static isConfidential(client: RegisteredClient): boolean {
     return (client.jwks ?? client.jwks_uri ?? client.client_secret_sha256) !== undefined;
   }
@@ -96,7 +96,10 @@ export class RegisteredClients {
     );
   }
 
-  /** Who signed this `private_key_jwt` (RFC 7523); undefined for whoever is not registered or can not prove it. */
+  /**
+   * The client that signed this `private_key_jwt` (RFC 7523); undefined if it is unregistered or the
+   * assertion is invalid.
+   */
   async verifyAssertion(assertion: string, audience: string[]): Promise<RegisteredClient | undefined> {
     try {
       const id = decodeJwt(assertion).iss ?? '';

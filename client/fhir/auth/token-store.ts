@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 
-/** More than a hospital's systems and apps have at a time; the oldest gives way. */
+/** More than a hospital's systems and apps hold at a time. Beyond it, the oldest token is evicted. */
 const TOKENS_MAX = 10_000;
 
-/** Random names for what is good for a while. In memory alone: a restart ends them all. */
+/** Issues random, expiring tokens. They are kept only in memory, so a restart invalidates them all. */
 export class TokenStore<T> {
   readonly #lifetimeMs: number;
   readonly #kept = new Map<string, { readonly value: T; readonly untilMs: number }>();
@@ -23,7 +23,7 @@ export class TokenStore<T> {
 
   keep(name: string, value: T, endMs = Number.POSITIVE_INFINITY): void {
     const nowMs = Date.now();
-    // Entries can end out of order, and a valid one must not give way to an expired one.
+    // Entries can expire out of order, and a valid one must not be evicted before an expired one.
     if (this.#kept.size >= this.#sizeMax)
       for (const [old, { untilMs }] of this.#kept) if (untilMs <= nowMs) this.#kept.delete(old);
     for (const [old, { untilMs }] of this.#kept) {
@@ -46,7 +46,7 @@ export class TokenStore<T> {
     return [...this.#kept.values()].filter(({ untilMs }) => untilMs > Date.now()).map(({ value }) => value);
   }
 
-  /** It is good for one use. */
+  /** Returns a token's value and invalidates the token. */
   take(token: string): T | undefined {
     const value = this.find(token);
     this.#kept.delete(token);

@@ -1,6 +1,9 @@
 import { isObject } from '#client/clinical';
 
-/** What the language has, and its declarations do not yet: https://tc39.es/proposal-json-parse-with-source/ */
+/**
+ * JSON features that the runtime has but TypeScript does not declare yet:
+ * https://tc39.es/proposal-json-parse-with-source/
+ */
 interface ExactJson {
   parse(
     text: string,
@@ -11,10 +14,15 @@ interface ExactJson {
 }
 const exact = JSON as unknown as ExactJson;
 
-/** Only such numbers are written otherwise by a machine. */
+/** Matches the only numbers that would change if they were parsed and serialised. */
 const HAS_INEXACT = /\d\.\d*0[\s,}\]]|\d[eE]|[\d.]{16}|0\.0{6}|-0[\s,}\]]/;
 
-/** Keeps decimals as they were written: 5.10 says more than 5.1 (http://hl7.org/fhir/R4/datatypes.html#decimal). @throws SyntaxError */
+/**
+ * Parses JSON and keeps decimals as written, since 5.10 is more precise than 5.1
+ * (http://hl7.org/fhir/R4/datatypes.html#decimal).
+ *
+ * @throws SyntaxError
+ */
 export function parseExactJson(text: string): unknown {
   if (!HAS_INEXACT.test(text)) return JSON.parse(text);
   return exact.parse(text, (_, value, { source = '' }) =>
@@ -22,19 +30,19 @@ export function parseExactJson(text: string): unknown {
   );
 }
 
-/** A number of either form; undefined for anything else. */
+/** Reads a plain or raw JSON number; undefined for anything else. */
 export function exactJsonNumber(value: unknown): number | undefined {
   if (exact.isRawJSON(value)) return Number(value.rawJSON);
   return typeof value === 'number' ? value : undefined;
 }
 
-/** Attachments name what they hold by `url`, and an extension can link to another entry by a URI. */
+/** Attachments refer to their content by `url`, and an extension can link to another entry by a URI. */
 const isReference = (name: string, text: string): boolean =>
   name === 'reference' ||
   ((name === 'valueUri' || name === 'valueUrl') && text.startsWith('urn:uuid:')) ||
   (name === 'url' && /^urn:uuid:|(?:^|\/)Binary\//.test(text));
 
-/** A copy in which every text that leads to a resource is what `refer` makes of it. */
+/** Copies a value, passing every reference through `refer`. */
 export function mapReferences(value: unknown, refer: (reference: string) => string): unknown {
   if (Array.isArray(value)) return value.map((one) => mapReferences(one, refer));
   if (!isObject(value) || exact.isRawJSON(value)) return value;
@@ -62,7 +70,7 @@ export function splitVersion(reference: string): [plain: string, version: string
   return at < 0 ? [reference, ''] : [reference.slice(0, at), reference.slice(at)];
 }
 
-/** The same text for the same statement, in whatever order its members stand. */
+/** Serialises JSON so that the order of members does not affect the result. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
   if (!isObject(value) || exact.isRawJSON(value)) return JSON.stringify(value);

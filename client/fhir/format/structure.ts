@@ -17,7 +17,7 @@ const DEPTH_MAX = 32;
 const EVERYWHERE = new Set(['id', 'extension', 'modifierExtension', 'fhir_comments']);
 const OF_RESOURCES = new Set(['resourceType', 'meta', 'implicitRules', 'language', 'text', 'contained']);
 
-/** A single value where the definition has a list, as some programs write it, in a list. */
+/** Wraps single values in an array where the definition requires one, since some clients omit it. */
 export function normalizeLists(value: unknown, type?: string, depth = 0): unknown {
   if (!isObject(value) || depth > DEPTH_MAX) return value;
   const elements = elementsOf(type ?? textOf(value['resourceType']) ?? '');
@@ -32,11 +32,11 @@ export function normalizeLists(value: unknown, type?: string, depth = 0): unknow
   return Object.fromEntries(members);
 }
 
-/** The codes that an element of a type may have, where its definition lists them. */
+/** The allowed codes of an element, if its definition lists them. */
 export const allowedCodes = (type: string, element: string): readonly string[] =>
   elementsOf(type)?.get(element)?.codes ?? [];
 
-/** What is wrong with a resource by its type's definition, each with the element that is at fault. */
+/** Validates a resource against its type's definition. Each issue names the element at fault. */
 export function validateStructure(resource: Resource): OutcomeIssue[] {
   const issues: OutcomeIssue[] = [];
   const { resourceType: type } = resource;
@@ -102,7 +102,9 @@ const fault = (code: 'structure' | 'required' | 'value', expression: string, wha
   expression,
 });
 
-/** What a primitive is not; undefined when it is right: http://hl7.org/fhir/R4/datatypes.html#primitive */
+/**
+ * Describes why a primitive is invalid, or returns undefined: http://hl7.org/fhir/R4/datatypes.html#primitive
+ */
 function primitiveError(type: string, value: unknown): string | undefined {
   switch (type) {
     case 'boolean':
@@ -134,6 +136,6 @@ function primitiveError(type: string, value: unknown): string | undefined {
 function isTime(type: 'date' | 'dateTime' | 'instant', value: unknown): boolean {
   if (typeof value !== 'string' || parseDateSpan(value) === undefined) return false;
   if (type === 'date') return !value.includes('T');
-  // A time of day says in which zone.
+  // A time of day must have a zone.
   return value.includes('T') ? /(?:Z|[+-]\d{2}:\d{2})$/.test(value) : type === 'dateTime';
 }

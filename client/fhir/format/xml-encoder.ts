@@ -13,7 +13,7 @@ const FIRST = [
 ];
 const XHTML = 'http://www.w3.org/1999/xhtml';
 
-/** The form that a client asks for when it takes no JSON: http://hl7.org/fhir/R4/xml.html */
+/** Encodes a resource for clients that do not accept JSON: http://hl7.org/fhir/R4/xml.html */
 export const encodeFhirXml = (resource: Resource): string =>
   `<?xml version="1.0" encoding="UTF-8"?>${resourceXml(resource, ' xmlns="http://hl7.org/fhir"')}`;
 
@@ -22,7 +22,7 @@ function resourceXml({ resourceType, ...members }: Resource, attributes = ''): s
   return `<${resourceType}${attributes}>${content}</${resourceType}>`;
 }
 
-/** In the order of the definition, which readers of XML may insist on. */
+/** Writes members in the order of the definition, which XML parsers may require. */
 function membersXml(object: JsonObject, type = ''): string {
   const parts = elementsOf(type);
   const order = [...FIRST, ...(parts?.keys() ?? [])];
@@ -42,7 +42,7 @@ function membersXml(object: JsonObject, type = ''): string {
     .join('');
 }
 
-/** @param rest id and extensions of a plain value, which stand beside it in JSON */
+/** @param rest the id and extensions of a primitive, which JSON holds in a sibling member */
 function elementXml(name: string, value: unknown, rest: unknown, type = ''): string {
   if (name === 'div' && typeof value === 'string') return markupOf(value);
   const isPart = isObject(value) && !('rawJSON' in value);
@@ -62,11 +62,14 @@ function elementXml(name: string, value: unknown, rest: unknown, type = ''): str
 /** Numbers keep their digits. */
 const plainText = (value: unknown): string => textOf(value) ?? JSON.stringify(value);
 
-/** A line break in an attribute is a space unless it is written as a character. */
+/** XML turns a line break in an attribute into a space unless it is written as a character reference. */
 const attributeOf = (text: string): string =>
   escapeMarkup(text).replaceAll(/[\n\r\t]/g, (found) => `&#${found.codePointAt(0)};`);
 
-/** A narrative as it is; one that is no XML would close the whole answer, and stands there as plain text. */
+/**
+ * Returns a narrative unchanged. Malformed XML would break the whole response, so it is included as plain
+ * text.
+ */
 function markupOf(div: string): string {
   const whole = div.includes('xmlns') ? div : div.replace(/^<div/, `<div xmlns="${XHTML}"`);
   try {
@@ -84,5 +87,5 @@ function markupOf(div: string): string {
 const XML = /\bxml\b/i;
 const OTHERS = /json|\*\/\*|application\/\*|html/i;
 
-/** Whether a caller, by `_format` or `Accept`, takes nothing but XML. */
+/** Whether `_format` or `Accept` allows only XML. */
 export const acceptsOnlyXml = (accepted: string): boolean => XML.test(accepted) && !OTHERS.test(accepted);

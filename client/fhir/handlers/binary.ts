@@ -3,7 +3,7 @@ import { tryParseStoredResource } from '../account/chart-cache.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 
-/** A resource, or for a Binary the bytes themselves: http://hl7.org/fhir/R4/binary.html#rest */
+/** Parses the body as a resource, or for a Binary as raw bytes: http://hl7.org/fhir/R4/binary.html#rest */
 export function parseResourceBody({ body, header, path }: FhirRequest, type: string): JsonObject {
   const contentType = header('content-type');
   if (type !== 'Binary' || contentType === undefined) return parseObjectBody(body);
@@ -23,11 +23,11 @@ export function parseResourceBody({ body, header, path }: FhirRequest, type: str
   return { ...(context !== undefined && { securityContext: { reference: context } }), ...binary };
 }
 
-/** Whether the caller wants what is in a Binary, and not the resource around it. */
+/** Whether the caller wants a Binary's content rather than the resource. */
 export const wantsRawBinary = ({ header }: FhirRequest, type: string): boolean =>
   type === 'Binary' && !/json|fhir/i.test(header('accept') ?? 'json');
 
-/** Whatever it is, it runs no script here and is taken for nothing else. */
+/** Serves a Binary's content with headers that prevent script execution and content sniffing. */
 export const rawBinaryResponse = (resource: Resource): FhirResponse => ({
   status: 200,
   headers: {

@@ -20,7 +20,7 @@ export interface BundleEntry {
   readonly fullUrls: readonly string[];
 }
 
-/** What running a Bundle takes. */
+/** The context needed to run a Bundle. */
 export interface BundleContext {
   readonly records: RecordSet;
   readonly request: FhirRequest;

@@ -18,7 +18,7 @@ import { disclose, discloseAmong } from '../account/disclosure.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import { isRecordOwner, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 
-/** What an operation is asked with: in the address, and as the resource Parameters when it is sent by POST. */
+/** An operation's parameters, from the query string and, for a POST, from the Parameters resource. */
 export function operationParameters({ method, query, body }: FhirRequest): URLSearchParams {
   const parameters = new URLSearchParams(query);
   if (method !== 'POST' || body.length === 0) return parameters;
@@ -40,7 +40,7 @@ export function operationParameters({ method, query, body }: FhirRequest): URLSe
   return parameters;
 }
 
-/** What would be said of a resource if it were written: http://hl7.org/fhir/R4/resource-operation-validate.html */
+/** Validates a resource without writing it: http://hl7.org/fhir/R4/resource-operation-validate.html */
 export function validateOperation({ body }: FhirRequest, type: string): FhirResponse {
   try {
     requireValidResource(resourceIn(parseObjectBody(body)), type);
@@ -61,7 +61,7 @@ const resourceIn = (body: JsonObject): unknown =>
     ? objectsOf(body['parameter']).find(({ name }) => name === 'resource')?.['resource']
     : body;
 
-/** Whole records: http://hl7.org/fhir/R4/patient-operation-everything.html */
+/** Returns whole records: http://hl7.org/fhir/R4/patient-operation-everything.html */
 export async function everythingOperation(
   records: RecordSet,
   request: FhirRequest,
@@ -101,7 +101,7 @@ export async function summaryOperation(
   { access, publicBase }: FhirRequest,
   id: string,
 ): Promise<FhirResponse> {
-  // A summary of a part would say of the rest that nothing is known.
+  // A summary of part of a record would wrongly report "no information" for the rest.
   access.require('*', 'r');
   const patient = await records.requirePatient(id);
   const chart = await records.chart(patient);
@@ -114,7 +114,7 @@ export async function summaryOperation(
   return { status: 200, resource };
 }
 
-/** By the date that a search of its type takes; what has none is there whenever. */
+/** Filters by each type's date search parameter. Resources without one always match. */
 function caredBetween(start: string | undefined, end: string | undefined): (view: ResourceView) => boolean {
   const bounds = [start && `ge${start}`, end && `le${end}`].filter((bound) => typeof bound === 'string');
   return ({ resource }) => {
@@ -153,7 +153,10 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
   return { status: 200, resource };
 }
 
-/** A patient's results are of one test if they share any coding, even through a third result. Keeps their order. */
+/**
+ * Groups a patient's results as one test if they share any coding, even through a third result. Keeps their
+ * order.
+ */
 function groupByCode(views: readonly ResourceView[]): ResourceView[][] {
   const namesOf = ({ resource, patient, key }: ResourceView): string[] => {
     const tokens = tokenValues(resource['code']);

@@ -1,9 +1,11 @@
 import { exactJsonNumber } from '../format/exact-json.ts';
 import { elementsOf, isObject, textOf, type JsonObject } from '#client/clinical';
 
-/** Every value at a path of element names; lists are gone through, and `effective` finds `effectiveDateTime`. */
+/**
+ * Every value at a path of element names. Arrays are flattened, and `effective` matches `effectiveDateTime`.
+ */
 export function valuesAtPath(resource: JsonObject, path: string): unknown[] {
-  // Who has no word of it lives: the one parameter that is no element.
+  // The only parameter that is not an element: a patient with no death information counts as alive.
   if (path === 'deceased()') return [isDeceased(resource)];
   let here: unknown[] = [resource];
   let type = textOf(resource['resourceType']) ?? '';
@@ -95,7 +97,7 @@ export function stringValues(value: unknown): string[] {
   );
 }
 
-/** From its first millisecond up to the first that is not part of it. */
+/** A time interval in milliseconds; the end is exclusive. */
 export interface TimeSpan {
   readonly fromMs: number;
   readonly toMs: number;
@@ -104,7 +106,10 @@ export interface TimeSpan {
 const WRITTEN =
   /^(\d{4})(?:-(\d{2})(?:-(\d{2})(?:T(\d{2}):(\d{2})(?::(\d{2})(?:\.(\d{1,9}))?)?(Z|[+-]\d{2}:\d{2})?)?)?)?$/;
 
-/** As precise as it was written: a day is a whole day. Without a zone it is UTC. Undefined for what is no date. */
+/**
+ * The interval that a date covers at its precision, so a day is a whole day. The default zone is UTC.
+ * Undefined if the text is not a date.
+ */
 export function parseDateSpan(text: string): TimeSpan | undefined {
   const [, year, month, day, hour, minute, second, fraction, zone = 'Z'] = WRITTEN.exec(text) ?? [];
   if (year === undefined) return undefined;
@@ -122,7 +127,7 @@ export function parseDateSpan(text: string): TimeSpan | undefined {
   return { fromMs, toMs: fromMs + (second === undefined ? 60_000 : fraction === undefined ? 1000 : 1) };
 }
 
-/** Of a date, period or timing; open ends are infinite. */
+/** The intervals of a date, period or timing; open ends are infinite. */
 export function dateSpans(value: unknown): TimeSpan[] {
   if (typeof value === 'string') return [parseDateSpan(value)].flatMap((span) => span ?? []);
   if (!isObject(value)) return [];

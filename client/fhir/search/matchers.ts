@@ -12,7 +12,7 @@ import {
 import { fhirError } from '../fhir-error.ts';
 import type { SearchParameter, SearchParameterKind } from './parameters.ts';
 
-/** One value of a parameter, ready to be compared with what is at its elements. */
+/** Tests an element against one value of a search parameter. */
 export type ValueMatcher = (value: unknown) => boolean;
 
 const PREFIXES = ['eq', 'ne', 'gt', 'lt', 'ge', 'le', 'sa', 'eb', 'ap'] as const;
@@ -36,7 +36,7 @@ export const matchesAnyValue = (
   test: ValueMatcher,
 ): boolean => parameterValues(resource, parameter).some(test);
 
-/** What stands at the parameter's elements. */
+/** The values of the parameter's elements. */
 export const parameterValues = (resource: JsonObject, { paths, target }: SearchParameter): unknown[] =>
   paths
     .flatMap((path) => (path === '' ? [resource] : valuesAtPath(resource, path)))
@@ -106,7 +106,7 @@ function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): 
 export const foldText = (text: string): string =>
   text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
 
-/** The system is undefined if any will do, and the code is empty. */
+/** The system is undefined, and the code is empty, if any will match. */
 export function parseToken(text: string): { system: string | undefined; code: string } {
   const [first = '', ...rest] = splitEscaped(text, '|').map(unescaped);
   return rest.length === 0 ? { system: undefined, code: first } : { system: first, code: rest.join('|') };
@@ -135,7 +135,7 @@ function stringMatcher(text: string, modifier: string | undefined): ValueMatcher
     return (value) => stringValues(value).some((one) => foldText(one).includes(wanted));
   const begins = (one: string, word: string): boolean =>
     foldText(one).startsWith(word) || foldText(one).includes(` ${word}`);
-  // A name is typed as it is said, `luna mccullough`, and lies in parts.
+  // A name is typed as one string, such as `luna mccullough`, but stored in parts.
   const words = wanted.split(/\s+/).filter((word) => word !== '');
   return (value) => {
     const texts = stringValues(value);
@@ -168,7 +168,7 @@ export function prefixed(text: string): [Prefix, string] {
 
 function dateMatcher(name: string, text: string): ValueMatcher {
   const [prefix, written] = prefixed(text);
-  // The plus of a time zone is a space where somebody forgot to encode it.
+  // An unencoded plus sign in a time zone arrives as a space.
   const wanted = parseDateSpan(written.replace(' ', '+'));
   if (wanted === undefined)
     throw fhirError(
@@ -189,7 +189,7 @@ function compareDate(prefix: Prefix, { fromMs, toMs }: TimeSpan, wanted: TimeSpa
     ne: !isWithin,
     gt: toMs > wanted.toMs,
     lt: fromMs < wanted.fromMs,
-    // Something that lasts counts from the moment that it begins, and until it ends.
+    // A period matches from its start until its end.
     ge: toMs > wanted.fromMs,
     le: fromMs < wanted.toMs,
     sa: fromMs >= wanted.toMs,
@@ -212,7 +212,7 @@ function quantityMatcher(name: string, text: string): ValueMatcher {
       `${name} must be a number such as gt5.4 or 5.4|http://unitsofmeasure.org|mg`,
       name,
     );
-  // As exact as it was written: 5.4 is everything from 5.35 up to 5.45.
+  // Match at the written precision: 5.4 covers 5.35 up to 5.45.
   const [mantissa = '', exponent = '0'] = number.toLowerCase().split('e');
   const half = 10 ** (Number(exponent) - (mantissa.split('.')[1] ?? '').length) / 2;
   return (value) => {

@@ -17,15 +17,15 @@ export type SearchParameterKind =
 export interface SearchParameter {
   readonly name: string;
   readonly kind: SearchParameterKind;
-  /** Elements, as `component.code`; `telecom[phone]` stands for those of that system. */
+  /** Element paths such as `component.code`. `telecom[phone]` selects the entries with that system. */
   readonly paths: readonly string[];
   /** The only type that a reference parameter leads to, if that is known. */
   readonly target?: string;
-  /** Of a composite: what must be true of one and the same element at its paths. */
+  /** For a composite: the parameters that must all match the same element at its paths. */
   readonly parts?: readonly SearchParameter[];
 }
 
-/** Elements of which two parameters must be true together; '' is the resource itself. */
+/** Elements that two parameters must match together; '' is the resource itself. */
 const COMPOSITES: Readonly<Record<string, Readonly<Record<string, readonly [string[], string, string]>>>> = {
   Observation: {
     'code-value-concept': [[''], 'code', 'value-concept'],
@@ -60,7 +60,7 @@ export const SUPPORTED_RESOURCE_TYPES: readonly string[] = [...rows.keys()];
 
 export const isSupportedType = (type: string): boolean => rows.has(type);
 
-/** What resources of a type can be searched by, besides what all types have. */
+/** The search parameters of a type, apart from those common to all types. */
 export function searchParametersFor(type: string): ReadonlyMap<string, SearchParameter> {
   const known = parsed.get(type);
   if (known !== undefined) return known;

@@ -15,7 +15,7 @@ const PARAMETERS_MAX = 64;
 const VALUES_MAX = 256;
 const CHAIN_MAX = 3;
 
-/** What every type can be searched by. */
+/** The search parameters common to all types. */
 export const COMMON_PARAMETERS: readonly SearchParameter[] = [
   { name: '_id', kind: 'token', paths: ['id'] },
   { name: '_lastUpdated', kind: 'date', paths: ['meta.lastUpdated'] },
@@ -26,17 +26,17 @@ export const COMMON_PARAMETERS: readonly SearchParameter[] = [
 ];
 const COMMON = new Map(COMMON_PARAMETERS.map((one) => [one.name, one]));
 
-/** One condition: any of its values is enough. */
+/** One search condition, which matches if any of its values does. */
 export interface FhirSearchFilter {
   readonly parameter: SearchParameter;
   readonly modifier?: string;
-  /** Of `subject:Patient`: what is referred to must be one. */
+  /** For `subject:Patient`: the type that the reference must have. */
   readonly target?: string;
   /** For `patient.name`: the rest of the chain, for each type that can be searched by it. */
   readonly chained?: ReadonlyMap<string, FhirSearchFilter>;
-  /** Of `_has:Observation:patient:code`: what refers to it by this parameter is asked. */
+  /** For `_has:Observation:patient:code`: the type that refers to the resource through this parameter. */
   readonly from?: string;
-  /** With their escapes. */
+  /** The values, still escaped. */
   readonly values: readonly string[];
 }
 
@@ -62,12 +62,15 @@ export interface FhirSearchQuery {
   readonly reverse: readonly FhirSearchInclude[];
   readonly summary: 'true' | 'false' | 'text' | 'data' | 'count';
   readonly elements: readonly string[];
-  /** Asked for, and not understood: the answer says so. Empty parameters, and unknown ones if the caller is lenient. */
+  /**
+   * Parameters that were ignored, which the response reports: empty ones, and unknown ones if the caller is
+   * lenient.
+   */
   readonly ignored: readonly string[];
 }
 
 const SUMMARIES = ['true', 'false', 'text', 'data', 'count'] as const;
-/** How an answer is written, which is not searched for. */
+/** Parameters that control the response format rather than the search. */
 const FORM = new Set(['_format', '_pretty', '_total', '_totalMethod', '_']);
 
 const refuse = (expression: string, diagnostics: string): never => {

@@ -11,13 +11,13 @@ import { createMatcher, foldText, matchesAnyValue, parameterValues, referencedTy
 import { searchParametersFor, type SearchParameter } from './parameters.ts';
 import type { FhirSearchFilter, FhirSearchInclude, FhirSearchQuery } from './query-parser.ts';
 
-/** What one answer includes beside its matches. */
+/** Maximum number of included resources in one response. */
 const INCLUDED_MAX = 5_000;
 const ROUNDS_MAX = 5;
 
 /** One page of a list. */
 export interface Page {
-  /** The whole list, as it stood at `untilMs`. */
+  /** The whole list as of `untilMs`. */
   readonly all: readonly ResourceView[];
   readonly matches: readonly ResourceView[];
   readonly untilMs: number;
@@ -38,8 +38,10 @@ type Candidate = Pick<ResourceView, 'key' | 'resource' | 'patient'>;
 type ResourcePredicate = (candidate: Candidate) => boolean;
 
 /**
- * Searches what these records hold, as http://hl7.org/fhir/R4/search.html says.
- * @param others the same question about further types @throws FhirError
+ * Searches these records according to http://hl7.org/fhir/R4/search.html.
+ *
+ * @param others the same query for further types
+ * @throws FhirError
  */
 export function searchCharts(
   { charts, access }: SearchContext,
@@ -54,7 +56,10 @@ export function searchCharts(
   return { ...page, included: includedBy(charts, page.matches, query) };
 }
 
-/** Cuts a page from the list as it stood for the first page, and returns the current version of each resource on it. */
+/**
+ * Takes a page from the list as it was for the first page, and returns the current version of each resource
+ * on it.
+ */
 export function stablePage(
   charts: ChartViews,
   query: FhirSearchQuery,
@@ -163,7 +168,7 @@ function chainPredicate(context: SearchContext, parameter: SearchParameter, chai
   };
 }
 
-/** Whether something that refers to a resource passes. */
+/** Tests whether any resource that refers to a given one matches. */
 function reverseChainPredicate(
   context: SearchContext,
   parameter: SearchParameter,
@@ -180,7 +185,7 @@ function reverseChainPredicate(
   return (candidate) => found.has(nameOf(candidate));
 }
 
-/** The newest first, unless something else is asked for; always the same order for the same record. */
+/** Sorts newest first unless another order is requested. The order is deterministic for a given record. */
 function orderOf(
   sorts: ReadonlyMap<string, FhirSearchQuery['sort']>,
 ): (a: ResourceView, b: ResourceView) => number {
@@ -201,7 +206,7 @@ function orderOf(
     for (const [i, { isDescending }] of sortOf(a).entries()) {
       const [keyA = '', keyB = ''] = [keysA[i], keysB[i]];
       if (keyA === keyB) continue;
-      // What has no value stands last either way.
+      // Resources without a value come last in either direction.
       if (keyA === '' || keyB === '') return keyA === '' ? 1 : -1;
       return keyA < keyB === isDescending ? 1 : -1;
     }
@@ -284,7 +289,7 @@ function referring(
   to: readonly ResourceView[],
   includes: readonly FhirSearchInclude[],
 ): ResourceView[] {
-  // A match stands for its copies in other records too.
+  // A match also represents its copies in other records.
   const nameOf = ({ resource, patient, key }: ResourceView): string =>
     isShared(resource) ? key : `${patient} ${key}`;
   return includes.flatMap((include) => {
@@ -314,7 +319,7 @@ const MODIFIERS = [
   'doNotPerform',
 ];
 
-/** A part of a resource; marked, so that nobody takes it for the whole and writes it back. */
+/** A subset of a resource, tagged so that nobody mistakes it for the whole and writes it back. */
 export function subsetResource(
   resource: Resource,
   { summary, elements }: Pick<FhirSearchQuery, 'summary' | 'elements'>,

@@ -9,7 +9,7 @@ export interface SubscriptionState {
   /** Address of the Subscription. */
   readonly subscription: string;
   readonly status: 'requested' | 'active' | 'error' | 'off';
-  /** Events since it began. */
+  /** The number of events since the subscription began. */
   readonly count: number;
 }
 
@@ -36,7 +36,10 @@ export function subscriptionStatus(
   };
 }
 
-/** What is sent to a subscriber: its state first, then as much of each event as it asked for. */
+/**
+ * The notification for a subscriber: the subscription's status, then each event in the requested level of
+ * detail.
+ */
 export function notificationBundle(
   base: string,
   notified: SubscriptionState,

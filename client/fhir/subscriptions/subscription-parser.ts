@@ -5,21 +5,21 @@ import { fhirError } from '../fhir-error.ts';
 import { isSupportedType } from '../search/parameters.ts';
 import { parseFhirSearch, splitUrl, type FhirSearchQuery } from '../search/query-parser.ts';
 
-/** What is new in a record, or has a new version: the one topic that there is. */
+/** The only topic: a resource in a record was created or updated. */
 export const SUBSCRIPTION_TOPIC = 'urn:phr-mesh:topic:record-changed';
 const GUIDE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
 const CONTENTS = ['empty', 'id-only', 'full-resource'] as const;
 const FILTERS_MAX = 16;
 const HEADERS_MAX = 8;
-/** What a receiver can ask to be sent, so that it knows who calls. */
+/** The headers that a receiver may request, in order to authenticate the sender. */
 const HEADER = /^(authorization|x-[a-z0-9-]{1,64}): ?([\x21-\x7e][\x20-\x7e]{0,2047})$/i;
 
-/** What a program wants to be told, and where. */
+/** What a subscriber wants to receive, and where. */
 export interface SubscriptionSettings {
   readonly endpoint: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly content: (typeof CONTENTS)[number];
-  /** Any of them is enough; none means everything. */
+  /** A change must match any one filter; an empty list matches everything. */
   readonly filters: readonly FhirSearchQuery[];
 }
 
@@ -28,8 +28,9 @@ const refuse = (expression: string, diagnostics: string): never => {
 };
 
 /**
- * Reads a Subscription as https://hl7.org/fhir/uv/subscriptions-backport has it in R4.
- * @param origins to which notifications may go, besides this machine
+ * Parses an R4 Subscription as defined by https://hl7.org/fhir/uv/subscriptions-backport.
+ *
+ * @param origins the origins to which notifications may be sent, in addition to this machine
  * @throws FhirError 422 that names the element
  */
 export function parseSubscription(resource: Resource, origins: readonly string[]): SubscriptionSettings {
@@ -63,7 +64,10 @@ const extensionsOf = (element: unknown, name: string): string[] =>
     .filter(({ url }) => url === `${GUIDE}/${name}`)
     .flatMap((one: JsonObject) => textOf(one['valueString']) ?? textOf(one['valueCode']) ?? []);
 
-/** Nobody makes this process call where the hospital does not want it to. */
+/**
+ * Checks the endpoint, so that callers cannot make this process contact hosts that the hospital has not
+ * allowed.
+ */
 function endpointOf(text: string, origins: readonly string[]): string {
   const url = URL.parse(text);
   const isWeb = url !== null && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '';

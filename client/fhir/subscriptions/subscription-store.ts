@@ -2,7 +2,10 @@ import { z } from 'zod';
 import { AccessScopes, UNKNOWN_PRINCIPAL, type Principal } from '../auth/access.ts';
 import { requestedEndMs } from './subscription-parser.ts';
 
-/** Where subscriptions outlive the process; what they hold is no record, but may be a receiver's password. */
+/**
+ * Persistent storage for subscriptions. They contain no record content, but may contain a receiver's
+ * password.
+ */
 export interface SubscriptionStore {
   read(): unknown;
   write(value: unknown): void;

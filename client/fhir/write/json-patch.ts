@@ -2,7 +2,7 @@ import { isObject, textOf, type JsonObject } from '#client/clinical';
 import { canonicalJson } from '../format/exact-json.ts';
 import { fhirError } from '../fhir-error.ts';
 
-/** Of one patch. */
+/** Maximum operations in one patch. */
 const OPERATIONS_MAX = 1_000;
 
 const refuse = (diagnostics: string, status = 422): never => {
@@ -10,8 +10,9 @@ const refuse = (diagnostics: string, status = 422): never => {
 };
 
 /**
- * What JSON Patch (RFC 6902) makes of a resource, which stays as it was. By our own hand: libraries copy what they
- * change, and a decimal that is kept as it was written does not survive that.
+ * Applies a JSON Patch (RFC 6902) without modifying the input. No library is used, because libraries clone
+ * values in a way that destroys decimals kept in their written form.
+ *
  * @throws FhirError that names the operation
  */
 export function applyJsonPatch(document: JsonObject, operations: unknown): unknown {
@@ -49,7 +50,7 @@ function applyOperation(document: unknown, operation: JsonObject, place: string)
   }
 }
 
-/** As numbers, however they were written. */
+/** Compares numbers by value, regardless of how they were written. */
 const isSame = (a: unknown, b: unknown): boolean =>
   canonicalJson(JSON.parse(JSON.stringify(a))) === canonicalJson(JSON.parse(JSON.stringify(b ?? null)));
 
@@ -76,7 +77,7 @@ function memberOf(holder: unknown, step: string, place: string): unknown {
 const valueAt = (document: unknown, steps: readonly string[], place: string): unknown =>
   steps.reduce((holder, step) => memberOf(holder, step, place), document);
 
-/** A copy in which what holds the end of the path is another one. */
+/** Returns a copy in which the container at the end of the path is replaced by the result of `edit`. */
 function edited(
   holder: unknown,
   [step = '', ...rest]: readonly string[],

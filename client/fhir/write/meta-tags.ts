@@ -9,7 +9,10 @@ import {
 } from '#client/clinical';
 import { allowedCodes } from '../format/structure.ts';
 
-/** What this server notes on resources, in `meta.tag`, so that it lies in the record and not here. */
+/**
+ * The tags that this server adds to `meta.tag`, so that its state is stored in the record rather than
+ * locally.
+ */
 const SYSTEM = 'urn:phr-mesh:fhir';
 const ALIAS_SYSTEM = 'urn:phr-mesh:fhir:alias';
 type Mark = 'chosen-id' | 'deleted' | 'resolved' | `reported-${boolean}`;
@@ -81,7 +84,7 @@ export function withReportedAsSent(resource: Resource): Resource {
   return reportedBoolean === undefined ? rest : { ...rest, reportedBoolean };
 }
 
-/** Whether somebody who may not erase it has deleted it. */
+/** Whether the resource was deleted by a caller who may not erase it. */
 export const isMarkedDeleted = (resource: Resource): boolean => isMarked(resource, 'deleted');
 
 const VERIFIED: Readonly<Record<string, string>> = {
@@ -89,7 +92,10 @@ const VERIFIED: Readonly<Record<string, string>> = {
   Condition: 'http://terminology.hl7.org/CodeSystem/condition-ver-status',
 };
 
-/** As entered in error, which every reader of the record understands; undefined for a type that can not say so. */
+/**
+ * Marks a resource as entered in error, which all readers understand; undefined for a type that has no such
+ * status.
+ */
 export function markDeleted(resource: Resource): Resource | undefined {
   const code = 'entered-in-error';
   const system = VERIFIED[resource.resourceType];

@@ -10,7 +10,7 @@ import type { ResourceView } from '../account/resource-view.ts';
 
 export const RESOURCE_ID = /^[A-Za-z0-9.-]{1,64}$/;
 
-/** A resource that somebody wants to have written. */
+/** A resource that a caller wants to write. */
 export interface ResourceDraft {
   readonly method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly resource: Resource;
@@ -19,11 +19,11 @@ export interface ResourceDraft {
   /** The id of an update. A new resource keeps it, and a Patient keeps it as an alias. */
   readonly id?: string | undefined;
   readonly condition?: FhirSearchQuery | undefined;
-  /** What it is a new version of. */
+  /** The resource that this is a new version of. */
   readonly replaces?: ResourceView | undefined;
-  /** What is there in its place: nothing is written. */
+  /** An existing resource that matches, in which case nothing is written. */
   readonly existing?: ResourceView | undefined;
-  /** Where it stands in the request, for what is wrong with it. */
+  /** Its position in the request, for error messages. */
   readonly place: string;
 }
 
@@ -66,7 +66,9 @@ function moved(issue: OutcomeIssue, type: string, place: string): OutcomeIssue {
   return { ...issue, expression, diagnostics: issue.diagnostics.replace(issue.expression ?? '', expression) };
 }
 
-/** What other entries may call it: by its address in the Bundle, or as it was called on the server that it comes from. */
+/**
+ * The names by which other entries may refer to it: its URL in the Bundle, or its id on its source server.
+ */
 export function draftNames({ method, fullUrls, resource }: ResourceDraft): string[] {
   const id = method === 'DELETE' ? undefined : textOf(resource['id']);
   return [
@@ -77,12 +79,12 @@ export function draftNames({ method, fullUrls, resource }: ResourceDraft): strin
   ];
 }
 
-/** Without what a server writes itself. */
+/** Removes the members that a server sets itself. */
 export const withoutServerMetadata = (resource: Resource): JsonObject => {
   const { id: _, meta, ...rest } = withoutServerTags(resource);
   const { versionId: _version, lastUpdated: _time, ...kept } = isObject(meta) ? meta : {};
   return Object.keys(kept).length === 0 ? rest : { ...rest, meta: kept };
 };
 
-/** Equal for two resources that say the same. */
+/** Equal for two resources with the same content. */
 export const contentOf = (resource: Resource): string => canonicalJson(withoutServerMetadata(resource));

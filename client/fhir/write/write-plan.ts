@@ -33,12 +33,12 @@ import type { WriteGraph, WriteNode } from './write-graph.ts';
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** One resource as it will lie in one record, or in the shared store. */
+/** One resource as it will be stored in one record, or in the shared store. */
 export interface PlannedWrite {
   readonly patient: string;
   readonly resource: Resource;
   readonly place: string;
-  /** What is there now. */
+  /** The current version. */
   readonly current: ResourceView | undefined;
   /** False if the record has it already. */
   readonly isNeeded: boolean;

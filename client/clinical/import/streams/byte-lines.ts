@@ -4,13 +4,13 @@ import { withoutBom } from '../../json-bytes.ts';
 
 const NEWLINE = 0x0a;
 
-/** One line without its end; `bytes` is null when it was longer than the limit, and was not kept. */
+/** One line without its terminator. `bytes` is null if the line exceeded the limit and was discarded. */
 export interface ByteLine {
   readonly line: number;
   readonly bytes: Uint8Array | null;
 }
 
-/** Lines of a source, in bounded memory. Ends are LF or CRLF; a byte order mark is taken off. */
+/** Reads lines in bounded memory. Lines end in LF or CRLF, and a byte order mark is removed. */
 export async function* readByteLines(
   source: ByteSource,
   counter: ByteCounter,
@@ -36,7 +36,7 @@ export async function* readByteLines(
       from = at + 1;
     }
     held += chunk.length - from;
-    // What is over the limit is counted, not kept.
+    // Bytes over the limit are counted but not kept.
     if (held > bytesMax) parts = [];
     else if (from < chunk.length) parts.push(chunk.slice(from));
   }

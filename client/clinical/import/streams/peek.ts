@@ -1,7 +1,7 @@
 import type { ByteSource } from '../import-item.ts';
 import { joinBytes } from './byte-reader.ts';
 
-/** Of the beginning of a file: more than the document type of a phone's export. */
+/** Bytes read from the start of a file; enough to get past the DOCTYPE of a phone's export. */
 export const PEEK_BYTES = 64 * 1024;
 
 export interface Peeked {
@@ -10,7 +10,7 @@ export interface Peeked {
   readonly source: AsyncGenerator<Uint8Array>;
 }
 
-/** The beginning of a source, and all of it. */
+/** Returns the start of a source, and a stream of the whole source. */
 export async function peek(source: ByteSource): Promise<Peeked> {
   const iterator =
     Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]();
@@ -38,7 +38,7 @@ export async function peek(source: ByteSource): Promise<Peeked> {
   return { head: head.subarray(0, PEEK_BYTES), isWhole, source: all() };
 }
 
-/** The beginning of a source, which is then closed. */
+/** Returns the start of a source and closes it. */
 export async function peekOnly(source: ByteSource): Promise<Omit<Peeked, 'source'>> {
   const { source: all, ...beginning } = await peek(source);
   // A generator that has not started would skip its `finally`.

@@ -1,10 +1,10 @@
 import type { ByteSource } from '../import-item.ts';
 import { joinBytes, type ByteCounter } from './byte-reader.ts';
 
-/** What is decoded at a time. Always cut at the same places, so that the result does not depend on the pieces that come. */
+/** Bytes decoded at a time. Fixed blocks make the result independent of how the input is chunked. */
 const BLOCK_BYTES = 64 * 1024;
 
-/** The bytes of a source in blocks of one size, the last one shorter. */
+/** Re-chunks a source into blocks of equal size; the last may be shorter. */
 export async function* readFixedBlocks(
   source: ByteSource,
   counter: ByteCounter,
@@ -28,7 +28,10 @@ export async function* readFixedBlocks(
   if (held > 0) yield block.subarray(0, held);
 }
 
-/** By its mark, or by the empty halves of its plain letters, which no other text has. */
+/**
+ * Detects UTF-16 by its byte order mark, or by the zero bytes in its ASCII characters, which no other text
+ * has.
+ */
 export function detectUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le';
   if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be';
@@ -40,7 +43,7 @@ export function detectUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefin
   return even > sample.length / 4 && odd === 0 ? 'utf-16be' : undefined;
 }
 
-/** Where the last character of a block of UTF-8 begins, if its other bytes come with the next block. */
+/** The end of the last complete UTF-8 character in a block. The remainder continues in the next block. */
 function endOfWhole(bytes: Uint8Array): number {
   for (let i = bytes.length - 1; i >= Math.max(0, bytes.length - 4); i -= 1) {
     const byte = bytes[i] ?? 0;
@@ -52,7 +55,9 @@ function endOfWhole(bytes: Uint8Array): number {
   return bytes.length;
 }
 
-/** In these Excel writes "CSV", by the language of Windows. The first is that of most. */
+/**
+ * The encodings in which Excel saves CSV, depending on the Windows language. The first is the most common.
+ */
 const BY_LANGUAGE = [
   'windows-1252',
   'windows-1250',
@@ -64,7 +69,7 @@ const BY_LANGUAGE = [
   'euc-kr',
 ];
 
-/** What XML says of itself at its head, if the platform knows it; what is UTF-8 nevertheless never asks. */
+/** The encoding in the XML declaration, if the platform supports it. It is not consulted for valid UTF-8. */
 function declaredIn(head: Uint8Array): string | undefined {
   const start = new TextDecoder('windows-1252').decode(head.subarray(0, 200));
   const [, label = ''] = /^\s*<\?xml[^>]*\bencoding\s*=\s*["']([^"']+)/.exec(start) ?? [];
@@ -76,7 +81,7 @@ function declaredIn(head: Uint8Array): string | undefined {
   }
 }
 
-/** The encoding under which most of a text is known. */
+/** The encoding that yields the most recognisable text. */
 const guessEncoding = (bytes: Uint8Array, knownIn: (text: string) => number): string =>
   BY_LANGUAGE.map((encoding) => ({
     encoding,
@@ -84,9 +89,10 @@ const guessEncoding = (bytes: Uint8Array, knownIn: (text: string) => number): st
   })).toSorted((a, b) => b.score - a.score)[0]?.encoding ?? 'windows-1252';
 
 /**
- * Text in whatever encoding programs save it: UTF-8 and UTF-16, by mark or by content, and those of Windows, from the first
- * block on that is no UTF-8.
- * @param knownIn how much of a text is known, where its words tell the language
+ * Decodes text in any common encoding: UTF-8 and UTF-16, detected by byte order mark or content, and Windows
+ * code pages, starting at the first block that is not valid UTF-8.
+ *
+ * @param knownIn scores how much of a text is recognised, to choose among code pages
  */
 export async function* decodeTextStream(
   source: ByteSource,
@@ -125,5 +131,5 @@ export async function* decodeTextStream(
   else if (rest.length > 0) yield new TextDecoder(declared ?? 'windows-1252').decode(rest);
 }
 
-/** A mark at the head of the file; files that were joined have it in the middle as well. */
+/** Removes byte order marks, which concatenated files also have in the middle. */
 const stripBom = (text: string): string => text.replaceAll('\uFEFF', '');

@@ -15,41 +15,44 @@ import { parseZoneName, type DateOrder } from './parse-time.ts';
 import { isDayPart, isEvening, isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import type { ImportTimeZone } from './time-zone.ts';
 
-/** Which half of the day a clock of twelve hours is in. */
+/** The half of the day, for a 12-hour clock. */
 export type Meridiem = 'am' | 'pm' | 'evening';
 
-/** What the heading of a column says. */
+/** A parsed column heading. */
 export interface ColumnHeading {
-  /** As it stands in the file. */
+  /** As written in the file. */
   readonly text: string;
-  /** The same without its unit. */
+  /** The heading without its unit. */
   readonly name: string;
-  /** The same without brackets, accents, case and marks. */
+  /** The heading without brackets, accents, case and punctuation. */
   readonly words: string;
   readonly role?: ColumnRole | undefined;
   /** In place of a role: the vital sign that is named, and the words that may make it something else. */
   readonly qualified?: { readonly role: VitalRole; readonly qualifier: string } | undefined;
-  /** UCUM, or as it was written when it is none of ours. */
+  /** The UCUM code, or the unit as written if we do not know it. */
   readonly unit?: string | undefined;
   /** The unit as it was written, with or without brackets. */
   readonly writtenUnit?: string | undefined;
-  /** What stands in brackets. It is part of the id of a reading, so it must not change between releases. */
+  /** The text in brackets. It is part of a reading's id, so it must not change between releases. */
   readonly unitText?: string | undefined;
   /** An average or an extreme of several readings. */
   readonly isSummary?: boolean;
-  /** What the heading of a time says about its cells. */
+  /** The time zone that a time column's heading gives for its cells. */
   readonly zone?: ImportTimeZone | undefined;
   readonly order?: DateOrder | undefined;
   readonly meridiem?: Meridiem | undefined;
 }
 
 const BRACKETS = /[([{<]([^)\]}>]*)[)\]}>]?/g;
-/** Brackets that are no part of the id of a reading. */
+/** Bracketed text that is not part of a reading's id. */
 const NO_UNIT = /^(?:[ymdhs:./\-\sta]+|utc|gmt|local|optional|manual|oral|ear|forehead)$/i;
 const HEADING_LENGTH_MAX = 200;
 const PHRASE_WORDS_MAX = 4;
 
-/** Small letters parted by one space: `HeartRate`, `heart_rate` and `Heart rate` are the same. */
+/**
+ * Normalises to lower-case words separated by single spaces, so that `HeartRate`, `heart_rate` and `Heart
+ * rate` are equal.
+ */
 export const normalizeHeading = (text: string): string =>
   text
     .replaceAll(/(\p{Ll})(\p{Lu})/gu, '$1 $2')
@@ -114,14 +117,14 @@ function isUnit(text: string): boolean {
   return /^(?:°\S+|[^\s/,]{0,7}\/[^\s,]{1,12}|pg|s|sec)$/.test(text) && vitalSignIn(text) === undefined;
 }
 
-/** `Glucose mg/dL` and `weight_kg`: a unit behind the name, without brackets. */
+/** Splits off a unit that follows the name without brackets, as in `Glucose mg/dL` and `weight_kg`. */
 function splitUnit(name: string): readonly [string, string] | undefined {
   const parts = name.split(/[\s_,:]+/).filter((part) => part !== '');
   for (const count of [1, 2, 3]) {
     const [before, unit] = [parts.slice(0, -count).join(' '), parts.slice(-count).join(' ')];
     if (normalizeHeading(before) === '') continue;
     if (unit.includes('/') && (knownUnit(unit) ?? parseLabUnit(unit)) !== undefined) return [before, unit];
-    // A single letter is a unit only behind a vital sign: "Vitamin K" is not in kelvin.
+    // A single letter is a unit only after a vital sign: "Vitamin K" is not in kelvin.
     if (knownUnit(unit) !== undefined && (!/^[a-z]$/i.test(unit) || vitalSignIn(before)))
       return [before, unit];
   }

@@ -41,8 +41,8 @@ export const isVitalRole = (role: ColumnRole | undefined): role is VitalRole =>
   typeof role === 'object' || role === 'pressure';
 
 /**
- * Headings as devices, apps and people write them: small letters, words parted by one space, without accents, brackets
- * and units. To teach the import a new heading, add it to its row.
+ * Known headings from devices, apps and people, normalised: lower case, single spaces, and no accents,
+ * brackets or units. To support a new heading, add it to its row.
  */
 const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
   [
@@ -148,7 +148,7 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
     'unit',
     'unit, units, bg unit, b g unit, einheit, b g einheit, bg einheit, unite, unidad, unita, unidade, eenheid, uom, unit of measure, result unit, result units, unidades, unites, maßeinheit',
   ],
-  // Cuffs and scales of a household know several people.
+  // Household blood pressure monitors and scales have several users.
   [
     'person',
     `user, user name, username, user id, userid, name, person, patient, patient name, profile, member, benutzer, nutzer,
@@ -158,7 +158,7 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
     'kind',
     'type, item type, event type, measure, measurement, parameter, metric, vital sign, vital, metric name, parameter name, parametre, parametro, messgroße, messwerttyp',
   ],
-  // A strip that measured the liquid of the maker, not blood.
+  // A test strip that measured the manufacturer's control solution, not blood.
   [
     'control',
     `control test, control solution, control result, control, funktionskontrolle, kontrolltest, kontrolllosung,
@@ -199,14 +199,19 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
   ['note', 'note, notes, comment, comments, remark, remarks, kommentar, bemerkung, commentaire, comentario'],
 ];
 
-/** Words that say of a heading only that something was measured there: `Date de la mesure`, `Blood sugar reading`. */
+/**
+ * Filler words that only say that something was measured, as in `Date de la mesure` or `Blood sugar reading`.
+ */
 const FILLERS = new Set(
   `of the at de la le les l d du del della di da do das der des en mesure mesures mesuree medicion medida misurazione
   medicao meting pomiaru pomiar matning matvarde messung measurement measurements measure measured reading readings
   recorded test`.split(/\s+/),
 );
 
-/** In this order a time is taken from when a row has several: when it was measured before when it was typed in. */
+/**
+ * The priority of time columns when a row has several: the time of measurement comes before the time of
+ * entry.
+ */
 const RANKS = new Map<string, number>();
 const ROLES = new Map<string, ColumnRole>();
 for (const [role, words] of HEADINGS)
@@ -228,13 +233,13 @@ export function columnRoleFor(words: string): ColumnRole | undefined {
 }
 
 const OFFERED = new Set<ColumnRole>(['pressure', 'time', 'laboratory', 'test', 'value']);
-/** What the questions offer as the meaning of a column. Every other heading is accepted as an answer too. */
+/** The column meanings offered to the user. Any other known heading is accepted as an answer too. */
 export const COLUMN_MEANINGS: readonly string[] = HEADINGS.flatMap(([role, words]) =>
   typeof role === 'object' || OFFERED.has(role) ? (words.split(',')[0] ?? '').trim() : [],
 );
 export const timeColumnRank = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
 
-/** Words of a column that sums up several readings: no reading of its own. */
+/** Words that mark a column as a summary of several readings rather than a reading. */
 const SUMMARIES =
   /(?:^| )(?:avg|average|mean|median|min|minimum|max|maximum|lowest|highest|resting|nightly|durchschnitt|mittelwert|mittlere|ruhe|ruhepuls|moyenne|promedio|media|medio|gemiddelde|srednia|srednie|medel|snitt)(?: |$)/;
 export const isAggregateHeading = (words: string): boolean => SUMMARIES.test(words);

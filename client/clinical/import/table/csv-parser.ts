@@ -15,13 +15,13 @@ import type { SourceRow } from './table-row.ts';
 
 export type { TableImportOptions };
 
-/** So much is looked at to find out what parts the columns. */
+/** The amount of text examined to detect the separator. */
 const HEAD_LENGTH = 64 * 1024;
-/** What is parsed at a time: few enough rows that they die young, before a collection keeps them. */
+/** Characters parsed at a time: few enough that the rows are freed by young-generation garbage collection. */
 const SLICE_LENGTH = 4 * 1024;
 const SEPARATORS = [',', ';', '\t', '|'];
 
-/** The separator under which a row looks most like a heading. */
+/** The separator with which a row looks most like a heading. */
 function detectSeparator(head: string, isWhole: boolean, hints: TableHints) {
   const found = SEPARATORS.filter((separator) => head.includes(separator)).map((separator) => {
     const reader = new CsvRowReader(separator);
@@ -72,9 +72,10 @@ export async function* parseCsv(
 }
 
 /**
- * Imports a table of vital signs or laboratory results: a heading row, under titles if there are any, then the rows. A row gives an
- * Observation for each value, and one for both pressures. Whatever is not stored is reported, whole columns at the end, and
- * `ImportAnswers` settle what the table leaves open.
+ * Imports a table of vital signs or laboratory results: optional title rows, a heading row, then data rows.
+ * Each value becomes an Observation; systolic and diastolic pressure share one. Everything that is not stored
+ * is reported, with whole columns reported at the end. `ImportAnswers` resolve ambiguities.
+ *
  * @throws RecordsError `no-table`, `no-time-column`, `no-measure-column`, `too-large`
  */
 export function importCsv(source: ByteSource, options: TableImportOptions): AsyncGenerator<ImportItem> {

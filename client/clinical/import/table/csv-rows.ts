@@ -1,28 +1,28 @@
 import Papa from 'papaparse';
 import type { SourceRow } from './table-row.ts';
 
-/** More than any row of measurements has. What is longer is a quote that does not end. */
+/** Longer than any row of measurements. A longer row indicates an unterminated quote. */
 const ROW_LENGTH_MAX = 64 * 1024;
 
 const linesIn = (fields: readonly string[]): number =>
   fields.reduce((sum, field) => sum + (field.includes('\n') ? field.split('\n').length - 1 : 0), 1);
 
-/** Where a line begins, counted from the first of a text. */
+/** The offset at which a line starts, after skipping the given number of lines. */
 function placeOf(text: string, lines: number): number {
   let at = 0;
   for (let i = 0; i < lines; i += 1) at = text.indexOf('\n', at) + 1;
   return at;
 }
 
-/** Rows of a text that comes in pieces (RFC 4180 with any separator and any line ends), in bounded memory. */
+/** Reads rows from chunked text in bounded memory (RFC 4180, with any separator and line ending). */
 export class CsvRowReader {
   readonly #separator: string;
   #text = '';
   #line: number;
   #endsInReturn = false;
-  /** Within a line that is longer than any row. */
+  /** Set while skipping an overlong line. */
   #isSkipping = false;
-  /** Columns of the heading: a row that has another number of them and spans lines has a quote too many. */
+  /** The number of heading columns. A multi-line row with a different number has a stray quote. */
   width: number | undefined;
 
   constructor(separator: string, firstLine = 1) {
@@ -30,9 +30,9 @@ export class CsvRowReader {
     this.#line = firstLine;
   }
 
-  /** The rows that are whole. */
+  /** Adds a chunk and yields the complete rows. */
   *push(piece: string): Generator<SourceRow> {
-    // One kind of line end, also where its two characters come in two pieces.
+    // Normalise line endings, even when a CRLF is split across two chunks.
     const text = this.#endsInReturn && piece.startsWith('\n') ? piece.slice(1) : piece;
     this.#endsInReturn = piece === '' ? this.#endsInReturn : piece.endsWith('\r');
     this.#text += text.includes('\r') ? text.replaceAll(/\r\n?/g, '\n') : text;
@@ -40,7 +40,7 @@ export class CsvRowReader {
     yield* this.#rows(false);
   }
 
-  /** What is left when the text has ended. */
+  /** Yields the remaining rows at the end of the text. */
   *end(): Generator<SourceRow> {
     if (this.#text !== '' && !this.#text.endsWith('\n')) this.#text += '\n';
     yield* this.#rows(true);
@@ -66,7 +66,7 @@ export class CsvRowReader {
       this.#text = this.#text.slice(isBroken ? placeOf(this.#text, lines) : meta.cursor);
       if (!isBroken && !isLast && this.#text.length <= ROW_LENGTH_MAX) return;
       if (this.#text === '') return;
-      // A quote without its end: its own line is lost, the next one is a row again.
+      // An unterminated quote: its line is lost, and parsing resumes at the next line.
       yield { line: this.#line, fields: null };
       this.#skip();
     }

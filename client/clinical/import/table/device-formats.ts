@@ -6,29 +6,29 @@ import {
   type VitalSign,
 } from '../../vitals/vital-sign-codes.ts';
 
-/** What a device means by a number that is not a reading. */
+/** The meaning of a number that a device writes in place of a reading. */
 export type DeviceCode = 'below-range' | 'above-range' | 'error';
 
-/** A table that a device or an app writes, where its headings alone do not say everything. */
+/** Describes a device's or app's table, where the headings alone are not enough. */
 export interface DeviceTableFormat {
   readonly name: string;
-  /** Headings that it has, among others. */
+  /** Headings that must be present. */
   readonly headings: readonly string[];
-  /** In the name of the file, where the headings could be of another measure as well. */
+  /** A pattern for the file name, where the headings could also belong to another measure. */
   readonly file?: RegExp;
-  /** What its column of values holds, where no other column says it. */
+  /** The vital sign in its value column, if no other column names it. */
   readonly value?: VitalSign;
-  /** What other columns hold, where their headings do not say it. */
+  /** The vital signs in columns whose headings do not name them. */
   readonly columns?: Readonly<Record<string, VitalSign>>;
   /** A heading that names a vital sign but holds something else. */
   readonly qualified?: { readonly sign: VitalSign; readonly qualifier: string };
-  /** Units of columns that name none: each of the measures that have it. */
+  /** Default units for columns that have none. Each applies to the measures that can have it. */
   readonly units?: readonly string[];
-  /** Its times are of this zone, whatever a column says of the zone of the place. */
+  /** The time zone of its timestamps, even if a column gives the local zone. */
   readonly zone?: string;
-  /** Rows that are readings, by their event; others are settings and alarms. */
+  /** The event types that mark a row as a reading; other rows are settings and alarms. */
   readonly events?: { readonly heading: string; readonly readings: readonly string[] };
-  /** Its rows are sums of a day: one of each device, and one of all together, which has this cell. */
+  /** Its rows are daily totals: one per device, and a combined one that is marked by this cell. */
   readonly days?: { readonly heading: string; readonly all: string };
   /** The documented range of its glucose sensor, by unit. */
   readonly range?: Readonly<Record<string, readonly [number, number]>>;
@@ -62,7 +62,7 @@ const FITBIT_OXYGEN = {
   codeOf: (value: number): DeviceCode | undefined => (value === 50 ? 'error' : undefined),
 };
 
-/** The first row that fits is taken. To teach the import a device whose headings leave something open, add a row. */
+/** The first matching entry is used. To support a device with ambiguous headings, add an entry. */
 export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
   {
     name: 'Samsung Health',
@@ -105,7 +105,7 @@ export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
   { ...GLOOKO, headings: ['cgm glukosewert'] },
   { ...GLOOKO, headings: ['glucose value', 'manual reading'] },
   { name: 'xDrip', headings: ['day', 'time', 'udt cgms'], units: ['mg/dL'] },
-  // Strips must not be too cold: no other meter says so.
+  // Only this meter has a column that warns about strip temperature.
   { name: 'Accu-Chek', headings: ['temperaturwarnung'], value: GLUCOSE },
   { name: 'Accu-Chek', headings: ['temperature warning'], value: GLUCOSE },
   { name: 'Contour', headings: ['meal marker'], value: GLUCOSE },

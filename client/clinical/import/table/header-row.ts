@@ -20,16 +20,19 @@ import {
 
 export interface ImportColumn extends ColumnHeading {
   readonly index: number;
-  /** Whose values it holds, in a table with a column for each person. */
+  /** The person whose values it holds, in a table with a column for each person. */
   readonly person?: string;
   /** When its values were measured, in a table with a column for each date. */
   readonly date?: TimeCell;
 }
 
-/** What is known of a table before it is read: the answers, and the names of its file and of its sheet or list. */
+/**
+ * What is known about a table before it is read: the user's answers, and the names of its file and of its
+ * sheet or list.
+ */
 export type TableHints = ImportAnswers & { readonly name?: string; readonly part?: string };
 
-/** Whether a person may say that a column holds this. */
+/** Whether this is a valid answer for a column's meaning. */
 export const isColumnMeaning = (text: string): boolean => columnRoleFor(normalizeHeading(text)) !== undefined;
 
 export const deviceFormatOf = (
@@ -52,7 +55,7 @@ export const tableContext = (columns: readonly ColumnHeading[], hints: TableHint
 const has = (columns: readonly ImportColumn[], ...roles: readonly ColumnRole[]): boolean =>
   columns.some(({ role }) => role !== undefined && roles.includes(role));
 
-/** The columns of a heading row, by their words, their neighbours and the answers. */
+/** Interprets the columns of a heading row from their text, their neighbours and the user's answers. */
 export function parseHeaderRow(row: readonly string[], hints: TableHints): ImportColumn[] {
   const headings = row.map((text, index): ImportColumn => ({ ...parseHeading(text), index }));
   const context = tableContext(headings, hints);
@@ -73,10 +76,13 @@ export function parseHeaderRow(row: readonly string[], hints: TableHints): Impor
   return withUnnamedTime(withAnswers(inContext, hints));
 }
 
-/** Signs that a file or a sheet is safely called after. A file called "temperature" may be of a room. */
+/**
+ * Vital signs that can safely be inferred from a file or sheet name. A file called "temperature" may hold
+ * room temperatures.
+ */
 const TITLE_SIGNS: readonly VitalSign[] = [GLUCOSE, HEART_RATE, STEPS, WEIGHT];
 
-/** A column called "Value" holds what its device measures, or what its sheet or file is called. */
+/** A column called "Value" holds what its device measures, or what its sheet or file is named after. */
 function withNamedValues(columns: readonly ImportColumn[], hints: TableHints): ImportColumn[] {
   const format = deviceFormatOf(columns, hints);
   const titles = has(columns, 'kind', 'test', 'person') ? [] : [hints.part ?? '', fileStem(hints.name)];
@@ -172,7 +178,7 @@ function withAnswers(columns: readonly ImportColumn[], hints: TableHints): reado
   });
 }
 
-/** Garmin gives the column of its days no name; rows of titles and of units have other gaps, or no names at all. */
+/** Garmin leaves its date column unnamed. Title and unit rows have gaps elsewhere, or no names at all. */
 function withUnnamedTime(columns: readonly ImportColumn[]): ImportColumn[] {
   const [first, ...others] = columns;
   const isNamed =
@@ -192,13 +198,14 @@ export const hasNamedRows = (columns: readonly ImportColumn[]): boolean =>
 export const hasMeasure = (columns: readonly ImportColumn[]): boolean =>
   columns.some(({ role }) => isVitalRole(role) || role === 'laboratory') || hasNamedRows(columns);
 
-/** A heading row names a time and a measure; data do not. */
+/** A heading row names a time and a measure, which data rows do not. */
 export const isHeaderRow = (columns: readonly ImportColumn[]): boolean =>
   hasTime(columns) && hasMeasure(columns);
 
 /**
- * A heading row of a table without a measure, such as of meals or sleep: what stands under it is in none of our columns.
- * @param isAfterGap an empty line or a title stands before it
+ * Whether this is the heading row of an unrelated table, such as meals or sleep, whose rows must be skipped.
+ *
+ * @param isAfterGap whether an empty line or a title precedes it
  */
 export function isUnrelatedHeaderRow(columns: readonly ImportColumn[], isAfterGap: boolean): boolean {
   const named = columns.filter(({ text }) => text !== '');
@@ -210,8 +217,10 @@ export function isUnrelatedHeaderRow(columns: readonly ImportColumn[], isAfterGa
 }
 
 /**
- * Joins a heading that stands in two rows, such as "Blood pressure" above "Systolic" and "Diastolic", or "Maria" and "Jonas"
- * above the same headings twice. A cell of the upper row covers the empty cells to its right.
+ * Joins a heading that spans two rows, such as "Blood pressure" above "Systolic" and "Diastolic", or "Maria"
+ * and "Jonas" above two sets of the same headings. A cell of the upper row covers the empty cells to its
+ * right.
+ *
  * @returns undefined if the upper row is a title, or the lower row is data
  */
 export function joinHeaderRows(upper: readonly string[], lower: readonly string[]): string[] | undefined {

@@ -12,7 +12,7 @@ import { readParts, type TablePart } from './table-parts.ts';
 import { COLUMNS_MAX, type TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
 
-/** How deep lists and values are looked for. What lies deeper in a row is reported as one cell. */
+/** Maximum depth searched for lists and values. Anything deeper in a row is reported as one cell. */
 const DEPTH_MAX = 4;
 const LISTS_MAX = 10_000;
 
@@ -25,7 +25,7 @@ function* cellsOf(
     const path = [...parents, name];
     if (isObject(value) && path.length < DEPTH_MAX) yield* cellsOf(value, path);
     else if (typeof value === 'string') yield [path, value];
-    // A number has no marks between thousands: a fourth decimal says so.
+    // A JSON number has no thousands separator; adding a fourth decimal makes that unambiguous.
     else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
     else if (typeof value === 'boolean') yield [path, String(value)];
     else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : '[list]'];
@@ -81,9 +81,10 @@ const isFhir = (value: unknown): boolean =>
   objectsOf(value).some((one) => typeof one['resourceType'] === 'string');
 
 /**
- * Readings as JSON, as apps and devices write them: a list of objects is a table, whose headings are the names of the
- * members. Lines are counted in readings.
- * @throws RecordsError as `readParts`, and as `parseFhirJson` for what has no list
+ * Parses JSON readings from apps and devices. A list of objects is treated as a table whose headings are the
+ * member names. Line numbers count readings.
+ *
+ * @throws RecordsError as `readParts`, or as `parseFhirJson` if the file has no list
  */
 export async function* parseJsonTable(
   source: ByteSource,

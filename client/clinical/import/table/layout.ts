@@ -30,7 +30,7 @@ import { resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
 export interface ValueColumn extends ImportColumn {
   /** For cells that name no unit: from an answer, from the device, or the only one that the values allow. */
   readonly assumedUnit?: string | undefined;
-  /** The column with the rest, in the part of the unit: stones here, pounds there. */
+  /** The column that holds the remainder in the smaller unit, such as pounds beside stones. */
   readonly rest?: ImportColumn;
 }
 
@@ -45,13 +45,13 @@ export interface TableLayout {
   readonly at: Readonly<Record<'zone' | 'name' | 'event' | 'person' | 'control', ImportColumn | undefined>>;
   /** Every named row is a laboratory result, whether or not we know its test. */
   readonly isLaboratory: boolean;
-  /** Whom the rows or the columns are about, where the table says it. */
+  /** The people whom the rows or columns are about, if the table names them. */
   readonly people: readonly string[];
   readonly mark: DecimalMark | undefined;
   readonly zone: ImportTimeZone | undefined;
   readonly order: DateOrder | undefined;
   readonly isNewestFirst: boolean;
-  /** An empty date means the date above, even in a row without a clock. */
+  /** An empty date means the date above, even in a row without a time of day. */
   readonly namesDaysOnce: boolean;
 }
 
@@ -219,7 +219,7 @@ function withUnit(
   return { ...column, assumedUnit: inferUnit(role, plain, table.mark) };
 }
 
-/** Stones with the pounds beside them, feet with inches: two columns of one value each time. */
+/** Joins pairs of columns that hold one value, such as stones and pounds, or feet and inches. */
 function joinParts(values: readonly ValueColumn[], rows: SampleRows): readonly ValueColumn[] {
   return values.flatMap((column, i) => {
     const [before, next] = [values[i - 1], values[i + 1]];

@@ -3,7 +3,7 @@ import { convertUnit, knownUnit } from '../../vitals/units.ts';
 import { STEPS, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { lookupOwn } from '../../resource.ts';
 
-/** What parts whole from fraction in a table, where its numbers show it. */
+/** The decimal separator of a table, if its numbers reveal it. */
 export type DecimalMark = '.' | ',';
 
 /** What devices and spreadsheets write into a cell that has no value. */
@@ -16,7 +16,7 @@ const EXPONENT = /^[+-]?\d+(?:[.,]\d+)?e[+-]?\d{1,2}$/i;
 const IN_PARTS = /^(\d{1,3})\s?([^\d\s.,]+)\.?\s?(\d{1,2}(?:[.,]\d+)?)\s?([^\d\s]*)$/;
 const GROUPED = /^[+-]?\d{1,3}(?:([.,])\d{3})(?:\1\d{3})*$/;
 
-/** The decimal mark that a number shows by itself; undefined when it could be one between thousands. */
+/** The decimal separator that a number reveals; undefined if it could be a thousands separator. */
 export function inferDecimalMark(cell: string): DecimalMark | undefined {
   const digits = (QUANTITY.exec(splitComparator(cell)[1])?.[1] ?? '').trim();
   const marks = digits.replaceAll(/[^.,]/g, '');
@@ -26,8 +26,9 @@ export function inferDecimalMark(cell: string): DecimalMark | undefined {
 }
 
 /**
- * A number as people write it, with marks or spaces between thousands. One mark before three digits stands between
- * thousands in whole numbers, and before a fraction in others, unless the table shows another habit.
+ * Parses a number that may have thousands separators or spaces. A single separator before three digits groups
+ * thousands in whole-number measures and is a decimal separator otherwise, unless the table shows a different
+ * convention.
  */
 export function parseNumberCell(text: string, isWhole: boolean, mark?: DecimalMark): number | undefined {
   const digits = text.trim().replaceAll(/(?<=\d)['’\s\u00A0\u202F](?=\d{3}(?!\d))/gu, '');
@@ -48,7 +49,10 @@ export function parseNumberCell(text: string, isWhole: boolean, mark?: DecimalMa
   return isWhole && !Number.isInteger(value) ? undefined : value;
 }
 
-/** Whether `250,000` or `1.020` could have its mark between thousands, and the table does not show which it is. */
+/**
+ * Whether the separator in `250,000` or `1.020` could group thousands, and the table does not show which it
+ * is.
+ */
 export const isAmbiguousNumber = (text: string, mark: DecimalMark | undefined): boolean =>
   mark === undefined && /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text.trim());
 
@@ -67,21 +71,21 @@ export function splitComparator(cell: string): readonly [Comparator | undefined,
   return [lookupOwn(COMPARATORS, sign), cell.slice(written.length)];
 }
 
-/** A value with the unit that its cell names, as UCUM or as it was written. */
+/** A value with the unit from its cell, as a UCUM code or as written. */
 export interface CellQuantity {
   readonly value: number;
   readonly unit?: string;
   readonly comparator?: Comparator;
 }
 
-/** Units that people write in two parts, `11 st 3 lb`: the smaller one, and how many of it make the larger. */
+/** Units written in two parts, such as `11 st 3 lb`: the smaller unit, and how many of it make the larger. */
 const MINOR_UNITS: Readonly<Record<string, readonly [string, number]>> = {
   '[stone_av]': ['[lb_av]', 14],
   '[lb_av]': ['[oz_av]', 16],
   '[ft_i]': ['[in_i]', 12],
 };
 
-/** The unit in which people write what is left of a whole number of this one; undefined when they do not. */
+/** The smaller unit in which a remainder of this unit is written; undefined if there is none. */
 export const minorUnit = (ucum: string): readonly [string, number] | undefined =>
   lookupOwn(MINOR_UNITS, ucum);
 
@@ -96,7 +100,7 @@ function inParts(cell: string): CellQuantity | undefined {
   return isPart ? { value: Number((Number(whole) * count + value).toPrecision(12)), unit: part } : undefined;
 }
 
-/** `121`, `121 mmHg`, `10.432` steps, `5'9"`, `< 40`; undefined when it is no number. */
+/** Parses `121`, `121 mmHg`, `10.432` (steps), `5'9"` or `< 40`; undefined if the cell is not a number. */
 export function parseQuantityCell(
   cell: string,
   sign: VitalSign,
@@ -112,29 +116,32 @@ function exactQuantity(cell: string, sign: VitalSign, mark?: DecimalMark): CellQ
   if (parts) return parts;
   const match = QUANTITY.exec(cell);
   const value = match && parseNumberCell(match[1] ?? '', sign === STEPS, mark);
-  // 7:0 is a typing error, and no unit begins so.
+  // `7:0` is a typing error; no unit starts with such a character.
   if (!match || value === undefined || value === null || /^[:;=]/.test(match[2] ?? '')) return undefined;
-  // A degree of nobody knows what is no unit.
+  // A bare degree sign does not say which scale is meant.
   const unit = (match[2] ?? '').trim().replace(/^°$/, '');
   return unit === '' ? { value } : { value, unit: knownUnit(unit) ?? unit };
 }
 
-/** Units of which people use several, so that a number alone says nothing. */
+/** Measures with several units in common use, for which a bare number is ambiguous. */
 const IN_USE: Readonly<Record<string, readonly string[]>> = {
   'mmol/L': ['mmol/L', 'mg/dL'],
   kg: ['kg', '[lb_av]'],
   cm: ['cm', 'm', '[in_i]'],
   Cel: ['Cel', '[degF]'],
 };
-/** Who writes fractions with a comma weighs in kilograms; Quebec weighs in pounds, and there no adult has so few. */
+/**
+ * Regions that use a decimal comma weigh in kilograms, except Quebec, where an adult's weight in pounds is at
+ * least this.
+ */
 const POUNDS_MIN_WITH_COMMA = 100;
 
-/** Units that a number of this sign may be in, best known first. */
+/** The units that a value of this vital sign may be in, most common first. */
 export const commonUnits = (sign: VitalSign): readonly string[] => IN_USE[sign.ucum] ?? [sign.ucum];
 
 /**
- * The one unit in which all of these numbers can be true of a living person; undefined when several can, and always for
- * glucose, where a wrong guess makes a low value a high one.
+ * The only unit in which all these numbers are plausible for a living person. Undefined if several fit, and
+ * always for glucose, where a wrong guess would turn a low value into a high one.
  */
 export function inferUnit(
   sign: VitalSign,
@@ -149,7 +156,7 @@ export function inferUnit(
     const converted = convertUnit(value, unit, sign.ucum);
     return converted !== undefined && converted >= low && converted <= high;
   };
-  // What is true of nobody in any unit, such as a 0 for "not measured", speaks for none.
+  // Ignore values that are implausible in every unit, such as 0 for "not measured".
   const possible = values.filter((value) => units.some((unit) => fits(unit, value)));
   const fitting = units.filter(
     (unit) =>

@@ -23,7 +23,7 @@ import { plainText, TableRow, type SourceRow } from './table-row.ts';
 import type { TimeGroup } from './time-columns.ts';
 import { hasValue, ValueReader } from './value-reader.ts';
 
-/** Of a mark that a row may have. */
+/** Values that mean that a row's flag is not set. */
 const NO = /^(?:0|no|false|nein|non|nee|off)$/i;
 const NOT_MEASURED = /^(?:cancell?ed|entered.in.error|storniert|control solution|kontrolllösung)$/i;
 
@@ -32,11 +32,11 @@ export interface TableHeader {
   readonly columns: readonly ImportColumn[];
   /** The date of a table that has none in its rows: from its title, or the name of its file. */
   readonly day?: TimeCell | undefined;
-  /** The text that stands alone in the row above the heading. */
+  /** The text of the single-cell row above the heading. */
   readonly caption?: string | undefined;
 }
 
-/** Why a column that is not read is left out. */
+/** The reason why an unread column is left out. */
 export function unreadColumn(
   column: ImportColumn | undefined,
   index: number,
@@ -70,9 +70,9 @@ export class RowReader {
   readonly #values: ValueReader;
   readonly #isShifted: (cells: readonly string[]) => boolean;
   readonly #repeatedHour = new RepeatedHour<PreparedRow>();
-  /** Of a table of days that has several rows for each, the one that counts most. */
+  /** For tables with several totals per day, the row with the highest count. */
   readonly #sums = new Map<string, { readonly item: ParsedItem; readonly count: number }>();
-  /** What one answer mends, and what is true of a whole column: told once, at the end. */
+  /** Problems that affect a whole column or that one answer resolves. They are reported once, at the end. */
   readonly #warnings = new WarningCounter();
   #caption: string;
   #lastKind: { readonly text: string; readonly isOther: boolean } | undefined;
@@ -132,7 +132,7 @@ export class RowReader {
     yield* this.#warnings.take();
   }
 
-  /** Plain text, and dates as dates where it is known from when their numbers count. */
+  /** Converts cells to plain text, and serial numbers to dates if their epoch is known. */
   #cellsOf(fields: readonly string[]): string[] {
     const cells = fields.map(plainText);
     if (this.#daysSince !== undefined)
@@ -153,7 +153,7 @@ export class RowReader {
       if (columns[index]?.role === undefined) this.#warnings.add(code, this.#line, about);
       else yield { kind: 'reject', line, code: 'formula-without-result', about };
     }
-    // Columns that we do not read are named first, whatever becomes of the row.
+    // Unread columns are reported first, whatever happens to the row.
     const isNamed = this.#reportLeftOver(row, ({ role }) => role === undefined) || uncalculated.length > 0;
     if (!values.some((column) => hasValue(row, column, this.#layout)))
       return this.#reportEmptyRow(row, times, isNamed);
@@ -164,7 +164,7 @@ export class RowReader {
     for (const group of this.#groups)
       if (group.columns.some((column) => hasValue(row, column, this.#layout)))
         isWhole = (yield* this.#readGroup(row, group, times)) && isWhole;
-    // A reason that is about the time or the person covers the cells that describe the values.
+    // A rejection because of the time or the person also covers the cells that describe the values.
     this.#reportLeftOver(row, (column) => isWhole || values.some(({ index }) => index === column.index));
   }
 
@@ -218,7 +218,7 @@ export class RowReader {
     return this.#lastKind.isOther;
   }
 
-  /** Reports and takes the cells of these columns that nothing took. @returns whether there were any */
+  /** Reports and consumes the unused cells of these columns. @returns whether there were any */
   #reportLeftOver(
     row: TableRow,
     isMeant: (column: Pick<ImportColumn, 'role' | 'index'>) => boolean,
@@ -263,7 +263,7 @@ export class RowReader {
     });
   }
 
-  /** Keeps the row of a day that counts all devices, or else the one that counts most. */
+  /** Keeps the day's combined total for all devices, or else the row with the highest count. */
   #sum(item: ParsedItem, day: string, row: TableRow): void {
     const { format, at, values } = this.#layout;
     const count = row.peek(at.event) === format?.days?.all ? Infinity : Number(row.peek(values[0]));
@@ -272,7 +272,10 @@ export class RowReader {
     if (most === undefined || count > most.count) this.#sums.set(day, { item, count });
   }
 
-  /** Whether values are of the person whose record this is. Of several people, an answer has to say who that is. */
+  /**
+   * Whether values belong to the record's owner. If the table has several people, the user must say which one
+   * that is.
+   */
   #isWanted(line: number, person: string, column: ImportColumn | undefined): boolean {
     const { people } = this.#layout;
     if (person === '') return true;

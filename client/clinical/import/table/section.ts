@@ -6,10 +6,13 @@ import { RowReader, type TableHeader } from './row-reader.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
 
-/** Rows that are looked at before the first is read: they show the order of dates, the decimal mark and the units. */
+/** Rows sampled before reading, to infer the date order, the decimal separator and the units. */
 const SAMPLE_ROWS = 2_000;
 
-/** A heading row with the rows under it; some files have several. It holds the first rows until their conventions are known. */
+/**
+ * A heading row with the rows under it; some files have several. The first rows are buffered until their
+ * conventions are known.
+ */
 export class TableSection {
   readonly header: TableHeader;
   readonly #options: TableImportOptions;
@@ -25,7 +28,7 @@ export class TableSection {
     return this.#rows === undefined && this.#sample.length === 0;
   }
 
-  /** Whether a row has a time where this section has one, and so is no heading. */
+  /** Whether a row has a time in this section's time column, and is therefore not a heading. */
   isData({ fields }: SourceRow): boolean {
     return this.header.columns.some(
       ({ role, index }) => role === 'time' && /\p{Nd}/u.test(fields?.[index] ?? ''),

@@ -26,14 +26,14 @@ import { plainText, type SourceRow } from './table-row.ts';
 export type TableImportOptions = ImportOptions &
   ImportAnswers & {
     readonly subject: string;
-    /** Of the file. */
+    /** The file name. */
     readonly name?: string;
-    /** Of the sheet or the list. */
+    /** The name of the sheet or list. */
     readonly part?: string;
-    /** Left out for text with separators. */
+    /** Omitted for delimited text. */
     readonly source?: 'workbook' | 'json';
     readonly nowMs?: number;
-    /** Of all files that are imported together. */
+    /** Shared by all files that are imported together. */
     readonly stepDays?: StepSourceByDay;
   };
 
@@ -41,7 +41,7 @@ export type TableImportOptions = ImportOptions &
 export const TITLE_ROWS_MAX = 100;
 export const COLUMNS_MAX = 1_024;
 
-/** Files that hold one day and are called by it, as those of Google Fit. */
+/** Matches files that hold one day and are named after it, as in Google Fit. */
 const DAY_AS_NAME = /(?:^|\/)(\d{4}-\d{2}-\d{2})\.\w+$/;
 
 const filledCells = ({ fields }: SourceRow): string[] =>
@@ -56,7 +56,7 @@ export class TableReader {
   /** A row with one text, which is the title of the next table if a heading follows. */
   #caption: SourceRow | undefined;
   #section: TableSection | undefined;
-  /** The heading of a table of something else, whose rows are being passed over. */
+  /** The heading of an unrelated table whose rows are being skipped. */
   #unrelated: TableHeader | undefined;
 
   constructor(options: TableImportOptions) {
@@ -172,7 +172,7 @@ export class TableReader {
       })
       .toSorted((a, b) => b.score - a.score || a.line - b.line);
     const { line = 1, columns = [] } = best ?? {};
-    // Data from the first row on.
+    // The table starts with data and has no heading.
     if (columns.some(({ text }) => parseTimeCell(text) !== undefined))
       throw new RecordsError('no-table', { line });
     const isMeasured = hasMeasure(columns);
@@ -198,7 +198,7 @@ function looksLikeData(row: SourceRow): boolean {
   return parseTimeCell(first)?.date !== undefined && others.some((cell) => /^\d[\d.,/]*$/.test(cell));
 }
 
-/** The date behind a label such as "Collected:" in the rows above a table; undefined if they give several. */
+/** The date after a label such as "Collected:" in the rows above a table; undefined if there are several. */
 function dateInTitles(rows: readonly SourceRow[]): TimeCell | undefined {
   const found = rows.flatMap((row) => {
     const parts = filledCells(row).flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u));

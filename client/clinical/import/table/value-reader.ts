@@ -1,4 +1,4 @@
-/** Turns the value cells of a row into Observations, or into the reasons why they are none. */
+/** Turns the value cells of a row into Observations or rejections. */
 import { analyteByName } from '../../laboratory/analytes.ts';
 import { lookupOwn } from '../../resource.ts';
 import {
@@ -53,15 +53,17 @@ const LABORATORY_ROLES: readonly LaboratoryRole[] = [
   'loinc',
   'note',
 ];
-/** Names that are kept parsed, and halves of a blood pressure that wait for the other half in a later row. */
+/**
+ * Maximum number of cached names, and of blood pressure halves that wait for their other half in a later row.
+ */
 const KEPT_MAX = 10_000;
 
-/** One value cell on its way to a record. */
+/** A value cell that is being converted to a record. */
 interface ValueCell {
   readonly row: TableRow;
   readonly column: ValueColumn;
   readonly effective: string;
-  /** Whose it is, where the table says it. */
+  /** The person it belongs to, if the table says so. */
   readonly person: string;
 }
 
@@ -171,7 +173,7 @@ export class ValueReader {
     return readRowContext(row, unplaced, [row.caption, this.#options.part ?? '']);
   }
 
-  /** Glucose in urine or spinal fluid is no vital sign. */
+  /** Glucose in urine or spinal fluid is not a vital sign. */
   #isOtherGlucose(cell: ValueCell, role: ColumnRole | undefined): boolean {
     if (role !== GLUCOSE) return false;
     const copy = new TableRow(cell.row.line, cell.row.cells, cell.row.caption);
@@ -186,7 +188,7 @@ export class ValueReader {
     return heading;
   }
 
-  /** A value whose row says what it is. */
+  /** Reads a value whose measure is named in its row. */
   *#named(cell: ValueCell): Generator<ParsedItem> {
     const { row, column } = cell;
     const { at, context, format, isLaboratory } = this.#layout;
@@ -442,7 +444,7 @@ function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResul
   };
 }
 
-/** With what stands in the column beside it, in the part of its unit. */
+/** Adds the remainder in the smaller unit from the adjacent column. */
 function withRest(
   quantity: CellQuantity | undefined,
   column: ValueColumn,

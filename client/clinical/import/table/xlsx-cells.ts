@@ -8,7 +8,7 @@ export interface CellFormat {
   readonly isPercent: boolean;
 }
 
-/** Formats that have a number and no text of their own (ECMA-376, part 1, 18.8.30). */
+/** Built-in formats, which have an id but no format code in the file (ECMA-376, part 1, 18.8.30). */
 const BUILT_IN: Readonly<Record<number, string>> = {
   9: '0%',
   10: '0.00%',
@@ -20,7 +20,7 @@ const BUILT_IN: Readonly<Record<number, string>> = {
 };
 
 function formatOf(code: string): CellFormat {
-  // Texts, colours and languages are no part of the pattern.
+  // Literal text, colours and locales are not part of the pattern.
   const pattern = (code.split(';')[0] ?? '').replaceAll(
     /"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi,
     '',
@@ -32,7 +32,7 @@ function formatOf(code: string): CellFormat {
   };
 }
 
-/** The formats of a workbook, in the order in which its cells name them. */
+/** The cell formats of a workbook, in the order of the indexes that its cells use. */
 export async function readCellFormats(
   read: (handlers: XmlHandlers) => Promise<void>,
 ): Promise<readonly CellFormat[]> {
@@ -53,7 +53,7 @@ export async function readCellFormats(
   return formats;
 }
 
-/** What a cell shows, in the one spelling that no reader of tables takes for another. */
+/** A cell's displayed value, in a canonical form that the table reader cannot misinterpret. */
 export function workbookCellText(
   type: string,
   value: string,
@@ -66,6 +66,6 @@ export function workbookCellText(
     return formatSerialDate(number, since, format.hasClock || number % 1 !== 0);
   // Spreadsheets write 64.3 as 64.299999999999997.
   const shown = String(Number((number * (format?.isPercent === true ? 100 : 1)).toPrecision(14)));
-  // Three digits behind a point could be thousands.
+  // Three digits after a point could be read as a thousands group.
   return `${shown}${/\.\d{3}$/.test(shown) ? '0' : ''}${format?.isPercent === true ? '%' : ''}`;
 }

@@ -4,18 +4,18 @@ import { readCellFormats, workbookCellText, type CellFormat } from './xlsx-cells
 import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
 
-/** Packed; tables of measurements are far smaller. */
+/** Maximum compressed size; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
 /** The size of Excel's grid. */
 const ROWS_MAX = 1_048_576;
 const COLUMNS_MAX = 16_384;
-/** Of one sheet, counting the empty cells to the left of a value. */
+/** Maximum cells per sheet, counting the empty cells to the left of a value. */
 const CELLS_MAX = 50_000_000;
 const SHEETS_MAX = 1000;
 
 export interface Workbook {
   readonly sheets: readonly Worksheet[];
-  /** From where its days are counted. */
+  /** The epoch of its serial dates. */
   readonly daysSince: SpreadsheetEpoch;
 }
 
