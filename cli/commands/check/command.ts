@@ -83,7 +83,7 @@ names the place and the remedy.
 Without --repair it changes nothing. It rebuilds the state in a temporary file beside the ledger, and checks the ledger of an
 earlier release in a temporary copy. If the check is interrupted, run it again to resume it.
 
-Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, the bucket was not read, or the
+Exit codes: 0 all is well, or repaired and ready to start; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, the bucket was not read, or the
 certificate needs attention.`,
   options: {
     ...CONFIG_OPTION,
@@ -106,7 +106,8 @@ certificate needs attention.`,
     const findings = await withProgress(io, options.flag('json'), async (work) => {
       if (options.flag('repair'))
         await repairNode(readNodeStartInputs(file).config.dataDir, { bucket, forgetsBucket }, work);
-      return checkNode(file, backend, work, bucket);
+      // After a repair, the only remedy for what is missing is to start the node.
+      return checkNode(file, backend, work, bucket, options.flag('repair') ? 'warning' : 'failed');
     });
     if (options.flag('json')) io.out(jsonLine(findings));
     else for (const finding of findings) printFinding(io, finding);
@@ -121,12 +122,16 @@ export function exitCodeForFindings(findings: readonly CheckFinding[]): ExitCode
   return findings.some(({ state }) => state === 'failed' || state === 'skipped') ? EXIT.degraded : EXIT.ok;
 }
 
-/** @throws ConfigError, NodeKeyError, LedgerError when there is nothing to check */
+/**
+ * @param whenMissing the state of a finding about data that the node must fetch from the other members
+ * @throws ConfigError, NodeKeyError, LedgerError when there is nothing to check
+ */
 export async function checkNode(
   configFile: string,
   backend: Backend,
   work: ProgressContext = {},
   bucket?: PackBucket,
+  whenMissing: 'failed' | 'warning' = 'failed',
 ): Promise<CheckFinding[]> {
   const { config, genesis: genesisBytes, nodeRoot, lineage } = readNodeStartInputs(configFile);
   const genesis = decodeGenesis(genesisBytes);
@@ -160,7 +165,7 @@ export async function checkNode(
   }
   try {
     findings.push({ part: 'lock', state: 'ok', text: 'no process holds the data directory' });
-    findings.push(...(await checkFiles(backend, config.dataDir, genesis, work)));
+    findings.push(...(await checkFiles(backend, config.dataDir, genesis, work, whenMissing)));
     findings.push(...(await checkBucket(config.dataDir, bucket, work)));
   } finally {
     release();
@@ -174,6 +179,7 @@ async function checkFiles(
   dataDir: string,
   genesis: Genesis,
   work: ProgressContext,
+  whenMissing: 'failed' | 'warning',
 ): Promise<CheckFinding[]> {
   const layout = dataLayout(dataDir);
   using view = openLedgerView(dataDir);
@@ -183,13 +189,13 @@ async function checkFiles(
   const isReadable = isIntact && ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
   const lost = isReadable ? detectDataLoss(dataDir, view.directory) : [];
   const gone = lost.map((part): CheckFinding => {
-    return { part: part === 'blocks' ? 'records' : part, state: 'failed', text: DATA_LOSS_MESSAGES[part] };
+    return { part: part === 'blocks' ? 'records' : part, state: whenMissing, text: DATA_LOSS_MESSAGES[part] };
   });
   const share =
     isReadable && !lost.includes('blocks') ? await estimateLostBlockFraction(dataDir, view.directory) : 0;
   if (share > MISSING_FRACTION_MAX) {
     const text = lostBlocksMessage(`some ${Math.ceil(share * 100)} % of the sealed records`);
-    gone.push({ part: 'records', state: 'failed', text });
+    gone.push({ part: 'records', state: whenMissing, text });
   }
   const accounts: CheckFinding[] = damage.some(({ file }) => file === layout.accounts)
     ? [
