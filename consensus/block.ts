@@ -124,7 +124,7 @@ export function validatorSetOf(validators: readonly Validator[]): ValidatorSet {
   return sorted;
 }
 
-/** What the header's `validatorsHash` commits to: ids and keys in set order. */
+/** The hash that the header's `validatorsHash` must equal. It covers ids and keys in set order. */
 export const validatorsHashOf = hashedOnce((validators: ValidatorSet) =>
   hash(DOMAIN.validators, encode(validators.map(({ id, publicKey }) => [id, publicKey]))),
 );
@@ -248,7 +248,10 @@ export function bodyMatchesHeader(block: Block): boolean {
   );
 }
 
-/** What every vote signs under DOMAIN.vote: chain, kind, height, round, hash; a round change adds what it prepared. */
+/**
+ * The bytes that every vote signs under DOMAIN.vote: chain, kind, height, round and hash. A round change adds
+ * what it prepared.
+ */
 export function voteBytes(
   chainId: Uint8Array,
   kind: VoteKind,

@@ -19,7 +19,7 @@ export interface CompartmentName {
   readonly period: string;
 }
 
-/** What the patient and her custodians can derive. */
+/** The keys that the patient and her custodians can derive. */
 export interface Compartment {
   readonly name: CompartmentName;
   /** The opening scalar. Never leaves the patient's side. */
@@ -32,10 +32,10 @@ export interface Compartment {
   readonly ix: Uint8Array;
 }
 
-/** What a grant hands over: everything but `a`. */
+/** The keys that a grant hands over: everything but `a`. */
 export type DelegateCompartment = Omit<Compartment, 'a'>;
 
-/** What a device or doctor needs to write into a compartment, in its own lane only (SCHEME 3). */
+/** The keys that a device or doctor needs to write into a compartment, in its own lane only (SCHEME 3). */
 export interface WriterKit {
   readonly name: CompartmentName;
   readonly A: Uint8Array;

@@ -47,7 +47,10 @@ const FOLLOW_PAUSE_MS = 200;
 
 export interface PhrNode {
   readonly services: NodeServices;
-  /** Resolves with the cause when the node cannot go on: a failed disk sync, a certified block that does not apply. */
+  /**
+   * Resolves with the cause when the node cannot continue, such as a failed disk sync or a certified block
+   * that does not apply.
+   */
   readonly failure: Promise<unknown>;
   start(): Promise<void>;
   stop(): Promise<void>;

@@ -266,7 +266,7 @@ export class Gateway {
     };
   }
 
-  /** Compacts the days that are due now, and sends. */
+  /** Compacts the days that are due now, and uploads the result. */
   compact(): void {
     this.#each((lane) => lane.compact(this.#clock.now()));
     try {

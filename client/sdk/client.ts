@@ -159,7 +159,7 @@ export interface PhrClient {
   readonly arrivals: Methods<Arrivals>;
   /** Care teams and their members. */
   readonly teams: Methods<Teams>;
-  /** Certified blocks, one by one. */
+  /** Reads certified blocks one at a time. */
   readonly chain: Methods<Chain>;
   /** What changed in a chart, and for which patients of a doctor or a team. */
   readonly changes: Methods<Changes>;

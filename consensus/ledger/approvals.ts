@@ -6,7 +6,7 @@ import type { Role } from './schema/index.ts';
  */
 const DUAL_CONTROL: ReadonlySet<string> = new Set(['doctor', 'staff', 'administrator']);
 
-/** How many distinct administrators must approve, or reinstate, someone in this role. */
+/** How many distinct administrators must approve or reinstate someone in this role. */
 export function approvalsNeeded(role: Role): 1 | 2 {
   return DUAL_CONTROL.has(role) ? 2 : 1;
 }

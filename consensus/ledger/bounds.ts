@@ -2,7 +2,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 
 /** The ledger's limits. A transaction that exceeds one is refused and changes nothing. */
 export const TRANSACTION_BYTES_MAX = 256 * 1024;
-/** A transaction may name an expiry height at most this far above the block that takes it. */
+/** A transaction's expiry height may be at most this far above the block that includes it. */
 export const EXPIRY_HEIGHTS_MAX = 100_000;
 export const HEIGHT_MAX = 2 ** 48;
 export const TIME_MS_MAX = 2 ** 48;

@@ -31,7 +31,7 @@ import {
   textShape,
 } from './shape.ts';
 
-/** Rules that a consortium chooses once. */
+/** Parameters that a consortium chooses once. */
 export interface GenesisParameters {
   /** Minimum threshold t of a grant, 1..n. With the default, q(n), no conversion is possible without an audit entry. */
   grantThresholdMin: number;
@@ -54,7 +54,7 @@ export interface Institution {
   administrators: PublicKeys[];
 }
 
-/** What every member must agree on before the first block; its hash is the chain id. */
+/** The data that all members must agree on before the first block. Its hash is the chain id. */
 export interface Genesis {
   /** The version of the ledger's rules that applies from the first block. See `RULES_KNOWN`. */
   version: number;

@@ -3,7 +3,7 @@ import { isPrepared, type Rules } from './rules.ts';
 import { sameVote, type BlockHash, type Proposal, type SignedVote } from './message.ts';
 import type { Height } from './height.ts';
 
-/** What the proposer of a round may do now. */
+/** The next action that the proposer of a round may take. */
 export type Choice<B> =
   | { readonly kind: 'wait' }
   | { readonly kind: 'fresh'; readonly roundChanges: readonly SignedVote[] }

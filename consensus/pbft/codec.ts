@@ -58,7 +58,7 @@ export function decodeProposal(bytes: Uint8Array): Proposal<BlockBody> {
   return proposalOf(decodeBlock(bytes), bytes);
 }
 
-/** What a vote's signature covers. */
+/** The bytes that a vote's signature covers. */
 export function signedBytesOf(chainId: Uint8Array, vote: Vote): Uint8Array {
   const hash = vote.hash === null ? null : fromHex(vote.hash);
   return voteBytes(chainId, vote.kind, vote.height, vote.round, hash, vote.preparedRound);
@@ -80,7 +80,7 @@ export function commitCertificateOf(certificate: Certificate, n: number, signers
   };
 }
 
-/** The votes a certificate stands for; check it first with `verifyCertificate`. */
+/** Expands a certificate into its votes. Check it first with `verifyCertificate`. */
 export function votesOf(certificate: CommitCertificate, n: number): Certificate {
   const hash = blockHashOf(certificate.blockHash);
   const { height, round } = certificate;

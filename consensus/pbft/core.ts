@@ -291,7 +291,7 @@ export class PbftCore<B> {
     this.#cast({ kind: 'commit', vote: this.#vote('commit', accepted.block.hash) });
   }
 
-  /** A quorum of commits of any one round decides, whatever round this node is in. */
+  /** A quorum of commits from any single round decides the block, whatever round this node is in. */
   #tryDecide(sample: SignedVote): void {
     const at = this.#at;
     if (at.deciding || sample.hash === null) return;

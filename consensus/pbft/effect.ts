@@ -97,7 +97,7 @@ export interface CoreStatus {
   readonly abstains: boolean;
 }
 
-/** A node's place among the validators of one height. */
+/** A node's position among the validators of one height. */
 export interface Seat {
   /** Index in the validator set; -1 for an observer, which never votes. */
   readonly self: number;

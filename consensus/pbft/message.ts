@@ -61,7 +61,7 @@ interface Verified {
   readonly [verified]: true;
 }
 
-/** Messages of which every signature and hash was checked; only `verifyMessage` makes them. */
+/** A message whose signatures and hashes have all been checked. Only `verifyMessage` creates one. */
 export type PrePrepare<B> = UnverifiedPrePrepare<B> & Verified;
 export type Ballot = UnverifiedBallot & Verified;
 export type RoundChange<B> = UnverifiedRoundChange<B> & Verified;

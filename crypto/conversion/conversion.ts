@@ -30,7 +30,7 @@ export interface ConversionContext {
   readonly height: number;
 }
 
-/** What the proof of one proxy is bound to besides its points: the whole access request. */
+/** The context to which a proxy's proof is bound, besides its points: the whole access request. */
 export function proofContext(context: ConversionContext, index: number) {
   const { chainId, grantId, rekey, recordId, slot, delegate, accessId, height } = context;
   const statement = frame(

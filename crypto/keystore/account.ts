@@ -127,7 +127,7 @@ export function sealAccountBox(
 }
 
 /**
- * What `sealAccountBox` sealed: at most 512 bytes, or `bytesMax` (SCHEME 7).
+ * Opens a box made by `sealAccountBox`: at most 512 bytes, or `bytesMax` (SCHEME 7).
  * @throws CryptoError `open-failed` for a wrong key, another id and a damaged box alike
  */
 export function openAccountBox(

@@ -62,7 +62,7 @@ export function sealDraft(keys: DraftKeys, slot: Uint8Array, plaintext: Uint8Arr
 }
 
 /**
- * What `sealDraft` sealed for this slot, at most 262,144 bytes (SCHEME 7).
+ * Opens a box that `sealDraft` made for this slot, at most 262,144 bytes (SCHEME 7).
  * @throws CryptoError `open-failed` for another person, another slot and a damaged box alike
  */
 export function openDraft(keys: DraftKeys, slot: Uint8Array, box: Uint8Array): Uint8Array {

@@ -9,7 +9,7 @@ export const SUITE = 'phr-mesh/v1';
 export const SIGMA_BYTES = 32;
 export const SLOT_HINT_BYTES = 4;
 
-/** What a record's keys are bound to. */
+/** The context to which a record's keys are bound. */
 export interface RecordIdentity {
   readonly chainId: Hash;
   readonly recordId: Uint8Array;

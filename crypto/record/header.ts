@@ -77,7 +77,7 @@ function statementMap(statement: RecordStatement) {
   };
 }
 
-/** What the proof of knowledge is computed over. */
+/** The input of the proof of knowledge. */
 export function proofContext(statement: RecordStatement) {
   return { tag: DOMAIN.recordProof, statement: encode(statementMap(statement)) };
 }

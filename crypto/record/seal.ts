@@ -33,9 +33,9 @@ export interface SealRecordInit extends RecordInit {
 }
 
 export interface SealRecordStreamInit extends RecordInit, BodyOptions {
-  /** Pieces of any size, below 1 GiB together; each is used before the next is asked for. */
+  /** Chunks of any size, below 1 GiB in total. Each is consumed before the next is requested. */
   readonly source: AsyncIterable<Uint8Array>;
-  /** Takes every block of the body as soon as it is sealed. */
+  /** Receives every block of the body as soon as it is sealed. */
   readonly put: (block: BodyBlock) => Promise<void>;
 }
 

@@ -26,7 +26,7 @@ const SHARING_HOLDERS_MAX = 64;
 const SHARING_THRESHOLD_MIN = 2;
 export const EMERGENCY_BYTES = 64;
 
-/** What is shared: an opening scalar (emergency access) or none (recovery), and bytes. */
+/** The shared secret: some bytes, plus an opening scalar for emergency access (none for recovery). */
 export interface SharedSecret {
   readonly scalar?: Uint8Array;
   /** 1 to 1024 bytes; 64 beside a scalar. */

@@ -25,7 +25,7 @@ import type { SealKeyPair } from '../keys/person.ts';
 import { invertScalar, nonzeroScalarFromBytes, scalarToBytes } from '../scalar.ts';
 import { checkSharingHolders, checkSharingLists } from './deposit.ts';
 
-/** What the boxes of one re-sharing are bound to. */
+/** The context to which the boxes of one re-sharing are bound. */
 export interface SubDealingContext {
   /** The 32-byte id of the grant or sharing that is re-shared. */
   readonly owner: Uint8Array;

@@ -354,7 +354,7 @@ class EmptyBlockRequests {
     this.#through = Math.max(this.#through, height);
   }
 
-  /** Is there something to decide, be it an empty block that somebody waits for? */
+  /** Whether there is something to decide, even an empty block that somebody is waiting for. */
   hasWork(): boolean {
     const { application } = this.#ports;
     return application.hasWork() || application.head().height < this.#through;

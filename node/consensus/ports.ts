@@ -53,7 +53,7 @@ export interface ConsensusApplication {
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
 }
 
-/** Messages between validators; each arrives at most once, or not at all. `from` is authenticated. */
+/** Messages between validators. Each arrives at most once. `from` is authenticated. */
 export interface ConsensusTransport {
   send(to: Uint8Array, message: Uint8Array): void;
   broadcast(message: Uint8Array, except?: readonly Uint8Array[]): void;

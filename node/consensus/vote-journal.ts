@@ -14,7 +14,7 @@ import type { ConsensusPorts } from './ports.ts';
 export const JOURNAL_COMPACT_BYTES = 8 * 1024 * 1024;
 const OPENING_BYTES_MAX = 256;
 
-/** What a node may sign after a restart. */
+/** Limits what a node may sign after a restart. */
 export interface RecoveredVoteState {
   /** Votes and locks of the height after the head. */
   readonly records: readonly JournalRecord<BlockBody>[];

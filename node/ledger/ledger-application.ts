@@ -63,7 +63,7 @@ import { StateStore } from './state-store.ts';
 export const PROPOSAL_BYTES_MAX = 1024 * 1024;
 /** A block's time may run this far ahead of the validator's own clock. */
 export const CLOCK_AHEAD_MS_MAX = 500;
-/** An idle network makes a block this often, so that a certified head is never old. */
+/** An idle network makes a block this often, so that the certified head is always recent. */
 export const IDLE_BLOCK_INTERVAL_MS = 60_000;
 /** This many blocks before a change of validators or rules are produced without waiting for work. */
 export const CHANGE_NEAR_HEIGHTS = 8;

@@ -120,7 +120,7 @@ export class Mempool {
     return this.#insert(key, decoded, { own, ready: verdict.ok });
   }
 
-  /** Waits until the transaction is committed or refused for good, or the signal aborts. Never rejects. */
+  /** Waits until the transaction is committed or permanently refused, or the signal aborts. Never rejects. */
   wait(hash: Uint8Array, signal: AbortSignal): Promise<TransactionOutcome> {
     return this.watch(hash, signal).settlement;
   }

@@ -14,7 +14,7 @@ export interface TransactionBatch {
   readonly isEverywhere: boolean;
 }
 
-/** Takes from the front of a queue what fits into one message. */
+/** Takes as many transactions from the front of a queue as fit into one message. */
 export function takeBatch(queue: Uint8Array[]): Uint8Array[] {
   let bytes = 0;
   let count = 0;

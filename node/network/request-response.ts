@@ -213,7 +213,10 @@ function codeOf(error: unknown): string {
   return typeof code === 'string' && CODE.test(code) ? code : 'internal';
 }
 
-/** Counts requests under way: a bound for all peers together, and half of it (at least one) for any single peer. */
+/**
+ * Counts running requests. There is one limit for all peers together, and half of it (at least one) for any
+ * single peer.
+ */
 class RequestLimiter {
   readonly #max: number;
   readonly maxOfPeer: number;

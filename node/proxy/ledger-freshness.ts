@@ -2,7 +2,7 @@ import type { LedgerState } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { sleep, type Clock } from '../runtime/clock.ts';
 
-/** How long a proxy waits to learn that its view is the newest. */
+/** How long a proxy waits for confirmation that its view is current. */
 const FRESH_WAIT_MS = 3_000;
 const FRESH_POLL_MS = 25;
 

@@ -376,7 +376,7 @@ export class BlockRetention {
     }
   }
 
-  /** Deletes what only `owner` keeps, and then every row about it. */
+  /** Deletes the blocks that only `owner` keeps, and then every row about the owner. */
   async #release(owner: Uint8Array, person: Uint8Array): Promise<void> {
     const { store, references, onRelease, logger } = this.#init;
     if (this.#task.isStopped) throw new Error('stopped');

@@ -19,7 +19,7 @@ import {
   type Transaction,
 } from '#consensus/ledger';
 
-/** What a committed transaction does to the blocks that nodes keep. Ids are 32 bytes. */
+/** The effect of a committed transaction on the blocks that nodes keep. Ids are 32 bytes. */
 export type RetentionEffect =
   /** `owner` keeps these blocks, on behalf of `person`. */
   | {

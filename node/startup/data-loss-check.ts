@@ -5,7 +5,7 @@ import { BlockReferences } from '../retention/block-references.ts';
 import { isBlockstoreEmpty, openBlockstore, openLedgerReader, type LedgerReader } from '#storage';
 import { dataLayout } from '../config.ts';
 
-/** Attachments are among the first blocks that a network has, and every node keeps all of them. */
+/** Attachments are among a network's first blocks, and every node keeps all of them. */
 const LINK_SAMPLE_SIZE = 4096;
 
 /**

@@ -112,7 +112,7 @@ class GroupJournal implements Journal {
       return;
     }
     group.durable ??= this.#enqueue(async () => {
-      // From here on the group is closed: what is appended meanwhile belongs to the next one.
+      // The group is now closed. Records appended from here on belong to the next one.
       if (this.#group === group) this.#group = newGroup();
       await this.#writeGroup(group.records);
     });

@@ -66,7 +66,7 @@ export class Checkpoints {
     this.#bytesMax = bytesMax;
     this.#length = database.prepare('PRAGMA wal_checkpoint(NOOP)');
     database.exec(`PRAGMA wal_autocheckpoint = ${Math.ceil((LONGEST * bytesMax) / this.#pageBytes)}`);
-    // The log grows for as long as a backup reads, and its file would keep that size.
+    // The log grows while a backup is reading, and its file would otherwise stay that large.
     database.exec(`PRAGMA journal_size_limit = ${LONGEST * bytesMax}`);
   }
 

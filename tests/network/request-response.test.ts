@@ -89,7 +89,7 @@ describe('requests', () => {
     expect(answers).toEqual(Array.from({ length: 30 }, (_, index) => `request ${index}`));
   });
 
-  it('passes on the code of a failed handler and nothing of its text', async () => {
+  it('passes on the code of a failed handler, but not its message', async () => {
     const failure = await captureRejection(ask('/phr/fail/1.0.0', text('grant-revoked')));
     expect(failure).toMatchObject({ code: 'remote-failed', remoteCode: 'grant-revoked' });
     const odd = (await captureRejection(ask('/phr/fail/1.0.0', text('Not A Code!')))) as NetworkError;
@@ -115,7 +115,7 @@ describe('requests', () => {
     });
   });
 
-  it('refuses a protocol that nobody answers', async () => {
+  it('refuses a protocol that has no handler', async () => {
     expect(await captureRejection(ask('/phr/unknown/1.0.0', text('')))).toMatchObject({ code: 'refused' });
   });
 
@@ -157,7 +157,7 @@ describe('requests', () => {
     expect(await ask('/phr/slow/1.0.0', text('c'))).toEqual(text('c'));
   });
 
-  it('does nothing for a signal that is aborted already', async () => {
+  it('does nothing if the signal is already aborted', async () => {
     expect(
       await captureRejection(ask('/phr/echo/1.0.0', text('x'), { signal: AbortSignal.abort() })),
     ).toMatchObject({

@@ -156,7 +156,7 @@ export class EnrolmentQueue {
     this.#file.run('UPDATE objects SET box = ? WHERE seq = ?', box, seq);
   }
 
-  /** Months with something to send, the oldest work first. */
+  /** Months that have data to send, oldest first. */
   waitingMonths(): string[] {
     const rows = this.#file.all(
       `SELECT month, min(seq) AS first FROM objects

@@ -40,7 +40,7 @@ export class Segmenter {
     this.#init = init;
   }
 
-  /** Puts every message that waits into segments, one for each stream. @returns how many segments */
+  /** Puts all pending messages into segments, one per stream. @returns the number of segments */
   cut(nowMs: number): number {
     let segments = 0;
     for (;;) {

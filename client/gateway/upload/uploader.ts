@@ -50,9 +50,9 @@ export class QueueUploader {
   }
 
   /**
-   * Sends a batch of every month that has something. A month without a kit does not hold up the others.
+   * Sends one batch for every month that has pending data. A month without a kit does not block the others.
    * @returns whether there may be more
-   * @throws the first failure that is not about one month alone; what is not anchored stays in the queue
+   * @throws the first failure that is not specific to one month; whatever is not anchored stays in the queue
    */
   async sendTurn(signal: AbortSignal): Promise<boolean> {
     const { queue } = this.#init;

@@ -41,7 +41,7 @@ export interface AuditSegment extends StateEvidence {
   readonly count: number;
 }
 
-/** What an audit file proves to anybody who has the genesis. */
+/** The facts that an audit file proves to anybody who has the genesis. */
 export interface VerifiedAudit {
   readonly patient: Uint8Array;
   /** The list is complete up to this block. */

@@ -45,7 +45,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { joinedHolders, shareHoldersOf, type HolderInstitution } from '../threshold/verify-conversion.ts';
 import { uniqueIds } from '../collections.ts';
-/** What the receipt of an emergency proves to anybody who has the genesis. */
+/** The facts that an emergency receipt proves to anybody who has the genesis. */
 export interface VerifiedEmergency {
   /** The id of the request's transaction, which identifies its line in the patient's audit log. */
   readonly emergency: Uint8Array;

@@ -83,7 +83,8 @@ export async function sealKeyring(
   if (start) {
     submitted = await submission.submit('keyring.start', { patient, kitSerial, entries, ...start }, options);
   } else {
-    // The patient's own entry is in the first update. Anybody in charge can name more people than one update takes.
+    // The patient's own entry is in the first update. Anybody in charge can name more people than fit into
+    // one update.
     for (const some of chunks(entries, KEYRING_ENTRIES_MAX))
       submitted = await submission.submit('keyring.update', { patient, entries: some, kitSerial }, options);
   }

@@ -19,9 +19,9 @@ import {
 import { isId } from './resources.ts';
 
 /**
- * Records that a patient wants gone: the ledger keeps a tombstone, nodes delete what it names. A guardian, and a recovered
- * account that was not given its keys back, must `request` an erasure seven days ahead; otherwise the ledger refuses it
- * with `erasure-not-requested` or `window-open`.
+ * Erases records at a patient's request. The ledger keeps a tombstone, and nodes delete the blocks that it
+ * names. A guardian, and a recovered account that was not given its keys back, must `request` an erasure
+ * seven days ahead; otherwise the ledger refuses it with `erasure-not-requested`.
  */
 export class Erasure {
   readonly #connection: Connection;

@@ -87,7 +87,7 @@ export interface UploadRecord {
   readonly urgent?: readonly UrgentFinding[];
 }
 
-/** A record whose resource may be a part of something larger. */
+/** A record whose resource may be part of a larger one. */
 export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
   readonly resource: Uint8Array | LazyResource;
   /** Further categories and months whose readers can open it; see `Filing`. */

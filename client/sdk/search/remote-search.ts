@@ -263,7 +263,7 @@ function padQueryKeys(keys: readonly Uint8Array[], { random }: Backend): Uint8Ar
   return [...keys, ...Array.from({ length: length - keys.length }, () => random(KEY_BYTES))];
 }
 
-/** Records that every keyword found, in the same compartment and lane, in the order of the lane. */
+/** Records that matched every keyword in the same compartment and lane, in lane order. */
 function intersect(lanes: readonly Lane[], keywordCount: number): { recordId: Uint8Array; lane: Lane }[] {
   const counts = new Map<string, { recordId: Uint8Array; lane: Lane; keywords: Set<number> }>();
   for (const lane of lanes) {

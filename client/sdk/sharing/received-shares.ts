@@ -6,7 +6,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { parseCoveringLetter, type CoveringLetter } from './covering-letter.ts';
 import { leadingPart, mayBeOneShare, readShareStates, type ShareState } from './given-shares.ts';
 
-/** A share as its delegate has it: one grant, or several where it was too large for one. */
+/** A share as seen by its delegate: one grant, or several if it was too large for one. */
 export interface ReceivedShare {
   /** The first grant, which names the share. */
   readonly grant: Grant;

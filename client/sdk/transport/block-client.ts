@@ -20,7 +20,10 @@ import type { NodeHttpClient } from './http-client.ts';
  * node's one-minute limit.
  */
 const BATCH_BYTES_MAX = 1024 * 1024;
-/** CBOR around one block of a store request: map heads, the names `codec` and `bytes`, the codec, lengths. */
+/**
+ * CBOR overhead per block of a store request: map heads, the names `codec` and `bytes`, the codec and
+ * lengths.
+ */
 const BLOCK_FRAME_BYTES = 48;
 const REQUEST_FRAME_BYTES = 64;
 /** The number of blocks at which reads are batched. Fewer are requested one by one. */

@@ -164,7 +164,10 @@ export function lastOf(tree: Tree | null): Leaf | null {
   return node;
 }
 
-/** The tree after the changes, which must be sorted by key, each key once. Every new node is hashed once. */
+/**
+ * Returns the tree after the changes, which must be sorted by key without duplicates. Every new node is
+ * hashed once.
+ */
 export function update(tree: Tree | null, changes: readonly Change[]): Tree | null {
   return updateRange(tree, changes, 0, changes.length, 0);
 }

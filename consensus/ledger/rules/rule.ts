@@ -53,7 +53,7 @@ export interface Run {
 
 type LineDetails = Partial<Pick<AuditLine, 'kind' | 'subject' | 'grant' | 'request' | 'records' | 'action'>>;
 
-/** What a rule did, for the audit list and for listeners. */
+/** The outcome of a rule, for the audit list and for listeners. */
 export interface Outcome {
   /** The patient whom the transaction concerns, if any. */
   patient: Uint8Array | null;

@@ -32,7 +32,7 @@ describe('scripts', () => {
     expect(formatScript(allowedPart(parseScript(text)))).toBe(text);
   });
 
-  it('reach every act and fault', () => {
+  it('cover every act and fault', () => {
     const unused = new Set(FEATURES);
     for (let seed = 1; seed < 1000 && unused.size > 0; seed++)
       for (const { name, fault } of drawScript(seed).steps)

@@ -230,7 +230,7 @@ describe('after a restart', () => {
     expect(after.said()).toEqual(['prepare 0 A', 'commit 0 A']);
   });
 
-  test('its round change names the lock', () => {
+  test('its round change carries the locked block', () => {
     const before = new Bench();
     before.feed(proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'));
     const after = new Bench({ records: before.journal });

@@ -20,7 +20,10 @@ import {
 import { verifyAudit } from '#client/sdk';
 import { AUDIT_FORMATS, countAudit, renderAudit } from '../../../cli/commands/audit/render.ts';
 
-/** What must not be on the ledger in any form: a name, a number, a diagnosis, a code, a keyword, reasons, a condition. */
+/**
+ * Values that must not be on the ledger in any form: a name, a number, a diagnosis, a code, a keyword,
+ * reasons and a condition.
+ */
 const CANARIES = [
   'Marigold Featherstonehaugh',
   'MRN-7741906',

@@ -59,9 +59,9 @@ describe('config', () => {
 
   it.each([
     ['no name', { ...sound, name: undefined }, /name/],
-    ['a name that is no DNS label', { ...sound, name: 'North Clinic' }, /DNS label/],
+    ['a name that is not a DNS label', { ...sound, name: 'North Clinic' }, /DNS label/],
     ['no listen address', { ...sound, listen: [] }, /listen/],
-    ['an address that is no multiaddr', { ...sound, listen: ['10.0.0.1:7400'] }, /listen\.0/],
+    ['an address that is not a multiaddr', { ...sound, listen: ['10.0.0.1:7400'] }, /listen\.0/],
     ['a port beyond 65535', { ...sound, api: { port: 65_536 } }, /api\.port/],
     [
       'an open API without a proxy in front',

@@ -250,7 +250,7 @@ describe('a node that lies', () => {
     expect(await failureCode(upload())).toBe('proof-invalid');
   });
 
-  it('cannot swallow a transaction and call it committed', async () => {
+  it('cannot drop a transaction and report it as committed', async () => {
     const { network, maria } = clinic;
     network.tampering = { swallows: true };
     const report = maria.records.report(maria.keys.id, [], 'export');

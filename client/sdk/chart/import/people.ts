@@ -37,7 +37,7 @@ export async function findPeopleInFiles(
         if (item.kind === 'record') for (const people of [all, inFile]) people.add(item);
       }
     } catch (error) {
-      // The import itself says what is wrong with the file.
+      // The import itself will report what is wrong with the file.
       if (!(error instanceof RecordsError)) throw error;
     }
   }

@@ -103,7 +103,7 @@ const refusePerson: Rule<'person.refuse'> = (run, { body }) => {
   return decide(run, person, body, 'refused', person.approvals);
 };
 
-/** One administrator is enough to take rights away. */
+/** A single administrator can revoke rights. */
 const suspend: Rule<'person.suspend'> = (run, { body }) => {
   const person = personOfOwnInstitution(run, body, ['active']);
   return { ...decide(run, person, body, 'suspended', []), persons: objectors(run, person.id) };

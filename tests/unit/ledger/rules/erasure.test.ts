@@ -95,7 +95,7 @@ describe('writer kits', () => {
       kitSerial,
     });
 
-  test('the serial goes up by one at a time and never down', () => {
+  test('the serial only ever increases by one', () => {
     const chain = standardConsortium();
     expect(renew(chain, 2)).toBe('kit-serial-wrong');
     expect(renew(chain, 0)).toBe('ok');

@@ -33,7 +33,7 @@ function signedBy(chain: Consortium, name: string, signer: string): Uint8Array {
 }
 
 describe('key rotation', () => {
-  test('keeps the id, and from this block on only the new key counts', () => {
+  test('keeps the id, and accepts only the new key from this block on', () => {
     const chain = standardConsortium();
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
     expect(readPerson(chain.get, maria)).toMatchObject({ id: maria, keys: person('maria 2').publicKeys });

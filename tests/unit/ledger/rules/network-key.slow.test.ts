@@ -182,7 +182,7 @@ describe('with a dead member', () => {
     expect(settleNetworkKey(chain).number).toBe(1);
   });
 
-  test('a fifth member replaces it without a wait, and it must go before any other', () => {
+  test('a fifth member replaces it without a wait, and it must be removed before any other', () => {
     const chain = withKey();
     const alive = [...THREE, 'fifth'];
     join(chain, 'fifth', THREE);

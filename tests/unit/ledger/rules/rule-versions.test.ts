@@ -60,7 +60,7 @@ describe('new rules of the ledger', () => {
     expect(chain.apply()).toBe('ok');
   });
 
-  test('never go back, come one at a time, and an institution has one open proposal', () => {
+  test('never decrease, increase by one at a time, and an institution has at most one open proposal', () => {
     const chain = decided(60);
     expect(chain.propose(1)).toBe('rules-settled');
     expect(chain.propose(2)).toBe('rules-settled');

@@ -161,7 +161,7 @@ describe('the mempool', () => {
     expect(new Set(senders)).toEqual(new Set([toHex(person('maria').id)]));
   });
 
-  test("parks a peer's transaction that overtook the block it builds upon, and takes it after that block", () => {
+  test("parks a peer's transaction that arrived before the block it depends on, and accepts it after that block", () => {
     const chain = standardConsortium();
     const behind = standardConsortium();
     const pool = poolOf(behind);
@@ -177,7 +177,7 @@ describe('the mempool', () => {
     expect(pool.candidates(10)).toHaveLength(1);
   });
 
-  test('does not let peers park without bound', () => {
+  test('limits how many transactions peers can park', () => {
     const chain = standardConsortium();
     const ahead = chain.fork();
     ahead.register('nina', 'patient', 'north');

@@ -8,7 +8,7 @@ import { ProxyFixture } from './proxy-fixture.ts';
 
 const signal = new AbortController().signal;
 
-describe('a node asked for its part', () => {
+describe('a node asked to release its share', () => {
   let world: ProxyFixture;
   let emergency: Uint8Array;
 

@@ -20,7 +20,7 @@ async function grown(): Promise<ResharingFixture> {
   return scene;
 }
 
-describe('nobody leaves before shares have moved', () => {
+describe('no member leaves before its shares have moved', () => {
   test('the deciding vote is refused until a quorum has finished re-sharing, and the grant keeps working', async () => {
     const scene = await grown();
     expect(() => scene.leave('north', 'east', 'south', 'west', 'fifth')).toThrow('shares-waiting');

@@ -184,9 +184,9 @@ describe('a member after a long outage', () => {
 
   let slowMs = 0;
   test.each<[string, Parameters<typeof syncInto>[1]]>([
-    ['the blocks are quicker', { costs: { blocksMin: 2, installMs: 0, stateByteMs: 0.04 } }],
+    ['the blocks are quicker to fetch', { costs: { blocksMin: 2, installMs: 0, stateByteMs: 0.04 } }],
     ['it missed few', { costs: { blocksMin: 64, installMs: 0, stateByteMs: 0 } }],
-    ['the disk has no room', { requireDisk: () => Promise.reject(new Error('full')) }],
+    ['the disk is full', { requireDisk: () => Promise.reject(new Error('full')) }],
     ['the pieces come too slowly', { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) }],
     [
       'it is shown other blocks than it missed',

@@ -59,7 +59,7 @@ describe('a patient who moves', () => {
     await south.people.receive(pia.keys.id, { identifiers });
     expect((await pia.people.myself())?.home).toEqual(network.nodes[2]!.id);
     expect(await south.people.moving(network.nodes[2]!.id)).toEqual([]);
-    // A second registration elsewhere is found at her new home.
+    // If she registers again elsewhere, the duplicate is found at her new home institution.
     const again = network.client(network.person('pia in the east'), { node: 1 });
     await again.people.register({ role: 'patient', home: network.nodes[1]!.id });
     expect((await east.identities.check(again.keys.id, PIA)).matches).toEqual([

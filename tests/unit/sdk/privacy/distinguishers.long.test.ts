@@ -16,7 +16,7 @@ import { anchoredSince, snapshotKeys } from '../support/key-snapshots.ts';
 
 /** A few trials, for the test suite. `tests/bench/client/search-distinguisher.ts` runs a thousand. */
 const TRIALS = 24;
-/** For the controls, which are guessed nearly always. */
+/** For the controls, which are nearly always guessed correctly. */
 const FEW = 12;
 const WORDS = [HIV, DIABETES, 'snomed:35489007', 'pregnancy'];
 /** The number of tag positions that an attacker with a keyword's key tries in a lane. */

@@ -43,7 +43,7 @@ describe('the requests that a node sees', () => {
     });
   };
 
-  /** The requests of one search, and how many records it found. */
+  /** The requests made by one search, and how many records it found. */
   const ask = async (
     keywords: string,
     categories: readonly string[] = CATEGORIES,

@@ -135,7 +135,7 @@ it('two devices of a new patient that write at once agree on one generation and 
 
 describe('the ledger', () => {
   it.each([
-    ['a serial that is taken', { kitSerial: 0 }],
+    ['a serial that is already used', { kitSerial: 0 }],
     ['a serial that skips one', { kitSerial: 2 }],
     ['a link to itself', { backLinks: [{ serial: 1, full: NOISE, summary: NOISE }] }],
   ])('refuses a start with %s', async (_, change) => {

@@ -18,7 +18,7 @@ import type { FakeNetwork } from './fake-network.ts';
 /** The number of tag positions that an attacker with a keyword's key tries in a lane. */
 const PLACES = 64;
 
-/** A record as every node has it. */
+/** A record as every node stores it. */
 interface Anchored {
   readonly writer: Uint8Array;
   readonly record: AnchoredRecord;
