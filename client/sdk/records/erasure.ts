@@ -21,7 +21,7 @@ import { isId } from './resources.ts';
 /**
  * Erases records at a patient's request. The ledger keeps a tombstone, and nodes delete the blocks that it
  * names. A guardian, and a recovered account that was not given its keys back, must `request` an erasure
- * seven days ahead; otherwise the ledger refuses it with `erasure-not-requested`.
+ * seven days ahead; otherwise the ledger refuses it with `erasure-not-requested` or `window-open`.
  */
 export class Erasure {
   readonly #connection: Connection;
