@@ -31,7 +31,7 @@ export class Reads {
   };
 
   /** Moves the cache to the state that results from `changes`. The old state continues with an empty cache. */
-  passOn(to: LedgerState, changes: readonly StateChange[]): Reads {
+  transferTo(to: LedgerState, changes: readonly StateChange[]): Reads {
     const reads = new Reads(to);
     reads.#known = this.#known;
     reads.#bytes = this.#bytes;
@@ -63,5 +63,5 @@ export function readsOf(state: LedgerState): Get {
 
 /** Moves a state's read cache to the next state, applying the `changes` of the block between them. */
 export function carryOverReads(from: LedgerState, to: LedgerState, changes: readonly StateChange[]): void {
-  if (from.reads !== undefined && from !== to) to.reads = from.reads.passOn(to, changes);
+  if (from.reads !== undefined && from !== to) to.reads = from.reads.transferTo(to, changes);
 }

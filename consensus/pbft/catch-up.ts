@@ -61,14 +61,14 @@ export class CatchUp {
   }
 
   /** The highest height that f+1 other voters claim, so that at least one honest node has reached it. */
-  sureHeight(): number {
+  honestHeight(): number {
     const claims = this.#voters.map((voter) => this.#claims[voter] ?? 0);
     return claims.toSorted((a, b) => b - a)[faultBound(this.#voters.length)] ?? 0;
   }
 
   /** Whether the network has certainly passed the height that this node is working on. If so, it must not vote. */
   isBehind(): boolean {
-    return this.sureHeight() > this.#head + 1;
+    return this.honestHeight() > this.#head + 1;
   }
 
   /** Records that the peer that was asked returned nothing useful, so that the next one is asked at once. */

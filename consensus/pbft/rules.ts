@@ -22,7 +22,7 @@ export interface Rules {
   resendMs(count: number): number;
   proposerOf(height: number, round: number, n: number): number;
   /** Whether a round change for `round` may cite a block that was prepared in `preparedRound`. */
-  mayRestOn(preparedRound: number, round: number): boolean;
+  mayCite(preparedRound: number, round: number): boolean;
   /** The round change whose block the new proposer must take; undefined when none prepared anything. */
   binding(roundChanges: readonly SignedVote[]): SignedVote | undefined;
   /** The votes of one kind that agree with `sample` and count towards its quorum, one for each validator. */
@@ -50,7 +50,7 @@ export function qbftRules(init: RulesInit): Rules {
       Math.min(init.roundTimeoutMs * 2 ** Math.min(roundInTerm(round), 20), ROUND_TIMEOUT_MS_MAX),
     resendMs: (count: number) => Math.min(init.resendMs * 2 ** Math.min(count, 20), RESEND_MS_MAX),
     proposerOf: (height: number, round: number, n: number) => (height + roundInTerm(round)) % n,
-    mayRestOn: (preparedRound: number, round: number) =>
+    mayCite: (preparedRound: number, round: number) =>
       preparedRound < round && termOf(preparedRound) === termOf(round),
     binding: highestPrepared,
     agreeing: sameRoundAndHash,
@@ -88,7 +88,7 @@ export function isPrepared(
   n: number,
 ): boolean {
   const { height, hash, preparedRound, round } = roundChange;
-  if (preparedRound === null || hash === null || !rules.mayRestOn(preparedRound, round)) return false;
+  if (preparedRound === null || hash === null || !rules.mayCite(preparedRound, round)) return false;
   const sample: SignedVote = {
     ...roundChange,
     kind: 'prepare',
@@ -116,7 +116,7 @@ export function isJustifiedProposal<B>(rules: Rules, message: PrePrepare<B>, n: 
   for (const roundChange of roundChanges) {
     if (roundChange.height !== vote.height || roundChange.round !== vote.round) return false;
     const { preparedRound } = roundChange;
-    if (preparedRound !== null && !rules.mayRestOn(preparedRound, roundChange.round)) return false;
+    if (preparedRound !== null && !rules.mayCite(preparedRound, roundChange.round)) return false;
     signers.add(roundChange.validator);
   }
   if (signers.size < rules.quorum(n)) return false;

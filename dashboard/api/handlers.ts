@@ -344,7 +344,7 @@ function storeHandlers({ services }: HandlerDeps) {
       const blocks: (Uint8Array | null)[] = [];
       let bytes = 0;
       for (const cid of cids) {
-        const block = bytes < STORE_READ_BYTES_MAX ? await services.getBlockHere(cid) : undefined;
+        const block = bytes < STORE_READ_BYTES_MAX ? await services.getLocalBlock(cid) : undefined;
         bytes += block?.length ?? 0;
         blocks.push(block ?? null);
       }

@@ -467,7 +467,7 @@ class Driver implements ConsensusDriver {
   #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
     for (const [position, item] of blocks.entries()) {
       if (this.#isDeciding()) {
-        this.#inbox.putBack({ kind: 'range', from, blocks: blocks.slice(position) });
+        this.#inbox.requeue({ kind: 'range', from, blocks: blocks.slice(position) });
         return;
       }
       const certified = verifyCertifiedBlock(this.#ports, item);

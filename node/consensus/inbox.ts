@@ -42,7 +42,7 @@ export class DriverInbox {
   }
 
   /** Queues the rest of a range ahead of all other inputs. */
-  putBack(rest: DriverInput & { kind: 'range' }): void {
+  requeue(rest: DriverInput & { kind: 'range' }): void {
     this.#inputs.unshift(rest);
   }
 

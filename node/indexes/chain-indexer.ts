@@ -65,7 +65,7 @@ export class ChainIndexer {
   }
 
   /** Indexes the next few blocks for a waiting reader. Returns true if the index is up to date. */
-  writeOn(): boolean {
+  indexNextBlocks(): boolean {
     let blocks = 0;
     return this.#writeUntil(() => ++blocks >= BLOCKS_WAITED_FOR);
   }

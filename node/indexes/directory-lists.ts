@@ -80,7 +80,7 @@ export class DirectoryLists {
 
   /** The lists after the newest block; undefined while the index is catching up. */
   newest(): DirectoryVersion | undefined {
-    return this.#rows.writeOn() ? this.#newest : undefined;
+    return this.#rows.indexNextBlocks() ? this.#newest : undefined;
   }
 
   /** The lists after a recent block; undefined for any other height. */

@@ -81,7 +81,7 @@ export class RecordLog {
    */
   read(patient: Uint8Array, stretches: readonly LaneRange[], bytesMax: number): Uint8Array[] | undefined {
     // The state already proves the newest commit, so the log must not lag behind it.
-    if (!this.#rows.writeOn()) return undefined;
+    if (!this.#rows.indexNextBlocks()) return undefined;
     const found: Uint8Array[] = [];
     let bytes = 0;
     for (const stretch of stretches) {

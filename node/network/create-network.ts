@@ -69,7 +69,7 @@ class MemberNetwork implements Network {
     const exchange = new BlockExchange({
       ...parts,
       requests: this.#requests,
-      read: (cid) => this.blocks.getHere(cid).catch(absentIfUnreadable),
+      read: (cid) => this.blocks.getLocal(cid).catch(absentIfUnreadable),
       authorizeBlock: init.authorizeBlock,
       isConnected: (member) => this.#started().libp2p.getConnections(member.peer).length > 0,
     });
@@ -94,7 +94,7 @@ class MemberNetwork implements Network {
       membership: this.#membership,
       limits: this.#limits,
       logger: this.#init.logger,
-      hasSpoken: (member) => this.direct.hasSpoken(member),
+      hasSentMessage: (member) => this.direct.hasSentMessage(member),
       onPeer: (node, state) => this.#peerChanged(node, state),
     });
     this.#reconnector.start();

@@ -23,7 +23,7 @@ export class DirectMessaging implements NetworkDirect {
   readonly #handlers: DirectHandler[] = [];
   /** Connected members that have advertised the protocol. */
   readonly #supportingPeers = new Set<string>();
-  /** Members that have sent a message since `hasSpoken` was last called for them. */
+  /** Members that have sent a message since `hasSentMessage` was last called for them. */
   readonly #recentSenders = new Set<string>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
@@ -70,7 +70,7 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   /** Whether this member has sent a message since the last call. */
-  hasSpoken(member: KnownMember): boolean {
+  hasSentMessage(member: KnownMember): boolean {
     return this.#recentSenders.delete(member.key);
   }
 

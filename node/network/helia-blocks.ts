@@ -62,7 +62,7 @@ export class HeliaBlocks implements NetworkBlocks {
     if (options.signal?.aborted === true) throw new NetworkError('aborted');
     let { keep = true } = options;
     try {
-      const held = await this.getHere(cid);
+      const held = await this.getLocal(cid);
       if (held !== undefined) return held;
     } catch (error) {
       if (!(error instanceof StorageError) || error.code === 'block-unsupported') throw unavailable(error);
@@ -92,7 +92,7 @@ export class HeliaBlocks implements NetworkBlocks {
     await Promise.allSettled(blocks.map(({ cid, bytes }) => this.put(cid, bytes)));
   }
 
-  async getHere(cid: CID, { evenErased = false } = {}): Promise<Uint8Array | undefined> {
+  async getLocal(cid: CID, { evenErased = false } = {}): Promise<Uint8Array | undefined> {
     try {
       return await this.#read(cid, { offline: true, read: { evenErased } });
     } catch (error) {

@@ -66,7 +66,7 @@ export interface NetworkBlocks {
    * Reads an intact block from the local store. `evenErased` also finds one that awaits deletion.
    * @throws StorageError
    */
-  getHere(cid: CID, options?: { evenErased?: boolean }): Promise<Uint8Array | undefined>;
+  getLocal(cid: CID, options?: { evenErased?: boolean }): Promise<Uint8Array | undefined>;
   /** Stores durably; returns after the disk has it. @throws StorageError `block-mismatch` | `block-too-large` | `write-failed` */
   put(cid: CID, bytes: Uint8Array): Promise<void>;
   /** As `put`; the blocks share their disk syncs. */

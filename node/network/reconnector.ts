@@ -17,7 +17,7 @@ interface Backoff {
 export interface ReconnectorInit extends NetworkContext {
   readonly libp2p: Libp2p<Libp2pServices>;
   /** Whether this member has sent a message since the last call. */
-  readonly hasSpoken: (member: KnownMember) => boolean;
+  readonly hasSentMessage: (member: KnownMember) => boolean;
   readonly onPeer: (node: NodeId, state: 'up' | 'down') => void;
 }
 
@@ -88,11 +88,11 @@ export class Reconnector {
    * peer cannot hear this node, its own pings reveal that.
    */
   readonly #beat = (): void => {
-    const { hasSpoken, libp2p, membership } = this.#init;
+    const { hasSentMessage, libp2p, membership } = this.#init;
     for (const member of membership.others()) {
       const connections = libp2p.getConnections(member.peer).length;
       // With two connections, the one that this node sends on may be dead while the member uses the other.
-      if (hasSpoken(member) && connections === 1) this.#misses.delete(member.key);
+      if (hasSentMessage(member) && connections === 1) this.#misses.delete(member.key);
       else if (connections > 0) void this.#ping(member);
       this.#checkGossip(member);
     }

@@ -151,7 +151,7 @@ export class NetworkKeyDealer {
     for (const key of readNetworkKeys(get)) {
       if (key.confirmedBy.some(this.#isSelf)) continue;
       const { number, epoch } = key;
-      const deals = this.#shares.goodDeals(get, key);
+      const deals = this.#shares.validDeals(get, key);
       const hasComplained = STATE.keyShare.read(get, number, this.#init.keys.id)?.accused.length !== 0;
       // If no box opens, this node has lost its own key.
       if (deals.length > 0 && !hasComplained)

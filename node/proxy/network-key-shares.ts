@@ -25,7 +25,7 @@ interface NetworkKeyShare {
 
 interface Opened {
   readonly share: NetworkKeyShare | undefined;
-  readonly goodDeals: readonly Uint8Array[];
+  readonly validDeals: readonly Uint8Array[];
 }
 
 /** Opens this node's shares of the network keys from the ledger's state, and keeps them in memory only. */
@@ -43,8 +43,8 @@ export class NetworkKeyShares {
   }
 
   /** The key's deals whose box for this node is valid; all of them if the node has its share. */
-  goodDeals(get: Get, key: NetworkKey): readonly Uint8Array[] {
-    return this.#openOnce(get, key).goodDeals;
+  validDeals(get: Get, key: NetworkKey): readonly Uint8Array[] {
+    return this.#openOnce(get, key).validDeals;
   }
 
   #openOnce(get: Get, key: NetworkKey): Opened {
@@ -60,7 +60,7 @@ export class NetworkKeyShares {
     const { backend, keys, formerKeys = [] } = this.#init;
     const parts = STATE.keyShare.read(get, key.number, keys.id)?.parts;
     const index = readInstitution(get, keys.id)?.index;
-    if (parts === undefined || index === undefined) return { share: undefined, goodDeals: [] };
+    if (parts === undefined || index === undefined) return { share: undefined, validDeals: [] };
     const holder = { id: keys.id, index, seal: { ...keys.seal, former: formerKeys.map(({ seal }) => seal) } };
     const opened = parts.map(({ commitments, ...part }) => {
       const init = { ...part, commitments: [commitments], owner: key.id, epoch: key.epoch, holder, count: 1 };
@@ -72,11 +72,11 @@ export class NetworkKeyShares {
       }
     });
     const dealt = opened.filter((part) => part !== undefined);
-    const goodDeals = key.deals.filter((_, i) => opened[i] !== undefined);
-    if (dealt.length < parts.length) return { share: undefined, goodDeals };
+    const validDeals = key.deals.filter((_, i) => opened[i] !== undefined);
+    if (dealt.length < parts.length) return { share: undefined, validDeals };
     const [share] = joinDealtShares(backend, { index, commitments: [key.commitments], dealt });
     const seeds = dealt.map(({ lock }) => lock);
     const seed = key.epoch === key.createdEpoch ? joinNetworkSeeds(key.id, seeds).seed : seeds[0];
-    return { share: share && seed && { index, share, seed }, goodDeals };
+    return { share: share && seed && { index, share, seed }, validDeals };
   }
 }

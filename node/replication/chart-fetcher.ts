@@ -14,7 +14,7 @@ import {
 } from '#consensus/ledger';
 import type { CommittedBlock } from '../ledger/ledger-application.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
-import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
+import { createTimeSlicer, sleep, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { bodyBlocks } from './record-dag.ts';
 import { BandwidthLimiter } from './repair-jobs.ts';
@@ -276,6 +276,6 @@ export class ChartFetcher {
 
   async #spend(budget: BandwidthLimiter, bytes: number): Promise<void> {
     const pauseMs = budget.spend(bytes);
-    if (pauseMs > 0) await new Promise<void>((resolve) => this.#init.clock.setTimeout(resolve, pauseMs));
+    if (pauseMs > 0) await sleep(this.#init.clock, pauseMs);
   }
 }

@@ -56,7 +56,7 @@ export class InventoryPoller {
   }
 
   /** Whether a member supports proofs of possession. Earlier releases do not. */
-  speaks({ id }: PeerInventory): boolean {
+  supportsProofs({ id }: PeerInventory): boolean {
     return this.#of(id).askedFromMs === undefined;
   }
 
@@ -124,6 +124,6 @@ export class InventoryPoller {
     const lacking = asked.length === 0 ? [] : await this.#init.lacking(copies.id, asked, signal);
     const lacks = new Set(lacking.map(String));
     const held = headers.map((header) => header !== undefined && !lacks.has(header.toString()));
-    copies.looked(held, expected, nowMs);
+    copies.recordHeld(held, expected, nowMs);
   }
 }

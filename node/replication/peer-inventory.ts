@@ -63,7 +63,7 @@ export class PeerInventory {
   }
 
   /** Records which of the records from `through` on a member of an earlier release holds. */
-  looked(held: readonly boolean[], expected: number, nowMs: number): void {
+  recordHeld(held: readonly boolean[], expected: number, nowMs: number): void {
     for (const isHeld of held) {
       this.#held.set(this.#through, isHeld);
       this.#through += 1;

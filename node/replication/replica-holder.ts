@@ -43,7 +43,7 @@ export interface PendingBlockPolicy {
   /** Called after that, with the records whose receipt was signed. */
   signed(records: RecordDag['records']): void;
   /** Suspends deletion while `run` checks which blocks are stored. */
-  undisturbed<T>(run: () => Promise<T>): Promise<T>;
+  withoutDeletions<T>(run: () => Promise<T>): Promise<T>;
 }
 
 /**
@@ -82,7 +82,7 @@ export class ReplicaHolder {
   async receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
     const { pendingBlocks } = this.#init;
     const look = (): Promise<ReplicaResponse> => this.#receipt(patient, headers);
-    return await (pendingBlocks === undefined ? look() : pendingBlocks.undisturbed(look));
+    return await (pendingBlocks === undefined ? look() : pendingBlocks.withoutDeletions(look));
   }
 
   async #receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
@@ -119,6 +119,6 @@ export class ReplicaHolder {
 
   async #readWhole(cid: CID): Promise<Uint8Array | undefined> {
     await this.#step();
-    return await this.#init.network.blocks.getHere(cid).catch(absentIfUnreadable);
+    return await this.#init.network.blocks.getLocal(cid).catch(absentIfUnreadable);
   }
 }

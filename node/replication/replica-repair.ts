@@ -367,7 +367,7 @@ export class ReplicaRepair {
    */
   async #challenge(member: PeerInventory): Promise<void> {
     const { numbering, blocksOf, read, ask, logger } = this.#init;
-    if (!this.#watch.speaks(member)) return;
+    if (!this.#watch.supportsProofs(member)) return;
     const number = this.#pickRecord(member);
     const record = number === undefined ? undefined : numbering.record(number);
     const blocks = record && (await blocksOf(record.header));

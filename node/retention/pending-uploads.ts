@@ -138,7 +138,7 @@ export class PendingUploads {
   }
 
   /** Suspends deletion while `run` checks which blocks are stored and signs a receipt for them. */
-  async undisturbed<T>(run: () => Promise<T>): Promise<T> {
+  async withoutDeletions<T>(run: () => Promise<T>): Promise<T> {
     this.#receiptsInProgress += 1;
     try {
       await this.#deleting;

@@ -209,7 +209,7 @@ function voteShortage(init: NodeServicesInit): () => boolean {
 
 type StoreCalls = Pick<
   NodeServices,
-  'putBlocks' | 'getBlock' | 'getBlockHere' | 'prefetchBlocks' | 'backupBlocks' | 'receipts'
+  'putBlocks' | 'getBlock' | 'getLocalBlock' | 'prefetchBlocks' | 'backupBlocks' | 'receipts'
 >;
 
 const storeCalls = (init: NodeServicesInit): StoreCalls => {
@@ -246,8 +246,8 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
       if (!isCutOff(init.status()) && (await init.disk.hasRoom()))
         await network.blocks.prefetch(cids, options);
     },
-    getBlockHere: async (cid) => {
-      const bytes = await network.blocks.getHere(cid).catch(absentIfUnreadable);
+    getLocalBlock: async (cid) => {
+      const bytes = await network.blocks.getLocal(cid).catch(absentIfUnreadable);
       if (bytes !== undefined) await init.retention.seen(cid);
       return bytes;
     },

@@ -94,8 +94,8 @@ export interface NodeServices {
   putBlocks(blocks: { codec: 'raw' | 'dag-cbor'; bytes: Uint8Array }[], person?: Uint8Array): Promise<CID[]>;
   getBlock(cid: CID, options: { signal: AbortSignal }): Promise<Uint8Array>;
   /** Reads a local block; undefined if it is missing or damaged. */
-  getBlockHere(cid: CID): Promise<Uint8Array | undefined>;
-  /** Fetches one batch of small blocks from other members, as far as they answer, so that `getBlockHere` finds them. */
+  getLocalBlock(cid: CID): Promise<Uint8Array | undefined>;
+  /** Fetches one batch of small blocks from other members, as far as they answer, so that `getLocalBlock` finds them. */
   prefetchBlocks(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
   /** Blocks of any member, for `phr backup`. @throws ServiceError `forbidden` unless this node's key sealed the request */
   backupBlocks(request: Uint8Array, options: { signal: AbortSignal }): Promise<(Uint8Array | null)[]>;

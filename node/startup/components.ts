@@ -348,7 +348,7 @@ function openReplication(
           logger.debug({ code: errorCode(error) }, 'copies-not-noted'),
         );
       },
-      undisturbed: (run) => pendingUploads.undisturbed(run),
+      withoutDeletions: (run) => pendingUploads.withoutDeletions(run),
     },
     signReceipt: (storedHash) => signTagged(backend, DOMAIN.receipt, storedHash, keys.validator.secretKey),
     verifyReceipt: (node, storedHash, signature) => {
@@ -468,7 +468,7 @@ function openTransactionRelay(core: Core, linger: BatchLinger): TransactionRelay
 /** Creates replica repair and serves its protocol to the other members. */
 function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Replication): ReplicaRepair {
   const { keys, clock, logger, roster, application, network, references, gate } = core;
-  const read = (cid: CID): Promise<Uint8Array | undefined> => network.blocks.getHere(cid);
+  const read = (cid: CID): Promise<Uint8Array | undefined> => network.blocks.getLocal(cid);
   const repair = new ReplicaRepair({
     self: keys.id,
     members: () => roster.members().map(({ id }) => id),
@@ -520,7 +520,7 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
     absent: (from, limit) => parts.repair.absent(from, limit),
     ownersBy: (patient, after) => references.ownersBy(patient, after),
     has: (cid) => network.blocks.has(cid),
-    read: (cid) => network.blocks.getHere(cid),
+    read: (cid) => network.blocks.getLocal(cid),
     fetch: async (cid, signal) => {
       await disk.require(0);
       const bytes = await network.blocks.get(cid, { signal });
@@ -572,7 +572,7 @@ function openScrub(
     clock,
     logger,
     has: (cid) => network.blocks.has(cid),
-    read: (cid) => network.blocks.getHere(cid),
+    read: (cid) => network.blocks.getLocal(cid),
     isOffloaded,
     attachments: (from, rows) => references.attachments(from, rows),
     want: (cids) => attachments.want(cids),
@@ -620,8 +620,8 @@ function openRetention(
     state: () => application.state,
     height: () => application.height,
     decode: application.decodeCommitted,
-    read: (cid) => network.blocks.getHere(cid, { evenErased: true }),
-    bodyOf: (header) => bodyBlocks(header, (cid) => network.blocks.getHere(cid, { evenErased: true })),
+    read: (cid) => network.blocks.getLocal(cid, { evenErased: true }),
+    bodyOf: (header) => bodyBlocks(header, (cid) => network.blocks.getLocal(cid, { evenErased: true })),
     delete: (cid) => network.blocks.delete(cid),
     want: (cids) => attachments.want(cids),
     linked: (digests) => pendingUploads.finished(digests),

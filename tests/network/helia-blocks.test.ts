@@ -38,7 +38,7 @@ test('a hanging fetch or local read does not block writes and deletes', async ()
   const fetched = blocks.get(far.cid);
   await untilTrue(() => authorizeBlock.mock.calls.length > 0);
   using _ = vi.spyOn(blockstore, 'find').mockReturnValueOnce(gate.promise.then(() => undefined));
-  const read = blocks.getHere(near.cid);
+  const read = blocks.getLocal(near.cid);
   await blocks.put(near.cid, near.bytes);
   await blocks.delete(near.cid);
   expect(await blocks.has(near.cid)).toBe(false);
@@ -69,7 +69,7 @@ test('an identity CID never counts as stored', async () => {
   const cid = CID.createV1(0x55, identity.digest(text('inline')));
   for (const call of [
     () => blocks.has(cid),
-    () => blocks.getHere(cid),
+    () => blocks.getLocal(cid),
     () => blocks.put(cid, text('inline')),
   ])
     await expect(call()).rejects.toMatchObject({ code: 'block-unsupported' });

@@ -9,13 +9,13 @@ import { Mesh, recordingLogger, text } from './mesh.ts';
 afterEach(() => void vi.useRealTimers());
 
 /**
- * Runs heartbeats against a member that answers no ping. `hasSpoken` says whether it sent a message before
+ * Runs heartbeats against a member that answers no ping. `hasSentMessage` says whether it sent a message before
  * each.
  */
-async function kept(connections: number, hasSpoken: readonly boolean[]) {
+async function kept(connections: number, hasSentMessage: readonly boolean[]) {
   vi.useFakeTimers();
   const seen = { pings: 0, aborted: 0 };
-  const answers = [...hasSpoken];
+  const answers = [...hasSentMessage];
   const connection = {
     timeline: { open: 0 },
     streams: [{ direction: 'outbound', writeStatus: 'writable', protocol: '/meshsub/1.2.0' }],
@@ -33,10 +33,10 @@ async function kept(connections: number, hasSpoken: readonly boolean[]) {
     membership: { others: () => [{ key: 'member' }] },
     limits,
     logger: recordingLogger([]),
-    hasSpoken: () => answers.shift(),
+    hasSentMessage: () => answers.shift(),
   } as unknown as ReconnectorInit);
   reconnector.start();
-  await vi.advanceTimersByTimeAsync(hasSpoken.length * limits.heartbeatMs);
+  await vi.advanceTimersByTimeAsync(hasSentMessage.length * limits.heartbeatMs);
   reconnector.stop();
   return seen;
 }
@@ -55,11 +55,12 @@ it('a member with two connections is pinged even though it sends messages', asyn
 });
 
 it('a message counts as activity for one heartbeat, and only for its sender', async ({ onTestFinished }) => {
-  // A long interval, so that no heartbeat calls `hasSpoken` before the test does.
+  // A long interval, so that no heartbeat calls `hasSentMessage` before the test does.
   const mesh = await Mesh.start(3, () => ({ limits: { heartbeatMs: 3_600_000 } }));
   onTestFinished(() => mesh.stop());
   const direct = mesh.node(0).network.direct as DirectMessaging;
-  const spoken = () => [1, 2].map((at) => direct.hasSpoken({ key: toHex(mesh.node(at).id) } as KnownMember));
+  const spoken = () =>
+    [1, 2].map((at) => direct.hasSentMessage({ key: toHex(mesh.node(at).id) } as KnownMember));
   const heard = new Promise((resolve) => direct.onMessage(resolve));
   mesh.node(1).network.direct.send(mesh.node(0).id, text('here'));
   await heard;

@@ -220,8 +220,8 @@ export class FakeServices implements NodeServices {
     return Promise.resolve();
   }
 
-  getBlockHere(cid: CID): Promise<Uint8Array | undefined> {
-    this.#note('getBlockHere', String(cid));
+  getLocalBlock(cid: CID): Promise<Uint8Array | undefined> {
+    this.#note('getLocalBlock', String(cid));
     return Promise.resolve(this.blocks.get(String(cid)));
   }
 

@@ -73,11 +73,11 @@ it('blocks without rows are not written one by one; after a crash the last are i
   const rows = open(before);
   for (let i = 0; i < 100; i += 1) {
     commit();
-    expect(rows.writeOn()).toBe(true);
+    expect(rows.indexNextBlocks()).toBe(true);
   }
   expect([rows.through(), writes]).toEqual([100, 2]);
   const again = open(after);
-  while (!again.writeOn());
+  while (!again.indexNextBlocks());
   expect(before).toEqual(Array.from({ length: 100 }, (_, i) => i + 1));
   expect(after).toEqual(before.slice(74));
   store.close();

@@ -169,7 +169,7 @@ describe('blocks of unfinished uploads', () => {
     uploads.stage([blockOf('one')], maria);
     nowMs += PENDING_UPLOAD_TTL_MS;
     const looking = Promise.withResolvers<void>();
-    const receipt = uploads.undisturbed(() => looking.promise);
+    const receipt = uploads.withoutDeletions(() => looking.promise);
     expect(await uploads.sweep()).toBe(0);
     looking.resolve();
     await receipt;
@@ -178,7 +178,7 @@ describe('blocks of unfinished uploads', () => {
     deletion = slow.promise;
     const sweeping = uploads.sweep();
     let seen: number | undefined;
-    const second = uploads.undisturbed(async () => {
+    const second = uploads.withoutDeletions(async () => {
       seen = deleted.length;
     });
     await Promise.resolve();
