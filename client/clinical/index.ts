@@ -169,6 +169,7 @@ export { previewResource } from './import/record-preview.ts';
 export { enteredInErrorCopy, isRetractedBy, retractedAmong, retractionIn } from './import/retraction.ts';
 export { REJECT_TEXTS, rejectText, unitName } from './import/reject-messages.ts';
 export { flagsOf } from './vitals/legacy-flags.ts';
+export { attachedText } from './display/resources/document.ts';
 export { KEYWORDS_MAX, keywordsOf, type KeywordContext } from './search/keywords.ts';
 export { escapeMarkup } from './escape-markup.ts';
 export { isInRange, rangeKeywordsOf } from './search/numeric-buckets.ts';

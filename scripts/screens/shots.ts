@@ -68,10 +68,11 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     'new-request': '/doctor/requests/new',
     delegations: '/doctor/delegations',
     emergency: '/doctor/emergency',
+    cover: '/doctor/cover',
   }),
   ...screenshotsAs('bob-whitfield', 'doctor', {
-    shared: '/doctor/shared',
-    share: { path: '/doctor/shared', follow: '/doctor/shared/' },
+    shared: '/doctor/patients',
+    share: { path: '/doctor/patients', follow: '/doctor/shared/' },
   }),
   ...screenshotsAs('north-admin-1', 'administrator', {
     home: '/administrator',
@@ -92,7 +93,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     teams: '/administrator/teams',
     'new-team': '/administrator/teams/new',
   }),
-  ...screenshotsAs('nils-ekberg', 'staff', { ward: '/doctor/ward', admit: '/doctor/admit' }),
+  ...screenshotsAs('nils-ekberg', 'staff', { ward: '/doctor/patients', admit: '/doctor/admit' }),
   ...screenshotsAs('rosa-marin', 'staff', { enrol: '/doctor/enrol', 'lost-card': '/doctor/lost-card' }),
   ...screenshotsAs('ada-nilsen', 'auditor', {
     events: '/auditor',

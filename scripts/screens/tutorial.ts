@@ -11,7 +11,7 @@ interface TutorialDriver {
 export async function followTutorial({ signIn, capture }: TutorialDriver): Promise<void> {
   const alice = await signIn('alice-berg');
   await select(alice, 'Patients');
-  await openPatient(alice, 'My patients');
+  await openPatient(alice);
   await select(alice, 'Add', 'Laboratory result');
   await alice.getByLabel('Test', { exact: true }).selectOption('Ferritin');
   await alice.getByLabel('Result', { exact: true }).fill('18');
@@ -30,8 +30,8 @@ export async function followTutorial({ signIn, capture }: TutorialDriver): Promi
   await alice.getByLabel('Account name').waitFor();
 
   const elena = await signIn('elena-petrova');
-  await select(elena, 'Sharing');
-  await openPatient(elena, 'Shared with me');
+  await select(elena, 'Patients');
+  await openPatient(elena);
   await select(elena, 'Timeline');
   await elena.getByLabel('Search this record').fill('ferritin');
   await elena.keyboard.press('Enter');
@@ -60,8 +60,8 @@ async function select(page: Page, ...labels: string[]): Promise<void> {
   }
 }
 
-async function openPatient(page: Page, list: string): Promise<void> {
-  await page.getByRole('heading', { level: 1, name: list }).waitFor();
+async function openPatient(page: Page): Promise<void> {
+  await page.getByRole('heading', { level: 1, name: 'Patients' }).waitFor();
   await page
     .getByRole('main')
     .getByRole('link', { name: /Lindqvist/i })

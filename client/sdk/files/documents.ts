@@ -58,7 +58,7 @@ export function inlineDocumentRecords(
   ];
 }
 
-interface Note extends Pick<DocumentDescription, 'patient' | 'title' | 'date'> {
+interface Note extends Pick<DocumentDescription, 'patient' | 'title' | 'date' | 'id'> {
   readonly text: string;
   /** The writer has only the summary scope, which has no keys for documents. */
   readonly isSummaryScope: boolean;

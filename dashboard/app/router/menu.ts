@@ -59,18 +59,27 @@ const patientSections = (base: string): MenuSection[] => [
   },
 ];
 
-const TEAM_PAGES = [
-  page('/doctor/ward', 'team.list.title'),
-  page('/doctor/arrivals', 'desk.arrivals.title'),
-  page('/doctor/admit', 'team.admit.title'),
-  page('/doctor/enrol', 'desk.enrol.title'),
-  page('/doctor/lost-card', 'desk.lost.title'),
-  page('/doctor/confirm', 'desk.confirm.title'),
-  page('/doctor/team', 'team.members.title'),
-] as const;
+const PATIENT_LIST = page('/doctor/patients', 'doctor.patients.title');
+const TEAM_MEMBERS = page('/doctor/team', 'team.members.title');
+const DESK_JOBS = [
+  '/doctor/arrivals',
+  '/doctor/admit',
+  '/doctor/enrol',
+  '/doctor/lost-card',
+  '/doctor/confirm',
+];
+const DESK: MenuSection = { ...single('/doctor/desk', 'desk.title', 'demographics'), owns: DESK_JOBS };
+
+/** A receptionist's home page is the desk. */
+const RECEPTION: readonly MenuSection[] = [
+  single('/doctor', 'desk.title', 'home'),
+  single(PATIENT_LIST.path, 'shell.menu.patients', 'people'),
+  single('/doctor/arrivals', 'desk.arrivals.title', 'encounter'),
+  single('/doctor/enrol', 'desk.enrol.menu', 'add'),
+];
 
 /** At most four for a role: with the account, that is what fits into the bottom bar of a phone. */
-const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
+const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
   patient: patientSections('/patient'),
   doctor: [
     single('/doctor', 'shell.menu.home', 'home'),
@@ -78,28 +87,32 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
       label: 'shell.menu.patients',
       icon: 'people',
       pages: [
-        page('/doctor/patients', 'doctor.patients.title'),
-        ...TEAM_PAGES,
+        PATIENT_LIST,
+        page('/doctor/cover', 'doctor.cover.title'),
         page('/doctor/emergency', 'doctor.emergency.title'),
+        TEAM_MEMBERS,
       ],
+      owns: ['/doctor/shared'],
     },
-    single('/doctor/messages', 'shell.menu.messages', 'message'),
     {
-      label: 'shell.menu.sharing',
-      icon: 'share',
+      label: 'shell.menu.messages',
+      icon: 'message',
       pages: [
-        page('/doctor/shared', 'doctor.shared.title'),
-        page('/doctor/delegations', 'doctor.delegations.title'),
+        page('/doctor/messages', 'shell.menu.messages'),
         page('/doctor/requests', 'doctor.requests.title'),
+        page('/doctor/delegations', 'doctor.delegations.title'),
         page('/doctor/pending', 'team.pending.title'),
         page('/doctor/card-patients', 'desk.watch.title'),
       ],
     },
+    DESK,
   ],
   staff: [
     single('/doctor', 'shell.menu.home', 'home'),
-    { label: 'shell.menu.patients', icon: 'people', pages: TEAM_PAGES, owns: ['/doctor/patients'] },
+    { label: 'shell.menu.patients', icon: 'people', pages: [PATIENT_LIST, TEAM_MEMBERS] },
+    DESK,
   ],
+  receptionist: RECEPTION,
   researcher: [
     { ...single('/researcher', 'researcher.studies.title', 'laboratory'), owns: ['/researcher/studies'] },
     single('/researcher/ask', 'researcher.ask.title', 'add'),
@@ -150,7 +163,11 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
 };
 
 /** Somebody who waits for approval has an account, and nothing of the role yet. A guardian gets the menu of her `ward`. */
-export function menuOf(role: PersonRole, isActive: boolean, ward = ''): readonly MenuSection[] {
+export function menuOf(
+  role: PersonRole | 'receptionist',
+  isActive: boolean,
+  ward = '',
+): readonly MenuSection[] {
   if (ward === '') return [...(isActive ? SECTIONS[role] : []), ACCOUNT];
   const base = patientBase(ward);
   return [...patientSections(base), single(`${base}/profiles`, 'profile.menu', 'people')];

@@ -13,4 +13,7 @@ export const REDIRECTS: readonly Redirect[] = [
   { path: '/patient/guardians', to: '/patient/sharing' },
   { path: '/patient/wards/:patient/doctors', to: '/patient/wards/:patient/sharing' },
   { path: '/patient/wards/:patient/teams', to: '/patient/wards/:patient/sharing' },
+  { path: '/doctor/ward', to: '/doctor/patients' },
+  { path: '/doctor/shared', to: '/doctor/patients?filter=shared' },
+  { path: '/doctor/patients/:patient/refer', to: '/doctor/patients/:patient?form=referral' },
 ];

@@ -84,7 +84,7 @@ export function Shell() {
   const ward = role === 'patient' && isActive ? actingFor.value : '';
   const menu =
     now.kind === 'signed-in' && now.person.state !== 'suspended'
-      ? menuOf(now.person.role, isActive, ward)
+      ? menuOf(now.person.isReceptionist ? 'receptionist' : now.person.role, isActive, ward)
       : [];
   // A lock leaves the work where it was. A closed account, and a person who hands the computer over, leave nothing.
   const isCleared = isLocked && (now.reason === 'closed' || now.reason === 'switch');

@@ -18,3 +18,6 @@ export const homePath = ({ role, state }: SessionPerson): string =>
 /** Whether a nurse or receptionist is signed in. They use the doctor's pages, without what only doctors may do. */
 export const isStaff = (): boolean =>
   session.value.kind === 'signed-in' && session.value.person.role === 'staff';
+
+/** Whether a receptionist is signed in. A lock keeps the answer, so that the page below the lock screen stays. */
+export const isReceptionist = (): boolean => lastPerson.value?.isReceptionist === true;

@@ -10,7 +10,7 @@ import { chartRevision, recordsRevision } from './records-revision.ts';
 
 export type CallState<T> =
   | { kind: 'loading'; step?: ProgressStep; reload: () => void }
-  | { kind: 'ready'; value: T; isReloading: boolean; reload: () => void }
+  | { kind: 'ready'; value: T; isPart?: true; isReloading: boolean; reload: () => void }
   | { kind: 'failed'; error: CallError; reload: () => void };
 
 /** `isPart`: the rest is on its way. */

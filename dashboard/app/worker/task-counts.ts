@@ -12,6 +12,7 @@ import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts'
 import { newShares } from './doctor/new-shares.ts';
 import { countHomeNotices } from './desk/home-notices.ts';
 import { countPendingActs } from './team/pending-acts.ts';
+import { countOpenReferrals } from './team/referrals.ts';
 
 /** How much waits for who is no patient, by the page where it is. */
 export async function countProfessionalTasks(context: WorkerContext): Promise<Record<string, number>> {
@@ -28,12 +29,13 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
 }
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
-  const [requests, conversations, shares, acts, notices] = await Promise.all([
+  const [requests, conversations, shares, acts, notices, referrals] = await Promise.all([
     countDoctorRequests(context),
     countDoctorUnread(context, { isAutomatic: true }),
     underShares(context),
     countPendingActs(context),
     countHomeNotices(context),
+    countOpenReferrals(context),
   ]);
   return {
     ...shares,
@@ -41,6 +43,7 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
     '/doctor/requests': requests,
     '/doctor/pending': acts,
     '/doctor/card-patients': notices,
+    '/doctor#referrals': referrals,
   };
 }
 

@@ -124,7 +124,7 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
   it('the recipient reads her reading', async () => {
     await switchUser(colleague);
     await see(uiText('urgent.none'));
-    await load('/doctor/shared');
+    await load('/doctor/patients');
     await follow('Maria');
     await see('128/82');
   });

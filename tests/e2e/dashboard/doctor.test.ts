@@ -296,7 +296,7 @@ describe('a doctor in charge', () => {
     await alice.getByText(uiText('doctor.delegate.done')).waitFor();
 
     const bob = await doctorAt('bob', 'east');
-    await bob.locator('nav a[href="/doctor/shared"]').first().click();
+    await bob.locator('nav a[href="/doctor/patients"]').first().click();
     await bob.waitForFunction(() => document.title.startsWith('(1) '));
     await bob.getByRole('link', { name: 'KELLER, Maria' }).click();
     await bob.getByText('Please watch the potassium.').waitFor();

@@ -1,11 +1,12 @@
 import './chips.css';
 import { useId } from 'preact/hooks';
 import { Icon, type IconName } from '../icon.tsx';
+import { Literal } from '../literal.tsx';
 
 interface ChipsProps<V extends string> {
   /** Names the group for screen readers. */
   label: string;
-  choices: readonly { value: V; label: string; icon?: IconName }[];
+  choices: readonly { value: V; label: string; icon?: IconName; isLiteral?: boolean }[];
   value: V | undefined;
   onChange: (value: V) => void;
 }
@@ -25,7 +26,7 @@ export function Chips<V extends string>({ label, choices, value, onChange }: Chi
             onChange={() => onChange(choice.value)}
           />
           {choice.icon === undefined ? null : <Icon name={choice.icon} />}
-          {choice.label}
+          {choice.isLiteral ? <Literal>{choice.label}</Literal> : choice.label}
         </label>
       ))}
     </div>

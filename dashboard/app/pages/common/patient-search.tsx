@@ -13,7 +13,10 @@ import { ActionStatus } from './action-status.tsx';
 export function PatientSearch({
   onFound,
   isEmergency = false,
+  typed = '',
 }: {
+  /** What was typed into the search box before. A single word starts off the family name. */
+  typed?: string;
   onFound: (patient: { id: string; name: string }) => void;
   isEmergency?: boolean | undefined;
 }) {
@@ -29,7 +32,13 @@ export function PatientSearch({
       <Button
         kind="secondary"
         icon="search"
-        onClick={() => setValues({ family: '', given: '', birthDate: '' })}
+        onClick={() =>
+          setValues({
+            family: /^[\p{L}'’-]+$/u.test(typed.trim()) ? typed.trim() : '',
+            given: '',
+            birthDate: '',
+          })
+        }
       >
         {t('doctor.find.open')}
       </Button>

@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks';
 import { Button, FocusOnMount, Literal, PageLayout } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { PatientSearch } from '../common/patient-search.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { PatientPicker } from '../doctor/patient-picker.tsx';
 import { Registration } from './registration.tsx';
 
 /** The desk finds a patient and cancels her card, without opening her record. */
@@ -11,9 +12,10 @@ export function Page() {
     <PageLayout title={t('desk.lost.title')} lead={t('desk.lost.lead')}>
       {found === undefined ? (
         <>
-          <div>
-            <PatientSearch onFound={setFound} />
-          </div>
+          <PatientPicker
+            patient=""
+            onChange={(id, name) => setFound(id === '' ? undefined : { id, name: personNameText(name, id) })}
+          />
           <p class="soft">{t('desk.lost.hint')}</p>
         </>
       ) : (

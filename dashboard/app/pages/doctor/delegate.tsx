@@ -2,25 +2,23 @@ import { useState } from 'preact/hooks';
 import {
   CommitStatus,
   EmptyState,
-  fieldErrorIf,
   FocusOnMount,
   Link,
   Literal,
   Notice,
   PageLayout,
-  SelectField,
 } from '../../design/index.ts';
-import { currentQuery } from '../../router/location.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { PatientRow } from '../../worker/doctor/patients.ts';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { patientNameText, personNameText } from '../common/name-text.ts';
+import { personNameText } from '../common/name-text.ts';
 import { ShareForm } from '../sharing/share-form.tsx';
+import { PatientPicker } from './patient-picker.tsx';
 
 export function Page() {
   const recipients = useCall('doctor.recipients', undefined);
@@ -29,11 +27,7 @@ export function Page() {
     <PageLayout title={t('doctor.delegate.title')} isWide>
       <CallResult state={recipients}>
         {(others) =>
-          patient === null ? (
-            <ChoosePatient recipients={others} />
-          ) : (
-            <NamedPatient recipients={others} id={patient} />
-          )
+          patient === null ? <ChoosePatient /> : <NamedPatient recipients={others} id={patient} />
         }
       </CallResult>
     </PageLayout>
@@ -42,10 +36,6 @@ export function Page() {
 
 interface FormProps {
   recipients: readonly ShareRecipient[];
-  /** The patient whose chart or request led here. */
-  named?: { id: string; name: string };
-  /** Otherwise, the patients to choose from. */
-  patients?: readonly PatientRow[];
 }
 
 function NamedPatient({ recipients, id }: FormProps & { id: string }) {
@@ -63,29 +53,17 @@ function NamedPatient({ recipients, id }: FormProps & { id: string }) {
   );
 }
 
-function ChoosePatient({ recipients }: FormProps) {
-  const patients = useCall('doctor.patients', undefined);
-  return (
-    <CallResult state={patients}>
-      {(all) => {
-        const own = all.filter(({ state }) => state === 'in-charge');
-        return own.length === 0 ? (
-          <EmptyState {...titleAndText('doctor.delegate.from-chart')}>
-            <Link to="/doctor/ward">{t('team.list.title')}</Link>
-          </EmptyState>
-        ) : (
-          <DelegateForm recipients={recipients} patients={own} />
-        );
-      }}
-    </CallResult>
-  );
+function ChoosePatient() {
+  const choose = (id: string): void => {
+    if (id !== '') navigate(`/doctor/delegations/new?patient=${id}`);
+  };
+  return <PatientPicker patient="" onChange={choose} isOwnOnly />;
 }
 
-function DelegateForm({ recipients, named, patients = [] }: FormProps) {
+function DelegateForm({ recipients, named }: FormProps & { named: { id: string; name: string } }) {
   const delegate = useAction('doctor.delegate');
   const [done, setDone] = useState<SharedProps>();
-  const [chosen, setChosen] = useState('');
-  const patient = named?.id ?? chosen;
+  const patient = named.id;
   if (done !== undefined) return <Shared {...done} />;
   const share = async (input: ShareInput): Promise<boolean> => {
     const result = await delegate.run({ ...input, patient });
@@ -100,29 +78,15 @@ function DelegateForm({ recipients, named, patients = [] }: FormProps) {
     <ShareForm
       sharer="doctor"
       recipients={recipients}
-      patientErrors={fieldErrorIf(patient === '', 'patient', t('doctor.delegate.patient.missing'))}
       patient={patient}
       onShare={share}
       isBusy={delegate.isRunning}
       status={<ActionStatus of={delegate} working={t('doctor.delegate.working')} />}
-      cancelTo={named === undefined ? '/doctor/delegations' : `/doctor/patients/${named.id}`}
+      cancelTo={`/doctor/patients/${patient}`}
     >
-      {named === undefined ? (
-        <SelectField
-          name="patient"
-          label={t('doctor.column.patient')}
-          value={chosen}
-          onChange={setChosen}
-          options={[
-            { value: '', label: t('doctor.delegate.patient.choose') },
-            ...patients.map(({ id, person }) => ({ value: id, label: patientNameText(person, id) })),
-          ]}
-        />
-      ) : (
-        <h2>
-          <Literal>{personNameText(named.name, named.id)}</Literal>
-        </h2>
-      )}
+      <h2>
+        <Literal>{personNameText(named.name, named.id)}</Literal>
+      </h2>
     </ShareForm>
   );
 }

@@ -27,6 +27,7 @@ import {
 } from '../alerts/worklist-panels.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
+import { ReferralsPanel } from '../team/referrals-panel.tsx';
 import { MissingKeys } from './missing-keys.tsx';
 import { isStaff } from '../../state/session.ts';
 
@@ -40,21 +41,21 @@ export function Page() {
 
 function StaffWorklist() {
   // A shift begins with the ward list, so its code is fetched while the worklist loads.
-  useEffect(() => void import('../team/ward-list.tsx').catch(() => undefined), []);
+  useEffect(() => void import('./patients.tsx').catch(() => undefined), []);
   const teams = useOwnTeams();
-  if (teams.length > 0 && teams.every(({ isReceptionist }) => isReceptionist)) return <ReceptionHome />;
   const count = jobsToChoose(teams);
   return (
     <PageLayout
       title={t('doctor.home.hello')}
       isWide
       actions={
-        <Link to="/doctor/ward" kind="secondary" icon="people">
-          {t('team.list.title')}
+        <Link to="/doctor/patients" kind="secondary" icon="people">
+          {t('doctor.patients.title')}
         </Link>
       }
     >
       <UrgentPanel />
+      <ReferralsPanel />
       <SilentDevicesPanel />
       {count === 0 ? null : (
         <Notice tone="wait">
@@ -74,34 +75,12 @@ function useOwnTeams(): readonly OwnTeamRow[] {
 const jobsToChoose = (teams: readonly OwnTeamRow[]): number =>
   teams.reduce((sum, team) => sum + team.jobsToChoose, 0);
 
-const DESK_PAGES = [
-  { to: '/doctor/ward', icon: 'search', title: 'team.list.title' },
-  { to: '/doctor/arrivals', icon: 'people', title: 'desk.arrivals.title' },
-  { to: '/doctor/admit', icon: 'people', title: 'team.admit.title' },
-  { to: '/doctor/enrol', icon: 'add', title: 'desk.enrol.title' },
-  { to: '/doctor/lost-card', icon: 'key', title: 'desk.lost.title' },
-  { to: '/doctor/confirm', icon: 'administrative', title: 'desk.confirm.title' },
-] as const;
-
-function ReceptionHome() {
-  return (
-    <PageLayout title={t('doctor.home.hello')}>
-      <Panel title={t('team.reception')} icon="people">
-        <List>
-          {DESK_PAGES.map(({ to, icon, title }) => (
-            <ListRow key={to} to={to} icon={icon} title={t(title)} action={<Icon name="next" />} />
-          ))}
-        </List>
-      </Panel>
-    </PageLayout>
-  );
-}
-
 function DoctorWorklist() {
   const home = useCall('doctor.home', undefined);
   return (
     <PageLayout title={t('doctor.home.hello')} isWide>
       <UrgentPanel />
+      <ReferralsPanel />
       <div class="worklist-columns">
         <div class="stack">
           <SilentDevicesPanel />
@@ -142,7 +121,7 @@ function Tasks({ view }: { view: DoctorHome }) {
   const tasks = [
     { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealedOut },
     { to: '/doctor/requests', icon: 'people', text: 'doctor.home.requests', count: requests },
-    { to: '/doctor/shared', icon: 'share', text: 'doctor.home.shared', count: shared },
+    { to: '/doctor/patients?filter=shared', icon: 'share', text: 'doctor.home.shared', count: shared },
     { to: '/doctor/emergency', icon: 'emergency', text: 'doctor.home.emergencies', count: emergencies },
     // These counts arrive later, so they come last: no link moves while somebody is about to click it.
     { to: ALERTS_PATH, icon: 'warning', text: 'alerts.title', count: counted(ALERTS_PATH) },

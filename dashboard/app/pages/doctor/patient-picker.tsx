@@ -2,42 +2,48 @@ import '../record/record.css';
 import { useEffect, useState } from 'preact/hooks';
 import { Button, Literal, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { matchesName } from '../../i18n/name-match.ts';
-import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { PatientSearch } from '../common/patient-search.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { hasChart, identityText, matchesPatient } from './patient-list.ts';
+import { usePatients } from './use-patients.ts';
 
 const SHOWN_MAX = 6;
 const WHOLE_CARD = /^PHR1\w{112}$/i;
 
+export const isWholeCard = (text: string): boolean => WHOLE_CARD.test(text.replaceAll(/[\s-]/g, ''));
+
 /**
- * Whom it is about: somebody of whom something was shared with this doctor, by any part of the name, whoever has a card, or a document.
+ * A form's field for a patient. It searches the one list of patients, takes a card, and offers the network search as a second step.
  * `patient`: hex, empty while nobody is chosen.
  */
 export function PatientPicker(props: {
   patient: string;
-  onChange: (patient: string) => void;
+  /** `name` is empty if it is not known. */
+  onChange: (patient: string, name: string) => void;
   /** The field below a card of somebody whose name is not known. */
-  naming: { value: string; onInput: (name: string) => void; hint: string };
+  naming?: { value: string; onInput: (name: string) => void; hint: string };
   isEmergency?: boolean;
+  /** Offers only patients whose chart the user can open. */
+  isOwnOnly?: boolean;
 }) {
   const { patient, onChange } = props;
-  const state = useCall('doctor.known-patients', undefined);
+  const { rows, isWhole } = usePatients({ isHurried: props.isEmergency === true });
   const [text, setText] = useState(patient);
-  const known = state.kind === 'ready' ? state.value : [];
+  const known = rows.filter((row) => row.person.name !== '' && (!props.isOwnOnly || hasChart(row)));
   const [searched, setSearched] = useState<{ id: string; name: string }>();
   const chosen =
     known.find(({ id }) => id === patient)?.person ?? (searched?.id === patient ? searched : undefined);
-  const found = known.filter(({ person }) => matchesName(person.name, text)).slice(0, SHOWN_MAX);
-  const isCard = WHOLE_CARD.test(text.replaceAll(/[\s-]/g, ''));
-  const choose = (id: string): void => {
+  const found = known
+    .filter((row) => (text.trim() === '' && !props.isOwnOnly ? !hasChart(row) : matchesPatient(row, text)))
+    .slice(0, SHOWN_MAX);
+  const isCard = isWholeCard(text);
+  const choose = (id: string, name = known.find((row) => row.id === id)?.person.name ?? ''): void => {
     setText(id);
-    onChange(id);
+    onChange(id, name);
   };
-  const isStranger =
-    !isCard && state.kind === 'ready' && patient === '' && text.trim() !== '' && found.length === 0;
+  const isStranger = !isCard && isWhole && patient === '' && text.trim() !== '' && found.length === 0;
   return (
     <div class="stack">
       <TextField
@@ -47,12 +53,12 @@ export function PatientPicker(props: {
         value={chosen !== undefined && text === patient ? chosen.name : text}
         onInput={(next) => {
           setText(next);
-          onChange(parseAccountNumber(next));
+          onChange(parseAccountNumber(next), '');
         }}
         lengthMax={SCANNED_LENGTH_MAX}
       />
       {isCard ? <CardHolder key={text} card={text} onFound={choose} /> : null}
-      {patient !== '' && chosen === undefined && state.kind !== 'loading' ? (
+      {patient !== '' && chosen === undefined && props.naming !== undefined ? (
         <TextField
           name="name"
           label={t('doctor.emergency.name')}
@@ -69,22 +75,26 @@ export function PatientPicker(props: {
               <li key={id}>
                 <Button kind="secondary" onClick={() => choose(id)}>
                   <Literal>{person.name}</Literal>
-                  {person.born === '' ? null : (
-                    <span class="soft"> {formatPhrase({ date: person.born })}</span>
-                  )}
+                  <span class="soft">
+                    {' '}
+                    <Literal>{identityText(person)}</Literal>
+                  </span>
                 </Button>
               </li>
             ))}
           </ul>
         </div>
       )}
-      <p aria-live="polite">{isStranger ? t('doctor.request.stranger') : null}</p>
-      {patient !== '' ? null : (
+      <p aria-live="polite">
+        {isStranger ? t(props.isOwnOnly ? 'doctor.patients.unfound' : 'doctor.request.stranger') : null}
+      </p>
+      {patient !== '' || props.isOwnOnly ? null : (
         <PatientSearch
           isEmergency={props.isEmergency}
+          typed={text}
           onFound={(found) => {
             setSearched(found);
-            choose(found.id);
+            choose(found.id, found.name);
           }}
         />
       )}
@@ -93,7 +103,7 @@ export function PatientPicker(props: {
 }
 
 /** Looks up whose card was scanned. This gives no access. */
-function CardHolder({ card, onFound }: { card: string; onFound: (patient: string) => void }) {
+export function CardHolder({ card, onFound }: { card: string; onFound: (patient: string) => void }) {
   const state = useCall('desk.card-holder', { card });
   useEffect(() => {
     if (state.kind === 'ready') onFound(state.value);

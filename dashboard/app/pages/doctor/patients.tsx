@@ -1,178 +1,178 @@
 import { useState } from 'preact/hooks';
 import {
-  Button,
+  Chips,
   CommitNotice,
   EmptyState,
-  LevelTag,
+  ErrorMessage,
   Link,
-  Literal,
+  Loading,
   Notice,
   PageLayout,
-  Table,
-  Tag,
   TextField,
 } from '../../design/index.ts';
-import { useCall } from '../../state/use-call.ts';
-import { urgentAlerts } from '../../state/worklist.ts';
-import type { PatientRow } from '../../worker/doctor/patients.ts';
-import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { matchesName } from '../../i18n/name-match.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
+import { isReceptionist, isStaff } from '../../state/session.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useCommit } from '../../state/use-confirmation.ts';
+import type { OwnTeamRow } from '../../worker/team/teams.ts';
 import { KeyChangeTasks } from '../account/key-change-tasks.tsx';
-import { CallResult } from '../common/call-result.tsx';
-import { patientNameText } from '../common/name-text.ts';
-import { ConfirmDialog } from '../common/confirm-dialog.tsx';
-import { RosterMatches } from '../team/roster-search.tsx';
-import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
+import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { PatientSearch } from '../common/patient-search.tsx';
+import { KeyRenewal } from '../team/own-team.tsx';
+import { GiveKeys } from './give-keys.tsx';
+import {
+  hasChart,
+  isCurrent,
+  isInFilter,
+  matchesPatient,
+  onlyWard,
+  type ListedPatient,
+  type PatientFilter,
+} from './patient-list.ts';
+import { CardHolder, isWholeCard } from './patient-picker.tsx';
+import { PatientTable } from './patient-table.tsx';
+import { usePatients, valueOf, type Patients } from './use-patients.ts';
+import { useRefresh } from './use-refresh.ts';
 
-/** Everybody this doctor is or was in charge of. The search also finds her teams' patients. */
+const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
+
+/** The one list of patients and the one search box, for doctors, nurses and receptionists. */
 export function Page() {
-  const patients = useCall('doctor.patients', undefined);
+  const patients = usePatients();
+  const { rows, sources, isWhole } = patients;
+  const teams = valueOf(useCall('team.mine', undefined)) ?? [];
   const { height, onDone } = useCommit(patients.reload);
+  useRefresh(patients.reload);
   const [query, setQuery] = useState('');
+  const address = new URLSearchParams(currentQuery.value);
+  const isSearching = query.trim() !== '';
+  const choices = filterChoices(rows, teams);
+  const wanted = address.get('filter') ?? onlyWard(rows);
+  const filter = (isSearching ? undefined : choices.find(({ value }) => value === wanted)?.value) ?? 'all';
+  const choose = (next: PatientFilter): void => {
+    setQuery('');
+    navigate(`/doctor/patients?filter=${next}`, 'replace');
+  };
+  const accountNumber = parseAccountNumber(query);
+  const shown = rows.filter((row) =>
+    isSearching ? row.id === accountNumber || matchesPatient(row, query) : isInFilter(row, filter),
+  );
   return (
-    <PageLayout
-      title={t('doctor.patients.title')}
-      lead={t('doctor.patients.lead')}
-      isWide
-      actions={
-        <Link to="/doctor/requests/new" kind="secondary">
-          {t('doctor.patients.other')}
-        </Link>
-      }
-    >
+    <PageLayout title={t('doctor.patients.title')} isWide>
       <CommitNotice height={height} />
-      <CallResult state={patients}>
-        {(list) => {
-          const found = list.filter(({ person, id }) =>
-            matchesName(`${patientNameText(person, id)} ${person.born} ${person.number ?? ''}`, query),
-          );
-          const loading = list.filter(({ isLoading }) => isLoading).length;
-          return (
-            <>
-              {list.some(({ state }) => state === 'waiting') ? <KeyChangeTasks /> : null}
-              {list
-                .filter(({ isSealedOut }) => isSealedOut)
-                .map((row) => (
-                  <GiveKeys key={row.id} row={row} onDone={onDone} />
-                ))}
-              <div class="filters" role="search">
-                <TextField
-                  name="patient-name"
-                  type="search"
-                  label={t('doctor.patients.search')}
-                  value={query}
-                  onInput={setQuery}
-                />
-              </div>
-              {loading === 0 ? null : (
-                <p role="status">{t('doctor.patients.loading', { patients: loading })}</p>
-              )}
-              {found.length === 0 ? null : <List rows={found} />}
-              {query.trim() === '' ? (
-                list.length === 0 && <NoOwnPatients />
-              ) : (
-                <RosterMatches query={query} listed={found.map(({ id }) => id)} />
-              )}
-            </>
-          );
-        }}
-      </CallResult>
+      {address.has('handed-over') ? <Notice tone="good" text={t('team.refer.handed-over')} /> : null}
+      {teams.length === 0 ? null : <KeyRenewal />}
+      {rows.some(({ state }) => state === 'waiting') ? <KeyChangeTasks /> : null}
+      {rows.flatMap((row) => (row.isSealedOut ? <GiveKeys key={row.id} row={row} onDone={onDone} /> : []))}
+      <div role="search" class="stack">
+        <TextField
+          name="patient-name"
+          type="search"
+          label={t('doctor.patients.search')}
+          lengthMax={SCANNED_LENGTH_MAX}
+          value={query}
+          onInput={setQuery}
+        />
+        {choices.length === 1 ? null : (
+          <Chips label={t('doctor.patients.filter')} choices={choices} value={filter} onChange={choose} />
+        )}
+      </div>
+      {sources.flatMap((one, i) =>
+        one.kind === 'failed' ? <ErrorMessage key={i} error={one.error} onRetry={one.reload} /> : [],
+      )}
+      {isWholeCard(query) ? (
+        <CardHolder key={query} card={query} onFound={openPatient} />
+      ) : (
+        <>
+          {shown.length === 0 ? null : (
+            <PatientTable
+              key={`${filter} ${isSearching}`}
+              rows={shown}
+              teams={teams}
+              filter={filter}
+              mayOpenRecords={!isSearching && isWhole}
+              isSearching={isSearching}
+            />
+          )}
+          <div role="status" class="stack">
+            {shown.length === 0 ? (
+              <Nobody patients={patients} filter={filter} isSearching={isSearching} />
+            ) : null}
+            <MissingNames rows={rows} teams={teams} />
+          </div>
+          {isSearching ? (
+            <Strangers query={query} accountNumber={shown.length === 0 ? accountNumber : ''} />
+          ) : null}
+        </>
+      )}
     </PageLayout>
   );
 }
 
-function NoOwnPatients() {
-  const teams = useCall('team.mine', undefined);
-  if (teams.kind === 'loading') return null;
-  if (teams.kind === 'failed' || teams.value.length === 0)
-    return <EmptyState {...titleAndText('doctor.patients.none')} />;
+/** Only the filters that narrow something. A team is always offered, because its rows show more. */
+function filterChoices(rows: readonly ListedPatient[], teams: readonly OwnTeamRow[]) {
+  const some = (filter: 'own' | 'shared' | 'former') =>
+    rows.some((row) => isInFilter(row, filter)) &&
+    (filter === 'former' || rows.some((row) => !isInFilter(row, filter) || !isCurrent(row)))
+      ? [{ value: filter, label: t(`doctor.patients.filter.${filter}`) }]
+      : [];
+  const ownTeams = isReceptionist() && teams.length === 1 ? [] : teams;
+  return [
+    { value: 'all', label: t('doctor.patients.filter.all') },
+    ...some('own'),
+    ...ownTeams.map(({ id, name }) => ({ value: id, label: name, isLiteral: true })),
+    ...some('shared'),
+    ...some('former'),
+  ];
+}
+
+function Nobody(props: { patients: Patients; filter: PatientFilter; isSearching: boolean }) {
+  const { patients, filter, isSearching } = props;
+  if (patients.sources.some(({ kind }) => kind === 'failed')) return null;
+  if (!patients.isWhole) return <Loading />;
+  if (isSearching) return <EmptyState title={t('doctor.patients.unfound')} />;
+  if (filter !== 'all') return <EmptyState title={t('team.list.none')} />;
+  return <EmptyState {...titleAndText('doctor.patients.none')} />;
+}
+
+/** Says how many patients a search would miss. */
+function MissingNames({ rows, teams }: { rows: readonly ListedPatient[]; teams: readonly OwnTeamRow[] }) {
+  const unnamed = rows.filter((row) => row.person.name === '' && hasChart(row));
+  const loading = unnamed.filter(({ isLoading }) => isLoading).length;
+  if (loading > 0) return <p>{t('doctor.patients.loading', { patients: loading })}</p>;
+  if (unnamed.length === 0) return null;
+  const count = t('team.search.unnamed', { patients: unnamed.length });
+  if (isReceptionist()) return <Notice tone="wait" title={count} text={t('team.roster.missing.text')} />;
   return (
-    <p>
-      {t('doctor.patients.teams-only')} <Link to="/doctor/ward">{t('team.list.title')}</Link>
+    <p class="soft">
+      {count}{' '}
+      {teams.some(({ hasRoster }) => hasRoster) ? (
+        <Link to="/doctor/team">{t('team.search.add-names')}</Link>
+      ) : (
+        t('team.search.no-roster')
+      )}
     </p>
   );
 }
 
-/** A patient's account was recovered: the doctor decides whether its new holder gets the record. */
-function GiveKeys({ row, onDone }: { row: PatientRow; onDone: OnCommitted }) {
-  const [isAsked, setAsked] = useState(false);
-  const name = patientNameText(row.person, row.id);
+/** The second step: the rationed search of the whole network. */
+function Strangers({ query, accountNumber }: { query: string; accountNumber: string }) {
   return (
-    <Notice tone="wait" title={t('doctor.seal.title', { name })}>
-      <p>{t('doctor.seal.text')}</p>
-      <div class="actions">
-        <Button kind="secondary" onClick={() => setAsked(true)}>
-          {t('doctor.seal.action')}
-        </Button>
+    <section class="stack" aria-labelledby="strangers">
+      <h2 id="strangers">{t('doctor.patients.stranger')}</h2>
+      <p>{t('doctor.patients.stranger.text')}</p>
+      {accountNumber === '' ? null : (
+        <Link to={`/doctor/patients/${accountNumber}`}>{t('doctor.patients.stranger.number')}</Link>
+      )}
+      <div>
+        <PatientSearch typed={query} onFound={({ id }) => openPatient(id)} />
       </div>
-      {isAsked ? (
-        <ConfirmDialog
-          title={t('doctor.seal.action')}
-          call="doctor.give-keys"
-          input={{ patient: row.id }}
-          action={t('doctor.seal.confirm')}
-          kind="primary"
-          onClose={() => setAsked(false)}
-          onDone={onDone}
-        >
-          <p>{t('doctor.seal.warning', { name })}</p>
-        </ConfirmDialog>
-      ) : null}
-    </Notice>
-  );
-}
-
-function List({ rows }: { rows: readonly PatientRow[] }) {
-  const urgent = new Set(urgentAlerts.value.map(({ chart }) => chart.patient));
-  return (
-    <Table
-      caption={t('doctor.patients.title')}
-      isCaptionHidden
-      rows={rows}
-      keyOf={({ id }) => id}
-      columns={[
-        {
-          label: t('doctor.column.patient'),
-          isHead: true,
-          sort: ({ person, id }) => patientNameText(person, id),
-          cell: ({ person, id, state }) =>
-            state === 'in-charge' ? (
-              <Link to={`/doctor/patients/${id}`}>
-                <Literal>{patientNameText(person, id)}</Literal>
-              </Link>
-            ) : person.name === '' ? (
-              t(state === 'ended' ? 'doctor.patients.former' : 'doctor.patients.unnamed')
-            ) : (
-              <Literal>{patientNameText(person, id)}</Literal>
-            ),
-        },
-        {
-          label: t('doctor.column.born'),
-          sort: ({ person }) => person.born ?? '',
-          cell: ({ person }) => <Literal>{formatPhrase({ date: person.born })}</Literal>,
-        },
-        ...(rows.some(({ person }) => person.number)
-          ? [
-              {
-                label: t('doctor.column.number'),
-                cell: ({ person }: PatientRow) => <Literal>{person.number ?? ''}</Literal>,
-              },
-            ]
-          : []),
-        { label: t('doctor.column.home'), cell: ({ home }) => <Literal>{home}</Literal> },
-        {
-          label: t('doctor.column.state'),
-          cell: ({ id, state, isCovering }) => (
-            <>
-              <Tag tone={state === 'in-charge' ? 'good' : state === 'ended' ? 'plain' : 'wait'}>
-                {t(isCovering && state === 'in-charge' ? 'urgent.cover' : `doctor.patients.${state}`)}
-              </Tag>{' '}
-              {urgent.has(id) ? <LevelTag level="urgent" /> : null}
-            </>
-          ),
-        },
-      ]}
-    />
+      {isStaff() ? null : (
+        <p>
+          <Link to="/doctor/emergency">{t('doctor.patients.stranger.emergency')}</Link>
+        </p>
+      )}
+    </section>
   );
 }

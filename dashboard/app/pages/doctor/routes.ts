@@ -1,17 +1,24 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
+import { isReceptionist } from '../../state/session.ts';
 import { loadEncryptedViewPage, loadMessagesPage, loadRecordPage, loadSeriesPage } from '../record/routes.ts';
 
 const page = routeFactory('doctor');
+const loadDesk = () => import('../desk/desk.tsx');
+const loadRegistration = () => import('../desk/patient-details.tsx');
 
 /** The pages that doctors share with nurses and receptionists. */
 const clinicianRoutes = [
-  page('', 'doctor.home.title', () => import('./home.tsx')),
-  page('/patients/:patient', 'doctor.patient.title', () => import('./patient-record.tsx')),
+  page('', 'doctor.home.title', () => (isReceptionist() ? loadDesk() : import('./home.tsx'))),
+  page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
+  page('/patients/:patient', 'doctor.patient.title', () =>
+    isReceptionist() ? loadRegistration() : import('./patient-record.tsx'),
+  ),
+  page('/patients/:patient/registration', 'doctor.patient.title', loadRegistration),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
   page('/patients/:patient/records/:id', 'doctor.record.title', loadRecordPage),
   page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
   page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
-  page('/ward', 'team.list.title', () => import('../team/ward-list.tsx')),
+  page('/desk', 'desk.title', loadDesk),
   page('/arrivals', 'desk.arrivals.title', () => import('../desk/arrivals.tsx')),
   page('/enrol', 'desk.enrol.title', () => import('../desk/enrol.tsx')),
   page('/lost-card', 'desk.lost.title', () => import('../desk/lost-card.tsx')),
@@ -22,8 +29,7 @@ const clinicianRoutes = [
 
 export const doctorRoutes: PageRoute[] = [
   ...clinicianRoutes.map((route): PageRoute => ({ ...route, isForStaff: true })),
-  page('/patients/:patient/refer', 'team.refer.title', () => import('../team/refer.tsx')),
-  page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
+  page('/cover', 'doctor.cover.title', () => import('./cover.tsx')),
   page('/patients/:patient/devices', 'patient.devices.title', () => import('../patient/devices.tsx')),
   page('/patients/:patient/shares', 'doctor.shares.title', () => import('./delegations.tsx')),
   page('/messages', 'doctor.messages.title', loadMessagesPage),
@@ -32,7 +38,6 @@ export const doctorRoutes: PageRoute[] = [
   page('/requests/new', 'doctor.request.title', () => import('./new-request.tsx')),
   page('/delegations', 'doctor.delegations.title', () => import('./delegations.tsx')),
   page('/delegations/new', 'doctor.delegate.title', () => import('./delegate.tsx')),
-  page('/shared', 'doctor.shared.title', () => import('./shared-with-me.tsx')),
   page('/shared/:grant', 'doctor.granted.title', () => import('./shared-record.tsx')),
   page('/shared/:grant/records/:id', 'doctor.record.title', loadRecordPage),
   page('/shared/:grant/series/:code', 'doctor.series.title', loadSeriesPage),

@@ -119,6 +119,12 @@ export const CHART_FORMS = {
     menu: { label: 'entry.menu.appointment', icon: 'appointment' },
     isRepeatable: true,
   },
+  referral: {
+    title: 'team.refer.title',
+    load: async () => (await withStaffTexts(import('../team/referral-form.tsx'))).ReferralForm,
+    menu: { label: 'entry.menu.referral', icon: 'people' },
+    isFor: (chart) => isClinician(chart) && !isStaff(),
+  },
   document: {
     title: 'entry.document.title',
     load: async () => (await import('../patient/add-document.tsx')).AddDocument,

@@ -18,7 +18,7 @@ export function RecordAccessGuard<T>(props: {
     if (state.error.reason === 'receptionist')
       return (
         <EmptyState {...titleAndText('team.reception.no-chart')}>
-          <Link to="/doctor/ward">{t('team.list.title')}</Link>
+          <Link to={`${chart.base}/registration`}>{t('team.reception.registration')}</Link>
         </EmptyState>
       );
     if (isStaff())

@@ -50,8 +50,6 @@ interface ShareFormProps {
   recipients: readonly ShareRecipient[];
   /** Names or asks for the patient, when the record is not the sharer's own. */
   children?: ComponentChildren;
-  /** Errors in the fields among `children`. */
-  patientErrors?: readonly FieldError[];
   /** Resolves to whether the share was made. */
   onShare: (input: ShareInput) => Promise<boolean>;
   isBusy: boolean;
@@ -68,9 +66,7 @@ export function ShareForm(props: ShareFormProps) {
   const named = recipients.find(({ id }) => id === query.get('to'));
   const [nowMs] = useState(Date.now);
   const form = useDraft(
-    sharer === 'doctor' && props.patient === ''
-      ? null
-      : `share:${props.patient}:${request ?? named?.id ?? ''}`,
+    `share:${props.patient}:${request ?? named?.id ?? ''}`,
     withRecipient(defaultShare(nowMs), recipients, named?.id ?? '', nowMs),
   );
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
@@ -82,10 +78,7 @@ export function ShareForm(props: ShareFormProps) {
     values.categories.length > 0 &&
     values.from <= values.to;
   const submit = async (): Promise<void> => {
-    const found = [
-      ...(props.patientErrors ?? []),
-      ...validate({ ...values, delegate: recipient?.id ?? '' }, nowMs),
-    ];
+    const found = [...validate({ ...values, delegate: recipient?.id ?? '' }, nowMs)];
     setErrors(found);
     if (found.length > 0 || props.isBusy) return;
     await form.sending();
@@ -162,6 +155,8 @@ function Presets(props: {
   nowMs: number;
 }) {
   const { sharer, values, set, nowMs } = props;
+  // A doctor arranges cover for all her patients at once, on the Cover page.
+  const offered = PRESET_NAMES.filter((name) => name !== 'cover' || sharer === 'patient');
   return (
     <div class="share-presets">
       <RadiosField
@@ -174,9 +169,9 @@ function Presets(props: {
           const isDefault = PRESET_NAMES.some((each) => presetScope(each, nowMs).until === values.until);
           set(isDefault ? scope : { ...scope, until: values.until });
         }}
-        choices={PRESET_NAMES.map((value) => ({
+        choices={offered.map((value) => ({
           value,
-          label: t(value === 'cover' ? `sharing.preset.cover.${sharer}` : `sharing.preset.${value}`),
+          label: t(value === 'cover' ? 'sharing.preset.cover.patient' : `sharing.preset.${value}`),
           hint: t(`sharing.preset.${value}.hint`),
         }))}
       />

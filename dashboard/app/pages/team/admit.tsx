@@ -4,8 +4,8 @@ import { t } from '../../i18n/translate.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { ActionStatus } from '../common/action-status.tsx';
+import { PatientDetails } from '../desk/patient-details.tsx';
 import { OwnTeam } from './own-team.tsx';
-import { Roster } from './roster.tsx';
 import { CardField } from './team-fields.tsx';
 
 /** Admits a patient by her card. The card's text is a key, so the form keeps no draft. */
@@ -48,7 +48,7 @@ function AdmitForm({ team, isReceptionist }: { team: string; isReceptionist: boo
       {admitted === undefined ? null : (
         <>
           <Notice tone="good" text={t('team.admit.done')} />
-          <Roster team={team} only={admitted} />
+          <PatientDetails key={admitted} patient={admitted} />
         </>
       )}
     </>

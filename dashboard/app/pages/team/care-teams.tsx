@@ -1,13 +1,17 @@
 import { useState } from 'preact/hooks';
-import { EmptyState, Link, Literal, Notice, Table, Tag } from '../../design/index.ts';
+import { EmptyState, Link, Literal, Notice, Panel, Table, Tag } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { navigate } from '../../router/location.ts';
 import { isStaff } from '../../state/session.ts';
+import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { formPath } from '../record/chart-location.ts';
 import { ConfirmButton } from './confirm-button.tsx';
 import { CoverPanel } from './cover.tsx';
+import { AcceptButton, ReferralDetails } from './referral.tsx';
 
 type Care = OutputOf<'team.care'>;
 
@@ -33,7 +37,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
           subject={team}
           call="team.discharge"
           input={{ patient, team: team.id }}
-          onDone={() => navigate('/doctor/ward')}
+          onDone={() => navigate('/doctor/patients')}
         />
         {isStaff() ? null : (
           <ConfirmButton
@@ -71,7 +75,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
       )}
       <div class="actions">
         {care.canRefer ? (
-          <Link to={`/doctor/patients/${patient}/refer`} kind="primary">
+          <Link to={formPath(`/doctor/patients/${patient}`, 'referral')} kind="primary">
             {t('team.refer.title')}
           </Link>
         ) : null}
@@ -94,12 +98,42 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
           />
         ))}
       </div>
+      <ChartReferrals key={periods.map(({ id, untilMs }) => `${id} ${untilMs}`).join()} care={care} />
       <CoverPanel patient={patient} />
     </div>
   );
 }
 
-export function CareEnd({ untilMs, isEnding }: { untilMs: number | null; isEnding: boolean }) {
+/** Each referral behind her care, with its letter and who has accepted it. */
+function ChartReferrals({ care: { patient, periods } }: { care: Care }) {
+  const state = useCall('team.chart-referrals', { patient });
+  return (
+    <CallResult state={state}>
+      {(referrals) =>
+        referrals.length === 0 ? null : (
+          <Panel title={t('team.referrals')}>
+            {referrals.map((referral) => {
+              const { name = '', isMine = false } = periods.find(({ id }) => id === referral.team) ?? {};
+              return (
+                <div class="referral" key={referral.team}>
+                  <h3>
+                    <Literal>{name}</Literal>
+                  </h3>
+                  <ReferralDetails referral={referral} />
+                  {isMine && referral.accepted === null ? (
+                    <AcceptButton patient={patient} team={referral.team} name={name} onDone={state.reload} />
+                  ) : null}
+                </div>
+              );
+            })}
+          </Panel>
+        )
+      }
+    </CallResult>
+  );
+}
+
+function CareEnd({ untilMs, isEnding }: { untilMs: number | null; isEnding: boolean }) {
   if (untilMs === null) return <Tag>{t('team.home')}</Tag>;
   return (
     <span>

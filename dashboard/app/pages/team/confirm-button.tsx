@@ -21,7 +21,6 @@ const BUTTON_KINDS = {
   'give-full': 'primary',
   'give-summary': 'primary',
   'give-home': 'primary',
-  'name-cover': 'primary',
   'end-cover': 'danger',
   'new-card': 'primary',
   'cancel-card': 'danger',

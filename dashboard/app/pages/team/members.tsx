@@ -9,7 +9,7 @@ import { ConfirmButton } from './confirm-button.tsx';
 import { JobButton } from './job-button.tsx';
 import { KeyNotices } from './key-notices.tsx';
 import { OwnTeam } from './own-team.tsx';
-import { MissingNames } from './roster.tsx';
+import { MissingNames } from './missing-names.tsx';
 
 /** A team's members. A lead adds, promotes and removes them, and chooses the jobs of staff. */
 export function Page() {

@@ -46,7 +46,7 @@ export function OwnTeam({
   );
 }
 
-function KeyRenewal() {
+export function KeyRenewal() {
   const renewal = useCall('team.renew-keys', undefined);
   return renewal.kind === 'failed' ? <ErrorMessage error={renewal.error} onRetry={renewal.reload} /> : null;
 }

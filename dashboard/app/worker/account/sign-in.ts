@@ -79,9 +79,10 @@ export async function activateAccount(
   const chart = await client.people.myself({ signal });
   await loadInstitutions(client, { signal });
   if (chart === undefined || chart.role === 'device' || chart.role === 'node') return { kind: 'unknown' };
-  const [name, account] = await Promise.all([
+  const [name, account, isReceptionist] = await Promise.all([
     profileName(client, chart, signal),
     known.account ?? accountName(client, chart, signal),
+    worksOnlyAtDesk(client, chart, signal),
   ]);
   const person: SessionPerson = {
     id: toHex(chart.id),
@@ -89,6 +90,7 @@ export async function activateAccount(
     state: chart.status,
     name: name ?? known.name ?? account ?? '',
     account,
+    ...(isReceptionist && { isReceptionist }),
   };
   signal.throwIfAborted();
   context.account.enter({ client, person });
@@ -130,6 +132,13 @@ async function profileName(
   if (chart.status !== 'active') return undefined;
   const profile = await client.profiles.of(chart, { signal }).catch(() => undefined);
   return profile === undefined ? undefined : fullName(profile);
+}
+
+/** This only chooses her menu and home page; the ledger decides what she may do. */
+async function worksOnlyAtDesk(client: PhrClient, person: Person, signal: AbortSignal): Promise<boolean> {
+  if (person.role !== 'staff' || person.status !== 'active') return false;
+  const teams = await client.teams.mine({ signal }).catch(() => []);
+  return teams.length > 0 && teams.every(({ job }) => job === 'receptionist');
 }
 
 /** The label of the passphrase. A suspended account cannot list its credentials. */

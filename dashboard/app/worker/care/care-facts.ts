@@ -23,6 +23,7 @@ import {
   STATE,
   stateKeys,
   type Assignment,
+  type CarePeriod,
   type Get,
   type Moment,
 } from '#consensus/ledger';
@@ -73,6 +74,10 @@ export interface TeamPeriod {
   sinceMs: number;
   /** Null for the home team. */
   untilMs: number | null;
+  /** Why care with an end date was opened. */
+  ground?: CarePeriod['ground'];
+  /** Set if a referral may be behind it. `by` and `height` are missing if a later act, such as an admission, has renewed it. */
+  referral?: { by?: string; height?: number };
   /** Link of her entry in the team's roster. */
   roster?: string;
 }
@@ -82,6 +87,8 @@ export interface CareFacts extends ChartFacts {
   periods: TeamPeriod[];
   /** Who named this doctor as cover. The cover counts only while that person is active. */
   coverBy?: string[];
+  /** The cover that this doctor named for her. `hasKeys`: it stands, and the colleague was given the keys. */
+  namedCovers?: { doctor: string; untilMs: number; height: number; hasKeys: boolean }[];
   /** How many records the patient's side (she and her guardians) and this doctor have written. */
   written?: [byHerSide: number, byDoctor: number];
   /** A recovery, suspension, erasure request or guardianship may need this doctor's decision. */
@@ -176,9 +183,9 @@ function readTies(get: Get, block: Moment, clinician: Clinician, patient: Uint8A
   const running = teams.length === 0 ? [] : runningPeriods(readCare(get, patient), block.timeMs);
   const periods = running
     .filter(({ team }) => teams.includes(toHex(team)))
-    .map(({ team, scope, sinceMs, untilMs }): TeamPeriod => {
-      const entry = STATE.rosterEntry.read(get, team, patient)?.entry;
-      return { team: toHex(team), scope, sinceMs, untilMs, ...(entry && { roster: entry.toString() }) };
+    .map((period): TeamPeriod => {
+      const entry = STATE.rosterEntry.read(get, period.team, patient)?.entry;
+      return { ...teamPeriodOf(period), ...(entry && { roster: entry.toString() }) };
     });
   const ends = periods.flatMap(({ untilMs }) => untilMs ?? []);
   if (!isDoctor) return periods.length === 0 ? undefined : { periods, ...expiry(ends) };
@@ -192,6 +199,7 @@ function readTies(get: Get, block: Moment, clinician: Clinician, patient: Uint8A
   if (own === undefined && periods.length + covers.length === 0)
     return closed ? { periods, ...closed } : undefined;
   const guardians = readGuardianships(get, patient);
+  const namedCovers = readNamedCovers(get, now, patient, me);
   const written = (writer: Uint8Array): number => readNextSequence(get, patient, writer);
   const isGuarded = guardians.some(({ status }) => status !== 'ended');
   return {
@@ -199,6 +207,7 @@ function readTies(get: Get, block: Moment, clinician: Clinician, patient: Uint8A
     ...(own && { own }),
     ...closed,
     ...(covers.length > 0 && { coverBy: covers.map(({ by }) => toHex(by)) }),
+    ...(namedCovers.length > 0 && { namedCovers }),
     written: [guardians.reduce((sum, one) => sum + written(one.guardian), written(patient)), written(me)],
     ...(mayNeedDecision(get, block, patient) && { hasSecurityNotice: true }),
     ...expiry([
@@ -208,6 +217,36 @@ function readTies(get: Get, block: Moment, clinician: Clinician, patient: Uint8A
       ...(isGuarded ? [(Math.floor(now.timeMs / GUARDIAN_CHECK_MS) + 1) * GUARDIAN_CHECK_MS] : []),
     ]),
   };
+}
+
+export function teamPeriodOf(period: CarePeriod): TeamPeriod {
+  const { team, scope, sinceMs, untilMs, ground, openedBy, height, consentedAtMs } = period;
+  const wasRenewed = untilMs !== null && consentedAtMs > sinceMs;
+  const referral = ground === 'referral' ? { by: toHex(openedBy), height } : wasRenewed && {};
+  return {
+    team: toHex(team),
+    scope,
+    sinceMs,
+    untilMs,
+    ...(untilMs !== null && { ground }),
+    ...(referral && { referral }),
+  };
+}
+
+function readNamedCovers(
+  get: Get,
+  now: Moment,
+  patient: Uint8Array,
+  me: Uint8Array,
+): NonNullable<CareFacts['namedCovers']> {
+  return readCovers(get, patient)
+    .filter(({ by, untilMs }) => equalBytes(by, me) && now.timeMs < untilMs)
+    .map(({ doctor, untilMs, height }) => ({
+      doctor: toHex(doctor),
+      untilMs,
+      height,
+      hasKeys: standing(get, patient, doctor, now).hasKeys,
+    }));
 }
 
 const dismissalEnds = (get: Get, patient: Uint8Array, me: Uint8Array, timeMs: number): number[] =>

@@ -19,11 +19,14 @@ import type { PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartCheck } from '../alerts/scan-chart.ts';
 import type { News } from '../doctor/recent-activity.ts';
+import type { ReferralCheck } from '../team/referrals.ts';
 import { readCareFacts, type CareFacts, type Clinician, type TeamPeriod } from './care-facts.ts';
 import { readOwnTeams, type OwnTeams } from './own-teams.ts';
 
 /** Cache key. Increase its number when the stored shape changes. */
 const CACHE_KEY = 'care 1';
+/** Increase it when `CareFacts` gains a field: the facts are then read again, and what was worked out from records stays. */
+const FACTS_VERSION = 2;
 /** Patients whose facts are read together, which bounds the proofs in memory. */
 const BATCH_PATIENTS = 256;
 const PROVEN_MS = 10_000;
@@ -40,6 +43,8 @@ export interface CarePatient {
   /** Her entries in the rosters of the clinician's teams, by team. */
   rosters?: Record<string, { link: string; details: PatientDetails }>;
   check?: ChartCheck;
+  /** By receiving team. */
+  referrals?: Record<string, ReferralCheck>;
   news?: News & { version: string };
   /** The number of records (see `written`) among which no message was found. */
   withoutMessages?: number;
@@ -50,6 +55,7 @@ export interface CarePatient {
 
 interface StoredIndex {
   cursor?: ChangeCursor;
+  factsVersion?: number;
   /** The teams whose patients are listed. */
   teamIds: string[];
   /** The state, by name, on which some patients' facts depend although their change lists do not show it. */
@@ -184,6 +190,7 @@ export class CareIndex {
     const timeMs = header?.time ?? 0;
     const isOutdated = ({ facts }: CarePatient): boolean =>
       listed === undefined ||
+      stored.factsVersion !== FACTS_VERSION ||
       Math.max(timeMs, Date.now()) >= (facts.expiresMs ?? Number.POSITIVE_INFINITY) ||
       facts.periods.some(({ team }) => !teams.includes(team)) ||
       dependenciesOf(facts).some((name) => marks[name] !== stored.marks[name]);
@@ -212,6 +219,7 @@ export class CareIndex {
     if (ids.length > 0 || own !== this.#teams) this.#proven = { known, atMs: Date.now() };
     [this.#teams, this.timeMs] = [own, timeMs];
     Object.assign(stored, { cursor, teamIds: teams, marks, createdMs: stored.createdMs ?? timeMs });
+    stored.factsVersion = FACTS_VERSION;
     if (changed > 0) stored.patients = [...this.#byId.values()];
     if (changed > 0 || isFirst) this.save(changed);
   }
@@ -234,10 +242,13 @@ export class CareIndex {
     if (known === undefined || isRestarted) return this.#byId.set(id, { id, facts }).has(id);
     if (JSON.stringify(facts) === JSON.stringify(known.facts)) return false;
     // A former patient's name could not be read again, so only the erasure of her account removes it.
-    const mayBeErased = facts.isErased ?? (facts.erasures !== known.facts.erasures && isInCharge({ facts }));
+    const isReadable = isInCharge({ facts }) || facts.periods.length > 0;
+    const mayBeErased = facts.isErased ?? (facts.erasures !== known.facts.erasures && isReadable);
     if (mayBeErased) delete known.named;
     for (const [team, { link }] of Object.entries(known.rosters ?? {}))
       if (!facts.periods.some(({ roster }) => roster === link)) delete known.rosters?.[team];
+    for (const team of Object.keys(known.referrals ?? {}))
+      if (facts.isErased || !facts.periods.some((one) => one.team === team)) delete known.referrals?.[team];
     // Whoever writes a record repairs the keys first, unless she is herself waiting for them after a recovery.
     const isOtherAct = facts.writtenMs === known.facts.writtenMs || known.facts.hasSecurityNotice === true;
     if (isOtherAct && isInCharge({ facts })) known.needsKeyCheck = true;

@@ -26,7 +26,16 @@ export function personOf({ named, rosters = {} }: CarePatient): PatientIdentityV
   return details === undefined ? (named?.person ?? UNNAMED_PATIENT) : rosterPerson(details);
 }
 
-export function rosterPerson(details: PatientDetails): PatientIdentityView {
+/** Keeps a name that was read from her record, for a team's patient who is in no roster. Returns whether it is new. */
+export function rememberName(patient: CarePatient | undefined, person: PatientIdentityView): boolean {
+  if (patient === undefined || person.name === '' || Object.keys(patient.rosters ?? {}).length > 0)
+    return false;
+  if (JSON.stringify(patient.named?.person) === JSON.stringify(person)) return false;
+  patient.named = { version: recordVersion(patient), person };
+  return true;
+}
+
+function rosterPerson(details: PatientDetails): PatientIdentityView {
   const { family, given, birthDate: born, number } = details;
   const name = family && given ? listedName(details) : family.toUpperCase() || given;
   return { name, born, ...(number !== '' && { number }) };

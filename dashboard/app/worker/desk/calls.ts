@@ -5,6 +5,7 @@ import { admitArrival, listArrivals } from './arrivals.ts';
 import { deskFeatures, listAwaitedConsents } from './consents.ts';
 import { listHomeNotices, markHomeNoticesSeen } from './home-notices.ts';
 import { enrol, findDuplicates, forgetEnrolment, listHomeTeams, listKeptEnrolments } from './enrolment.ts';
+import { getPatientDetails } from './patient-details.ts';
 import { compareRecords, getRegistration, issueCard, setChartName } from './registration.ts';
 
 interface PatientInput {
@@ -23,6 +24,7 @@ export const deskCalls = {
   'desk.forget': forgetEnrolment,
   'desk.card-holder': async ({ signedIn, signal }: WorkerContext, { card }: { card: string }) =>
     toHex(await signedIn().client.cards.patientOf(card, { signal })),
+  'desk.patient-details': getPatientDetails,
   'desk.registration': getRegistration,
   'desk.issue-card': issueCard,
   'desk.block-card': transaction(({ client, options }, { patient }: PatientInput) =>

@@ -34,12 +34,12 @@ export const doctorCalls = {
   ) => giveShare(await requireInCharge(context, patient, 'share'), input),
   'doctor.revoke': async (context: WorkerContext, input: { patient: string; grant: string }) =>
     revokeShare(patientChartAccess(context, input.patient), input.grant),
-  'doctor.known-patients': knownPatients.listKnownPatients,
   'doctor.find-patient': knownPatients.findPatient,
   'doctor.shared': sharedWithMe.listSharedWithMe,
   'doctor.shared-grant': sharedWithMe.getSharedGrant,
   'doctor.shared-opened': sharedWithMe.watchOpenings,
   'doctor.emergencies': emergency.listDoctorEmergencies,
+  'doctor.running-emergencies': emergency.listRunningEmergencies,
   'doctor.emergency-place': emergency.getEmergencyAvailability,
   'doctor.request-emergency': emergency.requestEmergency,
   'doctor.open-emergency': emergency.openEmergencyAsDoctor,

@@ -3,7 +3,13 @@ import type { EmergencyReason } from '#consensus/ledger';
 import { buildDisplayContext, parseRecordResource } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 import { parseHexId } from '../directory.ts';
-import { emergencyRows, type EmergencyRows } from '../emergencies.ts';
+import {
+  EMERGENCY_SCAN_LIMIT,
+  emergencyRows,
+  findEmergencies,
+  tryOpenEmergencyReason,
+  type EmergencyRows,
+} from '../emergencies.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
@@ -11,7 +17,7 @@ import { resourceSourceText } from '../record/safe-content.ts';
 import { listKnownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
 import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
 import { encodeEmergencyReason } from '../emergency-reason.ts';
-import type { PatientIdentityView } from '../record/patient-identity.ts';
+import { UNNAMED_PATIENT, type PatientIdentityView } from '../record/patient-identity.ts';
 import { readEmergencySetting } from '../emergency-setting.ts';
 
 const DIRECTORY_MS = 2_000;
@@ -44,6 +50,32 @@ export async function listDoctorEmergencies(
     })),
     older,
   };
+}
+
+/** An emergency access of this doctor that is open or waits for approval. */
+export interface RunningEmergency {
+  patient: string;
+  /** As she named the patient in her request. */
+  person: PatientIdentityView;
+  /** Null while it waits. */
+  expiresAtMs: number | null;
+}
+
+export async function listRunningEmergencies(context: WorkerContext): Promise<RunningEmergency[]> {
+  if (context.signedIn().person.role !== 'doctor') return [];
+  const { client, options } = callerOf(context);
+  const { concerns } = await findEmergencies(client, { isOwn: true, limit: EMERGENCY_SCAN_LIMIT }, options);
+  const running = concerns.filter(
+    ({ emergency: { phase, doctor } }) =>
+      (phase === 'open' || phase === 'waiting') && toHex(doctor) === toHex(client.keys.id),
+  );
+  return await Promise.all(
+    running.map(async ({ emergency: { id, patient, expiresAtMs } }) => ({
+      patient: toHex(patient),
+      person: (await tryOpenEmergencyReason(client, id, options))?.about ?? UNNAMED_PATIENT,
+      expiresAtMs,
+    })),
+  );
 }
 
 /** Whether anything is laid down for an emergency of this patient. */

@@ -1,43 +1,57 @@
-import { fromHex } from '#crypto';
-import { careIndex, savedCareIndex, type CareIndex } from '../care/care-index.ts';
-import { byPersonName, loadNames, personOf } from '../care/patient-names.ts';
-import { institutionDisplayName } from '../directory.ts';
+/** Everybody in a clinician's or receptionist's care, from the care index. The pages add shares and emergencies. */
+import { careIndex, savedCareIndex, type CareIndex, type CarePatient } from '../care/care-index.ts';
+import { byPersonName, loadNames, loadRosterNames, personOf } from '../care/patient-names.ts';
 import { requireInCharge, type ClinicianRights } from '../record/chart-access.ts';
 import type { BannerView } from '../record/key-information.ts';
 import { identityBanner, loadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
+import type { TeamPeriod } from '../care/care-facts.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+import { isEndingSoon } from '../team/care.ts';
 import { namesOfPatients } from './known-patients.ts';
+
+/** The care that one of the user's teams gives a patient. */
+export interface TeamCare extends Pick<TeamPeriod, 'team' | 'scope' | 'untilMs' | 'ground'> {
+  isEnding: boolean;
+}
 
 export interface PatientRow {
   id: string;
   person: PatientIdentityView;
-  home: string;
-  /** `waiting`: the patient has accepted, and her keys are still on the way. */
-  state: 'in-charge' | 'waiting' | 'proposed' | 'ended';
+  /** A doctor's own tie to her, if any. `waiting`: the patient has accepted, and her keys are still on the way. */
+  state: 'in-charge' | 'waiting' | 'proposed' | 'ended' | null;
   isCovering: boolean;
-  sinceHeight: number;
   /** The patient's account was recovered, and waits for a doctor to give the keys to whoever holds it now. */
   isSealedOut: boolean;
+  teams: TeamCare[];
   /** Her name is still being read, so a search may miss her. */
   isLoading?: true;
 }
 
-/** All patients of the doctor in name order, followed by her former ones. */
-export async function listPatients(context: WorkerContext): Promise<PatientRow[]> {
+/**
+ * The user's own, covered, former and teams' patients, in name order. It unlocks no team's patient.
+ * @param isHurried opens no record for a name, so that the first visit does not slow an emergency down
+ */
+export async function listPatients(
+  context: WorkerContext,
+  { isHurried = false } = {},
+): Promise<PatientRow[]> {
   const saved = await savedCareIndex(context.signedIn().client);
   const showPart = (): void => {
-    const rows = patientRows(context, saved).map((row) =>
-      row.state === 'in-charge' && row.person.name === '' ? { ...row, isLoading: true } : row,
+    const rows = patientRows(saved).map((row) =>
+      row.person.name === '' && (row.state === 'in-charge' || row.teams.length > 0)
+        ? { ...row, isLoading: true }
+        : row,
     );
     if (rows.length > 0) context.part(rows);
   };
   showPart();
   const index = await careIndex(context);
-  const patients = index.patients.filter(({ facts }) => facts.own !== undefined);
-  await loadNames(context, index, patients, showPart);
+  const patients = index.patients.filter(isListed);
+  await (isHurried ? loadRosterNames : loadNames)(context, index, patients, showPart);
   // A former patient's record is closed, but a share or a request may still name her.
   const former = patients.filter(
-    (one) => one.facts.own?.status === 'ended' && !one.facts.isErased && !one.named,
+    ({ facts, named }) =>
+      facts.own?.status === 'ended' && facts.periods.length === 0 && !facts.isErased && !named,
   );
   if (former.length > 0) {
     const ids = former.map(({ id }) => id);
@@ -47,21 +61,35 @@ export async function listPatients(context: WorkerContext): Promise<PatientRow[]
       if (person) patient.named = { version: '', person };
     }
   }
-  return patientRows(context, index);
+  return patientRows(index);
 }
 
-function patientRows(context: WorkerContext, { patients }: CareIndex): PatientRow[] {
-  const { client } = context.signedIn();
-  const rows = patients.flatMap((patient): PatientRow[] => {
-    if (patient.facts.own === undefined) return [];
-    const { status, hasKeys, home, sinceHeight, isCovering = false, isSealedOut = false } = patient.facts.own;
-    const active = hasKeys ? 'in-charge' : 'waiting';
-    const state = status === 'active' ? active : status === 'ended' ? status : 'proposed';
-    const [person, homeName] = [personOf(patient), institutionDisplayName(client, fromHex(home))];
-    return [{ id: patient.id, person, home: homeName, state, isCovering, sinceHeight, isSealedOut }];
-  });
-  const isFormer = ({ state }: PatientRow): number => Number(state === 'ended');
-  return rows.toSorted((a, b) => isFormer(a) - isFormer(b) || byPersonName(a.person, b.person));
+const isListed = ({ facts }: CarePatient): boolean => facts.own !== undefined || facts.periods.length > 0;
+
+const patientRows = ({ patients }: CareIndex): PatientRow[] =>
+  patients
+    .filter(isListed)
+    .map(patientRow)
+    .toSorted((a, b) => byPersonName(a.person, b.person));
+
+export function patientRow(patient: CarePatient): PatientRow {
+  const { own, periods } = patient.facts;
+  const active = own?.hasKeys ? 'in-charge' : 'waiting';
+  const inactive = own?.status === 'ended' ? 'ended' : 'proposed';
+  return {
+    id: patient.id,
+    person: personOf(patient),
+    state: own === undefined ? null : own.status === 'active' ? active : inactive,
+    isCovering: own?.isCovering === true,
+    isSealedOut: own?.isSealedOut === true,
+    teams: periods.map(({ team, scope, untilMs, ground }) => ({
+      team,
+      scope,
+      untilMs,
+      ...(ground && { ground }),
+      isEnding: isEndingSoon({ untilMs }),
+    })),
+  };
 }
 
 /** Whose record it is, while that is being read: by the clinician's own list, or by the one record that says it. */

@@ -55,6 +55,7 @@ export interface OpeningReceipts {
 }
 
 export async function listSharedWithMe(context: WorkerContext): Promise<SharedGrant[]> {
+  if (context.signedIn().person.role !== 'doctor') return [];
   const shares = await receivedShares(context.signedIn().client, callOptions(context));
   const rows = await Promise.all(shares.map((share) => shareRow(context, share)));
   return rows.toSorted((a, b) => b.createdMs - a.createdMs);

@@ -71,7 +71,10 @@ export async function tryLoadPatientIdentity(
   }
 }
 
-async function personIn(chart: ChartAccess, records: readonly OpenedRecord[]): Promise<PatientIdentityView> {
+export async function personIn(
+  chart: ChartAccess,
+  records: readonly OpenedRecord[],
+): Promise<PatientIdentityView> {
   const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
   const born = displayContext.patient?.['birthDate'];
   const number = displayContext.patient && patientDetailsOf(displayContext.patient).number;

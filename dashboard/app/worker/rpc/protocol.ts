@@ -25,6 +25,8 @@ export interface SessionPerson {
   name: string;
   /** The account name that goes with the passphrase; undefined when it is not known. */
   account?: string | undefined;
+  /** Her job in every one of her teams was receptionist when she signed in. */
+  isReceptionist?: true;
 }
 
 /** One step of a long work: `done` of `total` units of `what`. */

@@ -1,9 +1,11 @@
 import { parseHexId } from '../directory.ts';
 import { departure, transaction } from '../rpc/context.ts';
 import { admit, getCare, refer } from './care.ts';
-import { endCover, listCover, nameCover } from './cover.ts';
+import { arrangeCover, endAllCover, endCover, getCoverOverview, listCover } from './cover.ts';
+import { getLatestObservations } from './latest-observations.ts';
 import { approveAct, listPendingActs } from './pending-acts.ts';
-import { fillRoster, getRoster } from './roster.ts';
+import { acceptReferral, listChartReferrals, listReferrals, writeReferral } from './referrals.ts';
+import { countMissingNames, fillRoster } from './roster.ts';
 import { getTeamSettings, listInstitutionTeams, proposeTeam } from './settings.ts';
 import { addMember, getMembers, listOwnTeams, renewKeys } from './teams.ts';
 import { getWardList } from './ward-list.ts';
@@ -23,14 +25,21 @@ export const teamCalls = {
   ),
   'team.renew-keys': renewKeys,
   'team.patients': getWardList,
-  'team.roster': getRoster,
+  'team.latest-observations': getLatestObservations,
+  'team.roster': countMissingNames,
   'team.fill-roster': fillRoster,
   'team.care': getCare,
   'team.cover': listCover,
-  'team.name-cover': nameCover,
+  'team.cover-overview': getCoverOverview,
+  'team.arrange-cover': arrangeCover,
+  'team.end-all-cover': endAllCover,
   'team.end-cover': endCover,
   'team.admit': admit,
   'team.refer': refer,
+  'team.write-referral': writeReferral,
+  'team.referrals': listReferrals,
+  'team.chart-referrals': listChartReferrals,
+  'team.accept-referral': acceptReferral,
   'team.discharge': departure(({ client, options }, { patient, team }: PeriodInput) =>
     client.carePeriods.end(parseHexId(patient), parseHexId(team), options),
   ),

@@ -4,7 +4,7 @@ import { openEmergencyOf, type CarePeriod } from '#consensus/ledger';
 import { followState, writeOwnerOnce } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
-import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { listOwnTeams, teamRow } from './teams.ts';
 
 const END_WARNING_MS = 7 * 24 * 3_600_000;
@@ -60,18 +60,23 @@ export async function admit(context: WorkerContext, input: { team: string; card:
 
 export type ReferralKind = Scope | 'home';
 
-/** Opens care as a referring doctor, the patient or her guardian. Without `kind`, the team gets the widest scope it may have. */
-export const refer = transaction(
-  async (
-    { client, options },
-    input: { patient: string; team: string; kind?: ReferralKind; card?: string },
-  ) => {
-    const ids = { patient: parseHexId(input.patient), team: parseHexId(input.team) };
-    const card = input.card?.trim();
-    // A team cannot read her profile, so her name must be in the record.
-    if (equalBytes(ids.patient, client.keys.id)) await writeOwnerOnce(client, ids.patient, options);
-    return input.kind === 'home'
-      ? client.carePeriods.setHomeTeam({ ...ids, ...(card ? { card } : {}) }, options)
-      : client.carePeriods.open({ ...ids, ...(input.kind && { scope: input.kind }) }, options);
-  },
-);
+/**
+ * Opens care as a referring doctor, the patient or her guardian. Without `kind`, the team gets the widest scope it may have.
+ * `isTask` is false if the team already had care that lasts longer: the ledger then keeps that, and the team learns of no referral.
+ */
+export async function refer(
+  context: WorkerContext,
+  input: { patient: string; team: string; kind?: ReferralKind; card?: string },
+): Promise<{ height: number; isTask: boolean }> {
+  const { client, options } = callerOf(context);
+  const ids = { patient: parseHexId(input.patient), team: parseHexId(input.team) };
+  const card = input.card?.trim();
+  // A team cannot read her profile, so her name must be in the record.
+  if (equalBytes(ids.patient, client.keys.id)) await writeOwnerOnce(client, ids.patient, options);
+  const { height } =
+    input.kind === 'home'
+      ? await client.carePeriods.setHomeTeam({ ...ids, ...(card ? { card } : {}) }, options)
+      : await client.carePeriods.open({ ...ids, ...(input.kind && { scope: input.kind }) }, options);
+  const { periods } = await client.carePeriods.of(ids.patient, options);
+  return { height, isTask: periods.some((one) => equalBytes(one.team, ids.team) && one.height === height) };
+}

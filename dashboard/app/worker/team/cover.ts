@@ -1,11 +1,214 @@
-/** The doctors who stand in for a patient's own doctors, with full access. */
-import { equalBytes, toHex } from '#crypto';
-import { positionsOf, readCovers } from '#consensus/ledger';
-import { followState } from '#client/sdk';
+/** Cover: a colleague stands in for a doctor, with full access, for all her own and her home teams' patients. */
+import { equalBytes, fromHex, toHex } from '#crypto';
+import { positionsOf, readCovers, rightOf, rulesAt } from '#consensus/ledger';
+import { ClientError, followState, mapConcurrently } from '#client/sdk';
+import { careIndex, isInCharge, type CareIndex, type CarePatient } from '../care/care-index.ts';
+import { byPersonName, loadNames, personOf, rememberName } from '../care/patient-names.ts';
 import { lookUpPeople, parseHexId } from '../directory.ts';
-import { requireInCharge } from '../record/chart-access.ts';
-import { transaction, type WorkerContext } from '../rpc/context.ts';
+import { listChartAccess, requireInCharge } from '../record/chart-access.ts';
+import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
+import type { SerializedError } from '../rpc/protocol.ts';
+import { serializeError } from '../rpc/serialize-error.ts';
 
+/** Each patient has one transaction under way, and a node holds 64 of one sender. */
+const PATIENTS_CONCURRENT = 24;
+const NAMES_OPENED_MAX = 50;
+/** Failures that would repeat for every patient. */
+const STOPPING_CODES: ReadonlySet<string> = new Set(['unreachable', 'timed-out', 'no-keys']);
+
+/** A patient for whom cover was not started or ended. */
+export interface LeftOut {
+  id: string;
+  person: PatientIdentityView;
+  /** `rules`: home doctors cannot name cover yet. `keys`: the doctor lacks her keys. `pending`: it was not tried or did not finish. */
+  why: 'rules' | 'keys' | 'pending' | SerializedError;
+}
+
+/** What one colleague covers, as the ledger has it. */
+export interface Arrangement {
+  doctor: string;
+  name: string;
+  /** False while the colleague is suspended or gone, and so covers nobody. */
+  isActive: boolean;
+  /** The ledger names the colleague for some patient, so there is cover to end. */
+  isNamed: boolean;
+  untilMs: number;
+  covered: number;
+  /** Patients of a home team in which the colleague is a doctor too. They need no cover. */
+  inTeam: number;
+  leftOut: LeftOut[];
+}
+
+export interface CoverOverview {
+  /** How many patients a new arrangement is for. */
+  patients: number;
+  arrangements: Arrangement[];
+}
+
+interface Terms {
+  doctor: string;
+  untilMs: number;
+}
+
+export async function getCoverOverview(context: WorkerContext): Promise<CoverOverview> {
+  const index = await careIndex(context);
+  const newest = index.patients.flatMap(runningCovers).toSorted((a, b) => a.height - b.height);
+  const terms = [...new Map(newest.map((cover) => [cover.doctor, cover])).values()];
+  return {
+    patients: index.patients.filter(needsCover).length,
+    arrangements: await Promise.all(terms.map((one) => describe(context, index, one))),
+  };
+}
+
+/** Names a colleague as cover for every patient who lacks that cover. Call it again to resume or to change the end. */
+export async function arrangeCover(context: WorkerContext, terms: Terms): Promise<Arrangement> {
+  const { client } = context.signedIn();
+  const index = await careIndex(context);
+  const statusOf = await readStatus(context, index, terms);
+  const pending = index.patients.filter((one) => needsCover(one) && statusOf(one) === 'pending');
+  const init = { doctors: [parseHexId(terms.doctor)], untilMs: terms.untilMs };
+  const failures = await forEachPatient(context, pending, (patient) =>
+    client.guardians.cover({ ...init, patient }, { signal: context.signal }),
+  );
+  const result = await describe(context, await careIndex(context), terms);
+  return {
+    ...result,
+    leftOut: result.leftOut.map((one) => ({ ...one, why: failures.get(one.id) ?? one.why })),
+  };
+}
+
+/** Ends all cover that this doctor named the colleague for, and returns the patients for whom that failed. */
+export async function endAllCover(context: WorkerContext, input: { doctor: string }): Promise<LeftOut[]> {
+  const { client } = context.signedIn();
+  const covered = coveredBy(await careIndex(context), input.doctor);
+  const failures = await forEachPatient(context, covered, (patient) =>
+    client.guardians.endCover(patient, parseHexId(input.doctor), { signal: context.signal }),
+  );
+  return covered.flatMap((one) => {
+    const why = failures.get(one.id);
+    return why === undefined ? [] : { id: one.id, person: personOf(one), why };
+  });
+}
+
+const runningCovers = ({ facts }: CarePatient) =>
+  (facts.namedCovers ?? []).filter(({ untilMs }) => Date.now() < untilMs);
+
+const coveredBy = ({ patients }: CareIndex, colleague: string): CarePatient[] =>
+  patients.filter((one) => runningCovers(one).some(({ doctor }) => doctor === colleague));
+
+const homeTeamOf = ({ facts }: CarePatient): string | undefined =>
+  facts.periods.find(({ untilMs }) => untilMs === null)?.team;
+
+const isOwnPatient = ({ facts: { own } }: CarePatient): boolean =>
+  own?.status === 'active' && own.isCovering !== true;
+
+/** A ward's patients stay with the ward, and cover cannot be passed on. */
+const needsCover = (one: CarePatient): boolean =>
+  !one.facts.isErased && !one.facts.isClosed && (isOwnPatient(one) || homeTeamOf(one) !== undefined);
+
+type Status = 'covered' | 'in-team' | 'rules' | 'keys' | 'pending';
+
+async function readStatus(
+  context: WorkerContext,
+  index: CareIndex,
+  { doctor, untilMs }: Terms,
+): Promise<(patient: CarePatient) => Status> {
+  const { client, options } = callerOf(context);
+  const [teams, rules] = await Promise.all([
+    client.teams.find(
+      index.teams.map(({ id }) => fromHex(id)),
+      options,
+    ),
+    followState(client, (get, { height }) => rulesAt(get, height + 1), options),
+  ]);
+  const sharedTeams = new Set(
+    teams.flatMap(({ id, members }) =>
+      members.some(({ person }) => toHex(person) === doctor) ? toHex(id) : [],
+    ),
+  );
+  const mayHomeDoctor = rules >= (rightOf('home-doctor', 'name-cover')?.since ?? 1);
+  return (patient) => {
+    const cover = runningCovers(patient).find((one) => one.doctor === doctor);
+    if (cover?.hasKeys && cover.untilMs === untilMs) return 'covered';
+    const homeTeam = homeTeamOf(patient);
+    if (cover === undefined && sharedTeams.has(homeTeam ?? '')) return 'in-team';
+    if (homeTeam === undefined) return isInCharge(patient) ? 'pending' : 'keys';
+    return mayHomeDoctor || isOwnPatient(patient) ? 'pending' : 'rules';
+  };
+}
+
+async function describe(context: WorkerContext, index: CareIndex, terms: Terms): Promise<Arrangement> {
+  const { client, options } = callerOf(context);
+  const { doctor, untilMs } = terms;
+  const [statusOf, who, colleague] = await Promise.all([
+    readStatus(context, index, terms),
+    lookUpPeople(client, [doctor], options),
+    client.people.find(parseHexId(doctor), options),
+  ]);
+  const statuses = index.patients
+    .filter(needsCover)
+    .map((patient) => ({ patient, status: statusOf(patient) }));
+  const missing = statuses.flatMap(({ patient, status }) =>
+    status === 'covered' || status === 'in-team' ? [] : { patient, why: status },
+  );
+  await nameEach(
+    context,
+    index,
+    missing.map(({ patient }) => patient),
+  );
+  return {
+    doctor,
+    name: who(doctor).name,
+    isActive: colleague?.status === 'active',
+    isNamed: coveredBy(index, doctor).length > 0,
+    untilMs,
+    covered: statuses.filter(({ status }) => status === 'covered').length,
+    inTeam: statuses.filter(({ status }) => status === 'in-team').length,
+    leftOut: missing
+      .map(({ patient, why }) => ({ id: patient.id, person: personOf(patient), why }))
+      .toSorted((a, b) => byPersonName(a.person, b.person)),
+  };
+}
+
+/** A team's patient who is in no roster must be unlocked for her name, so that is done only for the first ones. */
+async function nameEach(
+  context: WorkerContext,
+  index: CareIndex,
+  patients: readonly CarePatient[],
+): Promise<void> {
+  await loadNames(context, index, patients);
+  const unnamed = patients
+    .slice(0, NAMES_OPENED_MAX)
+    .filter((one) => personOf(one).name === '' && one.facts.periods.length > 0);
+  await mapConcurrently(unnamed, async (one) =>
+    rememberName(one, await tryLoadPatientIdentity(listChartAccess(context, one.id))),
+  );
+  if (unnamed.length > 0) index.save(unnamed.length);
+}
+
+/** One patient's failure stops no other. Returns the failures by patient. */
+async function forEachPatient(
+  context: WorkerContext,
+  patients: readonly CarePatient[],
+  act: (patient: Uint8Array) => Promise<unknown>,
+): Promise<Map<string, SerializedError>> {
+  const failures = new Map<string, SerializedError>();
+  let done = 0;
+  const run = async ({ id }: CarePatient): Promise<void> => {
+    await act(fromHex(id)).catch((error: unknown) => {
+      if (!(error instanceof ClientError) || context.signal.aborted || STOPPING_CODES.has(error.code))
+        throw error;
+      failures.set(id, serializeError(error));
+    });
+    context.progress({ what: 'patients', done: (done += 1), total: patients.length });
+  };
+  context.progress({ what: 'patients', done, total: patients.length });
+  await mapConcurrently(patients, run, PATIENTS_CONCURRENT);
+  return failures;
+}
+
+/** The doctors who cover for one patient, for her chart. */
 export async function listCover(context: WorkerContext, input: { patient: string }) {
   const { client, patient, options, acts } = await requireInCharge(context, input.patient);
   const covers = await followState(
@@ -35,11 +238,6 @@ export async function listCover(context: WorkerContext, input: { patient: string
     })),
   };
 }
-
-export const nameCover = transaction(
-  ({ client, options }, { patient, doctor, untilMs }: { patient: string; doctor: string; untilMs: number }) =>
-    client.guardians.cover({ patient: parseHexId(patient), doctors: [parseHexId(doctor)], untilMs }, options),
-);
 
 export const endCover = transaction(
   ({ client, options }, { patient, doctor }: { patient: string; doctor: string }) =>

@@ -17,7 +17,7 @@ import {
 } from '#client/sdk';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { identityOnlyView, patientIdentity, type BannerView } from '../record/key-information.ts';
-import { identityBanner, type PatientIdentityView } from '../record/patient-identity.ts';
+import { identityBanner, personIn, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The parts of a banner that a checkpoint's `banner` list covers. */
@@ -26,29 +26,41 @@ export type WardBanner = Pick<
   'name' | 'identity' | 'allergies' | 'allergyNotes' | 'noAllergies' | 'omittedAllergies' | 'gap'
 >;
 
+export interface WardRow {
+  id: string;
+  person: PatientIdentityView;
+  banner: WardBanner;
+}
+
+type Reading = Partial<Pick<WardRow, 'person'>> & { banner: BannerView };
+
 /** Long charts without a checkpoint are read this many at a time, after all others. */
 const SLOW_CHARTS_TOGETHER = 3;
 
 /**
- * Adds a banner to each row. One record that cannot be read says so, and holds up no other.
+ * Reads each patient's row. One record that cannot be read says so, and holds up no other.
  * @param onRows gets all rows while some are still loading; `person` names those meanwhile
  */
-export async function withWardBanners<Row extends { id: string; person: PatientIdentityView }>(
+export async function readWardRows(
   context: WorkerContext,
-  rows: readonly Row[],
-  onRows: (rows: (Row & { banner: WardBanner })[]) => void,
-): Promise<(Row & { banner: WardBanner })[]> {
+  patients: readonly Pick<WardRow, 'id' | 'person'>[],
+  onRows: (rows: WardRow[]) => void,
+): Promise<WardRow[]> {
   const known = new Map<string, KnownValue>();
-  const charts = rows.map(({ id }) => listChartAccess(context, id, known));
-  const banners = new Map<ChartAccess | undefined, BannerView>();
-  const current = (): (Row & { banner: WardBanner })[] =>
-    rows.map((row, i) => ({
-      ...row,
-      banner: wardBanner(banners.get(charts[i]) ?? identityBanner(row.person)),
-    }));
+  const charts = patients.map(({ id }) => listChartAccess(context, id, known));
+  const readings = new Map<ChartAccess | undefined, Reading>();
+  const current = (): WardRow[] =>
+    patients.map((patient, i) => {
+      const reading = readings.get(charts[i]);
+      return {
+        ...patient,
+        ...reading,
+        banner: wardBanner(reading?.banner ?? identityBanner(patient.person)),
+      };
+    });
   for (const group of await groupsOf(charts)) {
     onRows(current());
-    for (const [chart, banner] of await readBanners(group)) banners.set(chart, banner);
+    for (const [chart, reading] of await readCharts(group)) readings.set(chart, reading);
   }
   return current();
 }
@@ -70,7 +82,7 @@ async function groupsOf(charts: readonly ChartAccess[]): Promise<ChartAccess[][]
   return [quick, ...later].filter(({ length }) => length > 0);
 }
 
-async function readBanners(charts: readonly ChartAccess[]): Promise<[ChartAccess, BannerView][]> {
+async function readCharts(charts: readonly ChartAccess[]): Promise<[ChartAccess, Reading][]> {
   const [first] = charts;
   if (first === undefined) return [];
   const tolerate = (error: unknown): undefined => {
@@ -90,16 +102,16 @@ async function readBanners(charts: readonly ChartAccess[]): Promise<[ChartAccess
   const hits = results.flatMap((found) => found?.hits ?? []).filter((hit) => !isReplaced(hit));
   await openTogether(first, hits).catch(tolerate);
   return await Promise.all(
-    charts.map(async (chart, i): Promise<[ChartAccess, BannerView]> => {
+    charts.map(async (chart, i): Promise<[ChartAccess, Reading]> => {
       const found = results[i];
-      const banner = found && (await readBanner(chart, found).catch(tolerate));
-      return [chart, banner ?? (await identityOnlyView(chart, 'unread')).banner];
+      const reading = found && (await readChart(chart, found).catch(tolerate));
+      return [chart, reading ?? { banner: (await identityOnlyView(chart, 'unread')).banner }];
     }),
   );
 }
 
 /** Decrypts while the audit lines are being committed. No record enters the cache before its line is secured. */
-async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Promise<void> {
+export async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Promise<void> {
   const { client, options } = chart;
   const recordsOf = ({ patient }: Hit): Chart['records'] => chartOf({ client, patient }).records;
   const fresh = hits.filter((hit) => !recordsOf(hit).opened.has(toHex(hit.recordId)));
@@ -110,8 +122,11 @@ async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Promise<v
   for (const record of records) recordsOf(record.hit).remember([record]);
 }
 
-async function readBanner(chart: ChartAccess, found: KeySearch): Promise<BannerView> {
+async function readChart(chart: ChartAccess, found: KeySearch): Promise<Reading> {
   const { records, history, complete } = await openKeyRecords(chartOf(chart).records, found, chart.options);
   const context = buildDisplayContext(records, await patientIdentity(chart, records), { history });
-  return { ...buildPatientBanner(context), gap: complete ? null : 'incomplete' };
+  return {
+    person: await personIn(chart, records),
+    banner: { ...buildPatientBanner(context), gap: complete ? null : 'incomplete' },
+  };
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { HEART_RATE, measure, measureBloodPressure } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
@@ -125,6 +126,7 @@ it('lets her doctor record an allergy and consent to alerts, and refer her with 
   expect((await gp.alerts.notices(patient)).isOn).toBe(true);
   await gpPage.getByRole('link', { name: uiText('team.refer.title') }).click();
   await gpPage.locator('#team').selectOption(toHex(ward));
+  await gpPage.getByRole('radio', { name: uiText('team.refer.urgent') }).check();
   await gpPage.locator('#letter').fill('Palpitations since Monday.');
   await inspect(gpPage, 'refer');
   await click(gpPage, uiText('team.refer.action'));
@@ -133,18 +135,43 @@ it('lets her doctor record an allergy and consent to alerts, and refer her with 
 
 it('shows the night nurse her allergy and the letter, and nothing that is for doctors only', async () => {
   nursePage = await signIn('nils', 'east');
-  await navigateAndWait(nursePage, '/doctor/ward');
+  await see(nursePage, 'Palpitations since Monday.');
+  await inspect(nursePage, 'referral-task');
+  await navigateAndWait(nursePage, '/doctor/patients');
   await see(nursePage, 'Penicillin');
+  await nursePage.locator('tbody [data-level=urgent]').waitFor();
   await inspect(nursePage, 'ward');
   await nursePage.getByRole('searchbox').fill('sandvik');
   await see(nursePage, uiText('doctor.patients.unfound'));
+  await inspect(nursePage, 'stranger');
   await nursePage.getByRole('searchbox').fill('');
   await nursePage.getByRole('link', { name: 'VOGEL, Erna' }).click();
   await see(nursePage, 'Palpitations since Monday.');
   expect(await nursePage.locator('a[href*="delegations"], a[href$="/drug"]').count()).toBe(0);
   await writeNote(nursePage, 'Night round');
-  await navigateAndWait(nursePage, `${chart}/refer`);
-  await see(nursePage, uiText('shell.not-yours.title'));
+  await navigateAndWait(nursePage, `${chart}?form=referral`);
+  await see(nursePage, uiText('entry.unavailable'));
+});
+
+it('lets the nurse accept the referral, which the referrer sees, and lists the latest observations', async () => {
+  await navigateAndWait(nursePage, '/doctor');
+  await click(nursePage, uiText('team.referral.accept'));
+  await see(nursePage, uiText('team.referral.done'));
+  await navigateAndWait(gpPage, '/doctor');
+  await openCareTeams(gpPage);
+  await see(gpPage, /Accepted by.*Nils Lind/);
+  await inspect(gpPage, 'referral-accepted');
+  const taken = {
+    subject: `Patient/${toHex(patient)}`,
+    effective: new Date().toISOString(),
+    performer: 'Practitioner/1',
+  };
+  await consultant.createResource(measure(HEART_RATE, { value: 112 }, taken), { patient });
+  await consultant.createResource(measureBloodPressure({ value: 128 }, { value: 82 }, taken), { patient });
+  await navigateAndWait(nursePage, '/doctor/patients');
+  await see(nursePage, '128/82');
+  expect(await nursePage.locator('tbody [data-level=urgent]').count()).toBe(0);
+  await inspect(nursePage, 'ward-observations');
 });
 
 it('lets the nurse acknowledge an urgent result', async () => {
@@ -167,7 +194,7 @@ it('closes the chart to the ward at discharge', async () => {
   await openCareTeams(nursePage);
   await inspect(nursePage, 'care');
   await confirm(nursePage, uiText('team.discharge'));
-  await see(nursePage, uiText('team.list.none'));
+  await see(nursePage, uiText('doctor.patients.none'));
   await navigateAndWait(nursePage, chart);
   await see(nursePage, uiText('team.no-access'));
   expect(await nursePage.getByText('Penicillin').count()).toBe(0);
@@ -178,7 +205,7 @@ it('warns of a short summary referral, and opens the full record with her card',
   await gp.carePeriods.open({ patient, team: ward, scope: 'summary', untilMs: Date.now() + 3 * DAY_MS });
   await nursePage.close();
   nursePage = await signIn('nils', 'east');
-  await navigateAndWait(nursePage, '/doctor/ward');
+  await navigateAndWait(nursePage, '/doctor/patients');
   await see(nursePage, uiText('team.ending'));
   await navigateAndWait(nursePage, chart);
   await see(nursePage, uiText('team.summary'));
@@ -219,7 +246,8 @@ it('lets her doctor retire in favour of a colleague', async () => {
   await see(gpPage, uiText('team.none'));
   await gpPage.close();
   const page = await signIn('sami', 'north');
-  await navigateAndWait(page, '/doctor/ward');
+  await navigateAndWait(page, '/doctor/patients');
+  await page.getByRole('radio', { name: 'Elm Street' }).check();
   await see(page, 'Penicillin');
   await expect.poll(() => successor.teams.mine()).toMatchObject([{ keyNumber: 2 }]);
   await page.close();

@@ -10,7 +10,7 @@ import type { PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { phr } from '../../../unit/cli/run-phr.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
-import { click, confirm, inspect, see } from '../support/desk-steps.ts';
+import { click, inspect, see } from '../support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, signInToHome } from '../support/journey-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
@@ -104,18 +104,40 @@ it('answers a request that was sent to her, and lists the share', async () => {
   await inspect(page, 'chart-shares');
 });
 
-it('names and ends cover', async () => {
-  await navigateAndWait(page, chart);
-  await page.getByRole('tab', { name: uiText('team.care.title') }).click();
-  await click(page, uiText('team.cover.add'));
+it('arranges cover for all her patients in at most six clicks, and ends it in one', async () => {
+  await fixture.nodes.administrators('north')[0].care.assign(son.keys.id, gp.keys.id);
+  await son.createResource({ resourceType: 'Procedure', code: { text: 'Appendectomy' } });
+  await son.care.acceptAssignment(gp.keys.id);
+  await navigateAndWait(page, '/doctor');
+  await page.evaluate(() =>
+    document.addEventListener('click', () =>
+      sessionStorage.setItem('clicks', `${sessionStorage.getItem('clicks') ?? ''}.`),
+    ),
+  );
+  await page.locator('nav a[href="/doctor/patients"]').first().click();
+  await page.getByRole('link', { name: uiText('doctor.cover.title'), exact: true }).click();
   await page.locator('#cover').selectOption(toHex(surgeon.keys.id));
   await inspect(page, 'name-cover');
-  await confirm(page, uiText('team.name-cover'));
-  await page.getByRole('button', { name: uiText('team.end-cover') }).waitFor();
+  await click(page, uiText('doctor.cover.start'));
+  await see(page, uiText('doctor.cover.all'));
+  const clicks = await page.evaluate(() => sessionStorage.getItem('clicks')?.length ?? Infinity);
+  const DROP_DOWN_CLICKS = 2;
+  expect(clicks + DROP_DOWN_CLICKS).toBeLessThanOrEqual(6);
   await inspect(page, 'cover');
+  expect(await surgeon.guardians.covering()).toMatchObject([{ hasKeys: true }, { hasKeys: true }]);
   expect((await surgeon.searchResources({ patient, type: 'Patient' })).resources).toHaveLength(1);
-  await confirm(page, uiText('team.end-cover'));
-  await see(page, uiText('team.cover.none'));
+
+  await navigateAndWait(page, chart);
+  await page.getByRole('tab', { name: uiText('team.care.title') }).click();
+  await page.getByRole('button', { name: uiText('team.end-cover') }).waitFor();
+  await page.getByRole('link', { name: uiText('doctor.cover.new') }).click();
+  await see(page, uiText('doctor.cover.all'));
+  await click(page, uiText('team.end-cover'));
+  await see(page, uiText('doctor.cover.ended'));
+  expect(await surgeon.guardians.covering()).toEqual([]);
+  await navigateAndWait(page, '/doctor/patients');
+  await see(page, uiText('doctor.patients.in-charge'));
+  await inspect(page, 'patients');
 });
 
 it('renews her guardian, and says what a suspension does', async () => {

@@ -73,7 +73,7 @@ it('asks the lead to choose a job, and to add the names that reception lacks', a
 
 it('lets the receptionist enrol, admit and find patients', async () => {
   desk = await signIn('rosa');
-  await see(desk, uiText('team.reception'));
+  await see(desk, uiText('desk.job.find'));
   expect(await desk.getByText(uiText('urgent.title')).count()).toBe(0);
   await inspect(desk, 'reception-home');
 
@@ -90,25 +90,25 @@ it('lets the receptionist enrol, admit and find patients', async () => {
   await see(desk, 'Sandvik, Ove');
   await inspect(desk, 'reception-admit');
 
-  await navigateAndWait(desk, '/doctor/ward');
+  await navigateAndWait(desk, '/doctor/patients');
   await see(desk, 'Vogel, Erna');
   expect(await listed()).toHaveLength(3);
   await inspect(desk, 'reception-list');
-  await desk.locator('#roster-search').fill('sandv');
-  await expect.poll(listed).toEqual([expect.stringContaining('Sandvik')]);
+  await desk.getByRole('searchbox').fill('sandv');
+  await expect.poll(listed).toEqual([expect.stringContaining('SANDVIK')]);
   expect((await gp.searchResources({ patient: visitor.patient })).resources).toHaveLength(1);
 });
 
-it('tells her why a chart does not open, and lets her discharge', async () => {
+it('shows her a patient’s registration instead of a chart, and lets her discharge', async () => {
   const chart = `/doctor/patients/${toHex(visitor.patient)}`;
-  for (const path of [`${chart}?form=note`, chart]) {
-    await navigateAndWait(desk, path);
-    await see(desk, uiText('team.reception.no-chart'));
-  }
-  await inspect(desk, 'reception-no-chart');
-  await navigateAndWait(desk, '/doctor/ward');
-  await confirm(desk, uiText('team.discharge-patient'), 'Sandvik, Ove');
+  await navigateAndWait(desk, `${chart}/series/all`);
+  await see(desk, /Receptionists can’t open/);
+  await navigateAndWait(desk, `${chart}?form=note`);
+  await see(desk, 'P-2041');
+  expect(await desk.locator('main').locator('[role=tab], form, textarea').count()).toBe(0);
+  await inspect(desk, 'reception-registration');
+  await confirm(desk, uiText('team.discharge-patient'), 'SANDVIK, Ove');
   await expect.poll(listed).toHaveLength(2);
-  await click(desk, `${uiText('card.title')}: Vogel, Erna`);
+  await desk.getByRole('link', { name: 'VOGEL, Erna' }).click();
   await desk.getByRole('button', { name: uiText('desk.cancel') }).waitFor();
 });

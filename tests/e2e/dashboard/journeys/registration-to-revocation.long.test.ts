@@ -187,7 +187,7 @@ describe('from registration to the end of a delegation', () => {
     await navigateAndWait(of(bob), `${new URL(of(bob).url()).pathname}/series/8480-6`);
     await of(bob).getByText(uiText('doctor.granted.over')).waitFor();
     expect(await of(bob).locator('main').innerText()).not.toContain('148');
-    await navigateAndWait(of(bob), '/doctor/shared');
+    await navigateAndWait(of(bob), '/doctor/patients?filter=shared');
     await of(bob)
       .getByText(/^Stopped$/)
       .waitFor();

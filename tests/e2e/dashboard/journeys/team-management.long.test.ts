@@ -215,7 +215,7 @@ describe('the patient’s side', () => {
 
   it('hands her over to a new home team with a letter, but only with her card', async () => {
     const gpPage = await signIn('greta', 'doctor');
-    await navigateAndWait(gpPage, `/doctor/patients/${clientIdHex(maria)}/refer`);
+    await navigateAndWait(gpPage, `/doctor/patients/${clientIdHex(maria)}?form=referral`);
     await gpPage.locator('#team').selectOption(toHex(ward));
     await gpPage.getByLabel(uiText('team.refer.home')).check();
     await gpPage.locator('#letter').fill('Moving east.');
@@ -224,7 +224,7 @@ describe('the patient’s side', () => {
     await inspect(gpPage, 'handover-refused');
     await gpPage.locator('#card').fill(card);
     await click(gpPage, uiText('team.refer.action'));
-    await see(gpPage, uiText('team.refer.done'));
+    await see(gpPage, uiText('team.refer.handed-over'));
     expect((await care()).periods).toMatchObject([{ team: ward, untilMs: null }]);
     await inspect(gpPage, 'handover');
     const { resources } = await consultant.searchResources({

@@ -35,6 +35,7 @@ export const PAGE_FORMS: Readonly<Record<string, (ids: FormIds) => FormVisit>> =
         .first()
         .click(),
   }),
+  'doctor/cover.tsx': () => ({ who: 'doctor', path: '/doctor/cover' }),
   'doctor/emergency-form.tsx': ({ patient }) => ({
     who: 'colleague',
     path: `/doctor/emergency?patient=${patient}`,

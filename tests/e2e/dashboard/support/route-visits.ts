@@ -129,9 +129,8 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       { who: DOCTOR, path: `${ward}/records/${found.record}/node` },
     ],
     ['/doctor/patients/:patient/series/:code', { who: DOCTOR, path: `${ward}/series/8867-4` }],
-    ...by(DOCTOR, '/doctor/ward', '/doctor/arrivals', '/doctor/admit', '/doctor/team'),
-    ['/doctor/patients/:patient/refer', { who: DOCTOR, path: `${ward}/refer` }],
-    ...by(DELEGATE, '/doctor/shared'),
+    ...by(DOCTOR, '/doctor/desk', '/doctor/cover', '/doctor/arrivals', '/doctor/admit', '/doctor/team'),
+    ['/doctor/patients/:patient/registration', { who: DOCTOR, path: `${ward}/registration` }],
     ['/doctor/shared/:grant', { who: DELEGATE, path: found.grant }],
     ['/doctor/shared/:grant/records/:id', { who: DELEGATE, path: found.sharedRecord }],
     ['/doctor/shared/:grant/series/:code', { who: DELEGATE, path: `${found.grant}/series/8867-4` }],
@@ -174,7 +173,7 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
     throw new Error('no window');
   const ward = await firstLink(guardian, '/patient/profiles', '/patient/wards/');
   const record = await firstLink(patient, '/patient/records', '/patient/records/', OWN_TIMELINE_TAB);
-  const grant = await firstLink(delegate, '/doctor/shared', '/doctor/shared/');
+  const grant = await firstLink(delegate, '/doctor/patients', '/doctor/shared/');
   return {
     record: record.split('/').at(-1) ?? '',
     access: await firstLink(patient, '/patient/accesses', '/patient/accesses/'),

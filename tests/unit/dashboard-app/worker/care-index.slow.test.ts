@@ -4,7 +4,6 @@ import { HEART_RATE, measure } from '#client/clinical';
 import { getWorklist } from '../../../../dashboard/app/worker/alerts/worklist.ts';
 import { checkPatientKeys } from '../../../../dashboard/app/worker/care/key-check.ts';
 import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.ts';
-import { getRoster } from '../../../../dashboard/app/worker/team/roster.ts';
 import { openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
 import { DAY_MS, ERNA, keyHolders, openRegion, wait } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
@@ -21,13 +20,13 @@ it('an open page follows a team’s enrolments and its own dismissal, and names 
   const { network, join, consultant, nightNurse, ward } = await openRegion();
   vi.setSystemTime(network.timeMs);
   const page = fakeWorkerContext(network.client(nightNurse.keys), 'staff');
-  const names = async () => (await getRoster(page, {})).map(({ details }) => details?.family);
+  const names = async () => (await listPatients(page)).map(({ person }) => person.name);
   const enrol = async (family) =>
     (await consultant.cards.enrol({ profile: { ...ERNA, family }, team: ward, emergency: false })).patient;
   expect(await names()).toEqual([]);
   const patient = await enrol('Sandvik');
   await enrol('Åberg');
-  expect(await names()).toEqual(['Åberg', 'Sandvik']);
+  expect(await names()).toEqual(['ÅBERG, Erna', 'SANDVIK, Erna']);
   expect(keyHolders(network, patient)).toEqual([]);
 
   await consultant.createResource(urgentPulse(), { patient });

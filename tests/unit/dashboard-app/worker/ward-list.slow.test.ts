@@ -1,8 +1,16 @@
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { ENGLISH_DISPLAY_MESSAGES, displayResource, renderDisplayLine } from '#client/clinical';
+import {
+  ENGLISH_DISPLAY_MESSAGES,
+  displayResource,
+  HEART_RATE,
+  measure,
+  renderDisplayLine,
+} from '#client/clinical';
+import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.ts';
 import { patientChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { loadKeyInformation } from '../../../../dashboard/app/worker/record/key-information.ts';
+import { getLatestObservations } from '../../../../dashboard/app/worker/team/latest-observations.ts';
 import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
 import { committedTransactions } from '../../sdk/support/generations.ts';
 import { ERNA, openRegion } from '../../sdk/support/region.ts';
@@ -27,11 +35,12 @@ for (const [i, resource] of ALLERGIES.entries()) {
 }
 afterEach(() => {
   network.tampering = {};
+  vi.useRealTimers();
 });
 
 const onNewDevice = () => fakeWorkerContext(network.client(nightNurse.keys), 'staff');
 const rowsOf = async (context = onNewDevice()) =>
-  (await getWardList(context, { team: toHex(ward), page: 1 })).rows;
+  await getWardList(context, { patients: (await listPatients(context)).map(({ id }) => id) });
 const reportsSince = (count) =>
   committedTransactions(network)
     .slice(count)
@@ -81,6 +90,32 @@ it('one refused audit line in a batch holds up no other', async () => {
   expect(new Set(reportsSince(before).map(({ body }) => toHex(body.patient)))).toEqual(
     new Set(patients.map(toHex)),
   );
+});
+
+it('a ward’s row has the observations that were taken last, although an earlier set was entered after them', async () => {
+  const [{ patient }] = written;
+  const [page, patients] = [onNewDevice(), written.map((one) => toHex(one.patient))];
+  expect(Object.values(await getLatestObservations(page, { patients }))).toEqual(patients.map(() => 'none'));
+  const takenMs = Math.floor(network.timeMs / 60_000) * 60_000;
+  vi.setSystemTime(network.timeMs);
+  for (const [value, timeMs] of [
+    [190, takenMs],
+    [72, takenMs - 3_600_000],
+  ]) {
+    const taken = {
+      subject: `Patient/${toHex(patient)}`,
+      effective: new Date(timeMs).toISOString(),
+      performer: 'Practitioner/1',
+    };
+    await nightNurse.createResource(measure(HEART_RATE, { value }, taken), { patient });
+  }
+  const [first, second] = Object.values(await getLatestObservations(page, { patients }));
+  expect(first).toMatchObject({
+    timeMs: takenMs,
+    values: [{ code: HEART_RATE.code, numbers: [{ value: 190 }] }],
+  });
+  expect(first.values[0].flags).not.toEqual([]);
+  expect(second).toBe('none');
 });
 
 it.each(['MedicationRequest', 'MedicationOrder', 'VisionPrescription'])(

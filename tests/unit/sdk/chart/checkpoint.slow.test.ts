@@ -4,6 +4,7 @@ import { fromHex, toHex } from '#crypto';
 import { readCheckpoint } from '#consensus/ledger';
 import { noteRecords, resourceRecord } from '#client/sdk';
 import { getKeyInformation } from '../../../../dashboard/app/worker/record/read-handlers.ts';
+import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.ts';
 import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
 import { listUpcomingAppointments } from '../../../../dashboard/app/worker/entry/appointments.ts';
 import { findRecentMeasurements } from '../../../../client/sdk/checkpoint/lists.ts';
@@ -330,11 +331,13 @@ it('lists undated measurements and distant appointments', async () => {
 it('gives the ward list the banner of the chart page, row by row', async () => {
   const parts = [];
   const context = { ...fakeWorkerContext(fresh(dayNurse), 'staff'), part: (part) => parts.push(part) };
-  const row = async () => (await getWardList(context, { team: toHex(ward), page: 1 })).rows[0].banner;
+  await listPatients(context);
+  parts.length = 0;
+  const row = async () => (await getWardList(context, { patients: [toHex(patient)] }))[0].banner;
   const holds = (input) =>
     getKeyInformation(fakeWorkerContext(fresh(gp), 'doctor'), { patient: toHex(patient), ...input });
   expect((await holds({ isWhole: true })).banner).toMatchObject({ ...(await row()), gap: null });
-  expect(parts[0].rows).toMatchObject([{ banner: { name: 'BERG, Erna', gap: 'coming', allergies: [] } }]);
+  expect(parts[0]).toMatchObject([{ banner: { name: 'BERG, Erna', gap: 'coming', allergies: [] } }]);
   await writePlainly(fresh(gp), [condition('Anaphylaxis to peanuts', 'active')]);
   expect(JSON.stringify(await row())).toMatch(/Penicillin.*peanuts|peanuts.*Penicillin/);
   expect((await holds({ isWhole: true })).banner).toMatchObject(await row());

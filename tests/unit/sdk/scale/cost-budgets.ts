@@ -79,7 +79,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['bob', 'doctor.home', NONE, 40, 410],
   ['bob', 'doctor.requests', PAGE, 40, 250],
   ['bob', 'doctor.who-to-ask', HERS, 20, 80],
-  ['bob', 'doctor.known-patients', NONE, 20, 90],
+  ['bob', 'doctor.running-emergencies', NONE, 20, 90],
   ['bob', 'doctor.shared', NONE, 30, 110],
   ['bob', 'doctor.shared-grant', { grant: '$grant' }, 30, 110],
   ['bob', 'record.holds', SHARED, 40, 5_500],
@@ -191,10 +191,15 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'desk.registration', { patient: '$erna' }, 20, 70],
   ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 260],
   ['walter', 'desk.home-notices', NONE, 40, 1_000],
-  ['walter', 'team.patients', { ...TEAM, page: 1 }, 70, 5_500],
+  ['walter', 'team.patients', { patients: ['$olga'] }, 70, 5_500],
+  ['then', 'team.latest-observations', { patients: ['$olga'] }, 30, 700],
   ['then', 'team.care', HERS, 20, 110],
   ['then', 'record.key-helpers', HERS, 20, 170],
   ['then', 'team.cover', HERS, 20, 110],
+  ['then', 'team.referrals', NONE, 20, 110],
+  ['then', 'team.chart-referrals', HERS, 20, 110],
+  ['then', 'team.cover-overview', NONE, 20, 110],
+  ['then', 'desk.patient-details', HERS, 20, 110],
   ['then', 'team.members', TEAM, 20, 110],
   ['then', 'team.roster', TEAM, 20, 110],
   ['then', 'team.renew-keys', NONE, 20, 70],
@@ -255,10 +260,12 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
     administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
-  'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer team.name-cover team.end-cover
+  'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer team.write-referral team.accept-referral team.end-cover
     team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
     desk.admit-arrival desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
   'plans a share as patient.share does, and writes nothing': 'share.preview',
+  'writes once or twice for each of the doctor’s patients, which is what it is for':
+    'team.arrange-cover team.end-all-cover',
   'copies a whole record, which is what it is for': 'desk.copy',
   'opens the details of every patient who is missing from a roster': 'team.fill-roster',
   'makes the calls of team.mine, team.add-member and team.roster': 'team',

@@ -20,6 +20,7 @@ export const CHART_BUDGETS: JobBudgets = {
 // prettier-ignore
 export const WARD_BUDGETS: JobBudgets = {
   'ward list on a new device':      [[70, 235], [60, 2_800]],
+  'latest observations of the ward': [[22, 380], [32, 5_600]],
   'ward list after a lock':         [[45, 155], [50, 2_250]],
   'worklist, the team’s first':     [[50, 400], [75, 5_500]],
   'worklist on another new device': [[16, 65],  [16, 120]],
@@ -30,6 +31,9 @@ export const PRACTICE_BUDGETS: JobBudgets = {
   'home page, first ever':                 [[110, 1_400], [900, 75_000]],
   'home page the next day':                [[55, 330],    [80, 1_200]],
   'home page after a lock':                [[30, 100],    [35, 250]],
+  'list of patients, first ever':          [[32, 170],    [1_250, 32_000]],
+  'list of patients after a lock':         [[14, 62],     [16, 230]],
+  'cover sheet':                           [[2, 7],       [2, 10]],
   'key check after a sign-in':             [[75, 350],    [75, 440]],
   'an open page after an unrelated block': [[2, 7],       [2, 10]],
 };

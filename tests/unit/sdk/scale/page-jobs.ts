@@ -68,15 +68,22 @@ export async function* chartJobs({ network, patients }: RealisticWorld): Measure
   yield ['the colleague opens everything', await openShare()];
 }
 
-export async function* wardJobs({ network, ward, patients }: RealisticWorld): MeasuredJobs {
+export async function* wardJobs({ network, patients }: RealisticWorld): MeasuredJobs {
   using _ = useNetworkDate(network);
   const nurse = new MeteredBrowser(network, 'nurse');
   const openList = (): Promise<JobCost> =>
     nurse.measure(async (call) => {
-      const list = await call('team.patients', { team: toHex(ward), page: 1 });
-      assert.equal(countIn(list, ALLERGEN), patients.length);
+      const ids = (await showPatients(call)).map(({ id }) => id);
+      assert.equal(countIn(await call('team.patients', { patients: ids }), ALLERGEN), patients.length);
     });
   yield ['ward list on a new device', await openList()];
+  yield [
+    'latest observations of the ward',
+    await nurse.measure(async (call) => {
+      const latest = await call('team.latest-observations', { patients: patients.map((id) => toHex(id)) });
+      assert.equal(countIn(latest, 'timeMs'), patients.length);
+    }),
+  ];
   nurse.lock();
   yield ['ward list after a lock', await openList()];
   const openWorklist = (): Promise<JobCost> =>
@@ -107,6 +114,14 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
   ];
   gp.lock();
   yield ['home page after a lock', await gp.measure(showHome)];
+  const openList = (): Promise<JobCost> =>
+    gp.measure(async (call) => {
+      assert.equal(countIn(await showPatients(call), FAMILY_NAME.toUpperCase()), patients.length);
+    });
+  yield ['list of patients, first ever', await openList()];
+  gp.lock();
+  yield ['list of patients after a lock', await openList()];
+  yield ['cover sheet', await gp.measure((call) => call('team.cover-overview'))];
   yield [
     'key check after a sign-in',
     await gp.measure((_call, client) => checkPatientKeys(client, () => true)),
@@ -115,6 +130,18 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
   await gp.measure(refreshTasks);
   wait(network, 1000);
   yield ['an open page after an unrelated block', await gp.measure(refreshTasks)];
+}
+
+/** pages/doctor/patients.tsx, up to the rows of a ward. */
+async function showPatients(call: WorkerCall): Promise<{ id: string }[]> {
+  const [rows] = await Promise.all([
+    call('doctor.patients'),
+    call('doctor.shared'),
+    call('doctor.running-emergencies'),
+    call('team.mine'),
+  ]);
+  await call('team.referrals');
+  return rows;
 }
 
 /** pages/doctor/patient-record.tsx */

@@ -1,0 +1,79 @@
+import { Link, Literal, PageLayout, Panel, SummaryList } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import { navigate } from '../../router/location.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useCall } from '../../state/use-call.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { patientNameText } from '../common/name-text.ts';
+import { TeamReason } from '../doctor/care-reasons.tsx';
+import { valueOf } from '../doctor/use-patients.ts';
+import { ConfirmButton } from '../team/confirm-button.tsx';
+import { Registration } from './registration.tsx';
+
+/** What a receptionist sees at a chart's address: the patient's registration. It opens no record. */
+export function Page({ parameters: { patient = '' } }: PageProps) {
+  return (
+    <PageLayout
+      title={t('desk.registration')}
+      lead={t('desk.details.lead')}
+      back={{ to: '/doctor/patients', label: t('doctor.patients.title') }}
+    >
+      <PatientDetails patient={patient} />
+    </PageLayout>
+  );
+}
+
+export function PatientDetails({ patient }: { patient: string }) {
+  const state = useCall('desk.patient-details', { patient });
+  const teams = valueOf(useCall('team.mine', undefined)) ?? [];
+  return (
+    <CallResult state={state}>
+      {({ person, teams: periods }) => {
+        const name = patientNameText(person, patient);
+        const facts = [
+          { label: t('doctor.find.birthDate'), text: person.born && formatPhrase({ date: person.born }) },
+          { label: t('doctor.column.number'), text: person.number },
+        ];
+        return (
+          <>
+            <h2>
+              <Literal>{name}</Literal>
+            </h2>
+            <SummaryList
+              rows={facts.flatMap(({ label, text }) =>
+                text ? { label, value: <Literal>{text}</Literal> } : [],
+              )}
+            />
+            <Panel title={t('team.care.title')}>
+              <div class="stack">
+                {periods.length === 0 ? (
+                  <p>
+                    {t('team.no-access')}. <Link to="/doctor/admit">{t('team.admit.title')}</Link>
+                  </p>
+                ) : null}
+                {periods.map((care) => (
+                  <div class="actions" key={care.team}>
+                    <span>
+                      <TeamReason care={care} teams={teams} />
+                    </span>
+                    {care.untilMs === null ? null : (
+                      <ConfirmButton
+                        action="discharge-patient"
+                        subject={{ id: patient, name }}
+                        call="team.discharge"
+                        input={{ patient, team: care.team }}
+                        onDone={() => navigate('/doctor/patients')}
+                      />
+                    )}
+                  </div>
+                ))}
+              </div>
+            </Panel>
+            <Registration patient={patient} name={name} />
+          </>
+        );
+      }}
+    </CallResult>
+  );
+}

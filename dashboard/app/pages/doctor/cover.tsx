@@ -1,0 +1,262 @@
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  DateField,
+  DraftNotice,
+  EmptyState,
+  ErrorMessage,
+  fieldErrorIf,
+  FocusOnMount,
+  Form,
+  Literal,
+  Notice,
+  PageLayout,
+  Panel,
+  ProgressBar,
+  SelectField,
+  SubmitRow,
+  Table,
+  type FieldError,
+} from '../../design/index.ts';
+import { dateText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { useAction, type ActionState } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
+import { CallError } from '../../worker/rpc/call-error.ts';
+import type { Arrangement, LeftOut } from '../../worker/team/cover.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { patientNameText, personNameText } from '../common/name-text.ts';
+import { shortId } from '../common/person-name.tsx';
+import { dayAfter } from '../sharing/share-values.ts';
+
+const DEFAULT_DAYS = 14;
+/** The ledger allows 92 days, and the last day ends at local midnight. */
+const DAYS_MAX = 90;
+
+type Terms = Pick<Arrangement, 'doctor' | 'untilMs'>;
+
+/** One sheet on which a doctor arranges, resumes and ends cover for all her patients. */
+export function Page() {
+  const state = useCall('team.cover-overview', undefined);
+  const [arrange, end] = [useAction('team.arrange-cover'), useAction('team.end-all-cover')];
+  /** The last run knows why it left a patient out; the ledger only knows that it did. */
+  const [result, setResult] = useState<Arrangement>();
+  const [ended, setEnded] = useState<{ doctor: string; leftOut: LeftOut[] }>();
+  const isBusy = arrange.isRunning || end.isRunning;
+  const start = async (terms: Terms): Promise<void> => {
+    setResult(undefined);
+    setEnded(undefined);
+    setResult(await arrange.run({ doctor: terms.doctor, untilMs: terms.untilMs }));
+    state.reload();
+  };
+  const stop = async ({ doctor }: Terms): Promise<void> => {
+    setResult(undefined);
+    const leftOut = await end.run({ doctor });
+    setEnded(leftOut && { doctor, leftOut });
+    state.reload();
+  };
+  return (
+    <PageLayout title={t('doctor.cover.title')} lead={t('doctor.cover.lead')}>
+      <Progress of={arrange} />
+      <Progress of={end} />
+      {ended === undefined ? null : <Ended leftOut={ended.leftOut} />}
+      <CallResult state={state}>
+        {({ patients, arrangements }) => {
+          if (isBusy) return null;
+          const actions = { onResume: start, onEnd: stop };
+          const isEnded = (one: Terms): boolean => one.doctor === ended?.doctor && ended.leftOut.length === 0;
+          const others = arrangements.filter((one) => one.doctor !== result?.doctor && !isEnded(one));
+          return (
+            <>
+              {result === undefined ? null : (
+                <FocusOnMount>
+                  <ArrangementPanel arrangement={result} {...actions} />
+                </FocusOnMount>
+              )}
+              {others.map((one) => (
+                <ArrangementPanel key={one.doctor} arrangement={one} {...actions} />
+              ))}
+              {patients === 0 ? (
+                <EmptyState {...titleAndText('doctor.cover.nobody')} />
+              ) : (
+                <CoverForm
+                  patients={patients}
+                  isAnother={others.length > 0 || (result?.covered ?? 0) > 0}
+                  onStart={start}
+                />
+              )}
+            </>
+          );
+        }}
+      </CallResult>
+    </PageLayout>
+  );
+}
+
+function Progress({ of: { isRunning, step, error } }: { of: Omit<ActionState<never, unknown>, 'run'> }) {
+  if (isRunning) {
+    const label = step
+      ? t('doctor.cover.progress', { done: step.done, total: step.total })
+      : t('design.loading');
+    return (
+      <FocusOnMount>
+        <ProgressBar step={step} label={label} />
+        <p class="soft">{t('doctor.cover.stay')}</p>
+      </FocusOnMount>
+    );
+  }
+  return <ErrorMessage error={error} />;
+}
+
+function CoverForm(props: {
+  patients: number;
+  isAnother: boolean;
+  onStart: (terms: Terms) => Promise<void>;
+}) {
+  const recipients = useCall('doctor.recipients', undefined);
+  const form = useDraft('cover', { doctor: '', until: dayAfter(Date.now(), DEFAULT_DAYS) });
+  const { doctor, until } = form.values;
+  const [today, last] = [dayAfter(Date.now(), 0), dayAfter(Date.now(), DAYS_MAX)];
+  const [problems, setProblems] = useState<FieldError[]>([]);
+  const submit = async (): Promise<void> => {
+    const untilMs = new Date(`${until}T23:59:00`).getTime();
+    const found = [
+      ...fieldErrorIf(doctor === '', 'cover', t('team.cover.choose')),
+      ...fieldErrorIf(!(untilMs > Date.now() && until <= last), 'until', t('doctor.cover.until.wrong')),
+    ];
+    setProblems(found);
+    if (found.length > 0) return;
+    form.clear();
+    await props.onStart({ doctor, untilMs });
+  };
+  return (
+    <Panel title={t(props.isAnother ? 'doctor.cover.another' : 'doctor.cover.new')}>
+      <CallResult state={recipients}>
+        {(all) => (
+          <Form onSubmit={submit} problems={problems}>
+            <DraftNotice restored={form.restored} onDiscard={form.clear} />
+            <p>{t('doctor.cover.patients', { patients: props.patients })}</p>
+            <SelectField
+              name="cover"
+              label={t('team.cover.doctor')}
+              value={doctor}
+              onChange={(next) => form.set({ doctor: next })}
+              options={[
+                { value: '', label: t('team.cover.choose') },
+                ...all
+                  .filter(({ role }) => role === 'doctor')
+                  .map(({ id, name, home }) => ({
+                    value: id,
+                    label: listText([personNameText(name, id), home]),
+                    isLiteral: true,
+                  })),
+              ]}
+            />
+            <DateField
+              name="until"
+              label={t('doctor.cover.until')}
+              min={today}
+              max={last}
+              value={until}
+              onInput={(next) => form.set({ until: next })}
+            />
+            <p>
+              {t('doctor.cover.rights')}{' '}
+              {doctor === '' ? null : t('team.job.check', { number: shortId(doctor) })}
+            </p>
+            <SubmitRow label={t('doctor.cover.start')} />
+          </Form>
+        )}
+      </CallResult>
+    </Panel>
+  );
+}
+
+function ArrangementPanel(props: {
+  arrangement: Arrangement;
+  onResume: (terms: Terms) => Promise<void>;
+  onEnd: (terms: Terms) => Promise<void>;
+}) {
+  const { arrangement } = props;
+  const { doctor, isActive, untilMs, covered, inTeam, leftOut, isNamed } = arrangement;
+  const name = personNameText(arrangement.name, doctor);
+  const canResume = isActive && leftOut.some(({ why }) => why !== 'rules' && why !== 'keys');
+  return (
+    <Panel title={name}>
+      <div class="stack">
+        {!isActive ? (
+          <Notice tone="halt" title={t('doctor.cover.inactive', { name })} />
+        ) : (
+          <Notice
+            tone={leftOut.length === 0 ? 'good' : 'halt'}
+            title={
+              leftOut.length === 0
+                ? t('doctor.cover.all')
+                : t('doctor.cover.some', { patients: leftOut.length })
+            }
+          >
+            {covered === 0 ? null : (
+              <p>{t('doctor.cover.covered', { patients: covered, date: dateText(untilMs) })}</p>
+            )}
+            {inTeam === 0 ? null : <p>{t('doctor.cover.in-team', { patients: inTeam, name })}</p>}
+          </Notice>
+        )}
+        {isActive && leftOut.length > 0 ? <LeftOutTable rows={leftOut} /> : null}
+        <div class="actions">
+          {canResume ? (
+            <Button onClick={() => void props.onResume(arrangement)}>{t('doctor.cover.resume')}</Button>
+          ) : null}
+          {isNamed ? (
+            <Button
+              kind="danger"
+              label={`${t('team.end-cover')}: ${name}`}
+              onClick={() => void props.onEnd(arrangement)}
+            >
+              {t('team.end-cover')}
+            </Button>
+          ) : null}
+        </div>
+      </div>
+    </Panel>
+  );
+}
+
+function Ended({ leftOut }: { leftOut: readonly LeftOut[] }) {
+  return (
+    <FocusOnMount>
+      {leftOut.length === 0 ? (
+        <Notice tone="good" {...titleAndText('doctor.cover.ended')} />
+      ) : (
+        <div class="stack">
+          <Notice tone="halt" title={t('doctor.cover.not-ended', { patients: leftOut.length })} />
+          <LeftOutTable rows={leftOut} />
+        </div>
+      )}
+    </FocusOnMount>
+  );
+}
+
+function LeftOutTable({ rows }: { rows: readonly LeftOut[] }) {
+  return (
+    <Table
+      caption={t('doctor.cover.left-out')}
+      isCaptionHidden
+      rows={rows}
+      keyOf={({ id }) => id}
+      columns={[
+        {
+          label: t('doctor.column.patient'),
+          isHead: true,
+          cell: ({ id, person }) => <Literal>{patientNameText(person, id)}</Literal>,
+        },
+        {
+          label: t('doctor.cover.why'),
+          cell: ({ why }) =>
+            typeof why === 'string' ? t(`doctor.cover.why.${why}`) : new CallError(why).what,
+        },
+      ]}
+    />
+  );
+}

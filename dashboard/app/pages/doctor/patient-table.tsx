@@ -1,0 +1,166 @@
+import './patient-table.css';
+import { useRef, useState } from 'preact/hooks';
+import {
+  Button,
+  ErrorMessage,
+  LevelTag,
+  Link,
+  Literal,
+  Notice,
+  Table,
+  type DataTableColumn,
+} from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { urgentAlerts } from '../../state/worklist.ts';
+import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
+import type { LatestObservations } from '../../worker/team/latest-observations.ts';
+import type { OwnTeamRow } from '../../worker/team/teams.ts';
+import type { WardRow } from '../../worker/team/ward-banners.ts';
+import { patientNameText } from '../common/name-text.ts';
+import { useUnreadConsults } from '../messaging/consult.tsx';
+import { useReferrals } from '../team/use-referrals.ts';
+import { Allergies, Observations } from '../team/ward-cells.tsx';
+import { CareReasons } from './care-reasons.tsx';
+import { identityText, recordPath, type ListedPatient, type PatientFilter } from './patient-list.ts';
+import { valueOf } from './use-patients.ts';
+import { useRefresh } from './use-refresh.ts';
+
+const PATIENTS_PER_PAGE = 30;
+
+interface PatientTableProps {
+  rows: readonly ListedPatient[];
+  teams: readonly OwnTeamRow[];
+  filter: PatientFilter;
+  /** False while the user searches, which opens nobody's record, and while the rows may still change. */
+  mayOpenRecords: boolean;
+  isSearching: boolean;
+}
+
+/** One page of the list. Urgent patients come first, then those whose care ends soon. A team's rows are read from their records. */
+export function PatientTable({ rows, teams, filter, mayOpenRecords, isSearching }: PatientTableProps) {
+  const [wanted, setWanted] = useState(1);
+  const referrals = valueOf(useReferrals()) ?? [];
+  const unread = useUnreadConsults();
+  const urgent = new Set(urgentAlerts.value.map(({ chart }) => chart.patient));
+  const urgentlyReferred = new Set(
+    referrals.flatMap((one) => (one.isUrgent && !one.accepted ? one.patient : [])),
+  );
+  const isEnding = (row: ListedPatient): boolean => row.teams.some((care) => care.isEnding);
+  const rank = (row: ListedPatient): number =>
+    urgent.has(row.id) ? 0 : urgentlyReferred.has(row.id) ? 1 : isEnding(row) ? 2 : 3;
+  const pages = Math.ceil(rows.length / PATIENTS_PER_PAGE);
+  const page = Math.min(wanted, pages);
+  const shown = rows
+    .toSorted((a, b) => rank(a) - rank(b))
+    .slice((page - 1) * PATIENTS_PER_PAGE, page * PATIENTS_PER_PAGE);
+  const clinical = new Set(teams.flatMap(({ id, isReceptionist: isDesk }) => (isDesk ? [] : id)));
+  const isWard = clinical.has(filter);
+  const needsRecord = (row: ListedPatient): boolean =>
+    isWard || (row.person.name === '' && row.teams.some(({ team }) => clinical.has(team)));
+  const { read, observed, failure } = useWardRows(mayOpenRecords ? shown.filter(needsRecord) : [], isWard);
+  const ending = isSearching ? 0 : rows.filter(isEnding).length;
+  const wardColumns: DataTableColumn<ListedPatient>[] = [
+    {
+      label: formatPhrase({ word: 'section.allergies' }),
+      cell: ({ id }) => <Allergies banner={read.get(id)?.banner} />,
+    },
+    {
+      label: t('team.list.observations'),
+      cell: ({ id, state: own, teams: care }) => (
+        <Observations
+          latest={observed.get(id)}
+          isSummary={own !== 'in-charge' && care.every(({ scope }) => scope === 'summary')}
+        />
+      ),
+    },
+  ];
+  return (
+    <>
+      {ending === 0 ? null : <Notice tone="wait" text={t('team.list.ending', { patients: ending })} />}
+      {failure && <ErrorMessage error={failure.error} onRetry={failure.reload} />}
+      <Table
+        caption={t('doctor.patients.title')}
+        isCaptionHidden
+        rows={shown}
+        keyOf={({ id }) => id}
+        columns={[
+          {
+            label: t('doctor.column.patient'),
+            isHead: true,
+            cell: (row) => (
+              <div class="patient-cell">
+                <Name
+                  row={row}
+                  person={row.person.name === '' ? (read.get(row.id)?.person ?? row.person) : row.person}
+                />
+                {urgent.has(row.id) ? <LevelTag level="urgent" /> : null}
+                {urgentlyReferred.has(row.id) ? (
+                  <LevelTag level="urgent">{t('team.referral')}</LevelTag>
+                ) : null}
+              </div>
+            ),
+          },
+          ...(isWard ? wardColumns : []),
+          {
+            label: t('doctor.column.reason'),
+            cell: (row) => (
+              <CareReasons
+                row={row}
+                teams={teams}
+                referrals={referrals}
+                unread={unread}
+                withEnded={filter === 'shared'}
+              />
+            ),
+          },
+        ]}
+      />
+      {pages === 1 ? null : (
+        <div class="actions">
+          <Button kind="secondary" disabled={page === 1} onClick={() => setWanted(page - 1)}>
+            {t('team.list.previous')}
+          </Button>
+          <span>{t('team.list.page', { page, pages })}</span>
+          <Button kind="secondary" disabled={page === pages} onClick={() => setWanted(page + 1)}>
+            {t('team.list.next')}
+          </Button>
+        </div>
+      )}
+      {isWard ? <p class="soft small">{t('team.list.lead')}</p> : null}
+    </>
+  );
+}
+
+/** Reads these patients' rows. What was read stays on the page while another order or page is being read. */
+function useWardRows(rows: readonly ListedPatient[], withObservations: boolean) {
+  const patients = rows.map(({ id }) => id).toSorted();
+  const banners = useCall('team.patients', { patients });
+  const { current: read } = useRef(new Map<string, WardRow>());
+  for (const row of valueOf(banners) ?? [])
+    if (row.banner.gap !== 'coming' || !read.has(row.id)) read.set(row.id, row);
+  // The allergies come first, and their call unlocks the patients.
+  const unlocked = patients.every((id) => read.has(id) && read.get(id)?.banner.gap !== 'coming');
+  const latest = useCall('team.latest-observations', {
+    patients: withObservations && unlocked ? patients : [],
+  });
+  const { current: observed } = useRef(new Map<string, LatestObservations>());
+  for (const [id, set] of Object.entries(valueOf(latest) ?? {})) observed.set(id, set);
+  useRefresh(latest.reload);
+  return { read, observed, failure: [banners, latest].find((one) => one.kind === 'failed') };
+}
+
+function Name({ row, person }: { row: ListedPatient; person: PatientIdentityView }) {
+  const path = recordPath(row);
+  const name = <Literal>{patientNameText(person, row.id)}</Literal>;
+  const unnamed = t(row.state === 'ended' ? 'doctor.patients.former' : 'doctor.patients.unnamed');
+  return (
+    <>
+      {path !== undefined ? <Link to={path}>{name}</Link> : person.name === '' ? unnamed : name}
+      <div class="soft small patient-identity">
+        <Literal>{identityText(person)}</Literal>
+      </div>
+    </>
+  );
+}

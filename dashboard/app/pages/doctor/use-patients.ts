@@ -1,0 +1,27 @@
+import { useMemo } from 'preact/hooks';
+import { useCall, type CallState } from '../../state/use-call.ts';
+import { mergePatients, type ListedPatient } from './patient-list.ts';
+
+export interface Patients {
+  rows: ListedPatient[];
+  /** The calls behind the list. Each can fail alone, and the others' patients are still listed. */
+  sources: CallState<unknown>[];
+  /** Every source has answered, so a patient who is not listed is not in the user's care. */
+  isWhole: boolean;
+  reload: () => void;
+}
+
+/** Loads the one list of patients, for its page and for every form that asks for a patient. */
+export function usePatients({ isHurried = false } = {}): Patients {
+  const inCare = useCall('doctor.patients', { isHurried });
+  const shares = useCall('doctor.shared', undefined);
+  const emergencies = useCall('doctor.running-emergencies', undefined);
+  const parts = [valueOf(inCare), valueOf(shares), valueOf(emergencies)] as const;
+  const rows = useMemo(() => mergePatients(parts[0] ?? [], parts[1] ?? [], parts[2] ?? []), [...parts]);
+  const sources = [inCare, shares, emergencies];
+  const isWhole = sources.every((one) => one.kind === 'ready' && !one.isPart);
+  return { rows, sources, isWhole, reload: inCare.reload };
+}
+
+export const valueOf = <T>(state: CallState<T>): T | undefined =>
+  state.kind === 'ready' ? state.value : undefined;

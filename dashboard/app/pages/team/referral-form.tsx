@@ -1,0 +1,138 @@
+import { useState } from 'preact/hooks';
+import {
+  CommitStatus,
+  DraftNotice,
+  fieldErrorIf,
+  Form,
+  Notice,
+  RadiosField,
+  SubmitRow,
+  TextArea,
+  type FieldError,
+} from '../../design/index.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { navigate } from '../../router/location.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useDraft } from '../../state/use-draft.ts';
+import type { ReferralKind } from '../../worker/team/care.ts';
+import type { TeamRow } from '../../worker/team/teams.ts';
+import { ActionStatus } from '../common/action-status.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import type { ChartFormProps } from '../entry/chart-forms.ts';
+import { CardField, TeamField } from './team-fields.tsx';
+
+/** Refers a patient to a team, or hands her over to a new home team. */
+export function ReferralForm({ chart, onSaved }: ChartFormProps) {
+  const { patient } = chart.chartRef;
+  const [care, teams] = [useCall('team.care', { patient }), useCall('team.all', undefined)];
+  return (
+    <CallResult state={care}>
+      {({ periods, isHomeDoctor, canRefer }) =>
+        canRefer ? (
+          <CallResult state={teams}>
+            {(all) => (
+              <Fields
+                patient={patient}
+                teams={all.filter(
+                  (team) => !periods.some(({ id, untilMs }) => id === team.id && untilMs === null),
+                )}
+                isHomeDoctor={isHomeDoctor}
+                onSaved={onSaved}
+              />
+            )}
+          </CallResult>
+        ) : (
+          <Notice tone="wait" title={t('entry.unavailable')} />
+        )
+      }
+    </CallResult>
+  );
+}
+
+interface FieldsProps extends Pick<ChartFormProps, 'onSaved'> {
+  patient: string;
+  teams: TeamRow[];
+  isHomeDoctor: boolean;
+}
+
+const EMPTY = {
+  team: '',
+  urgency: 'routine' as 'routine' | 'urgent',
+  kind: 'full' as ReferralKind,
+  letter: '',
+};
+
+function Fields({ patient, teams, isHomeDoctor, onSaved }: FieldsProps) {
+  const [write, refer] = [useAction('team.write-referral'), useAction('team.refer')];
+  const form = useDraft(`referral:${patient}`, EMPTY);
+  // The card's text is a key, so it stays out of the draft.
+  const [card, setCard] = useState('');
+  const [problems, setProblems] = useState<FieldError[]>([]);
+  const { team, urgency, letter } = form.values;
+  const chosen = teams.find(({ id }) => id === team);
+  const kind = chosen?.scope === 'summary' ? 'summary' : form.values.kind;
+  const kinds: ReferralKind[] = isHomeDoctor ? ['full', 'summary', 'home'] : ['full', 'summary'];
+  const submit = async (): Promise<void> => {
+    setProblems(fieldErrorIf(chosen === undefined, 'team', t('team.refer.missing')));
+    if (chosen === undefined) return;
+    const { id: submission, nowMs } = await form.sending();
+    const request = { isSummary: kind === 'summary', isUrgent: urgency === 'urgent', letter };
+    if (!(await write.run({ patient, team, ...request, submission, nowMs }))) return;
+    const done = await refer.run({ patient, team, kind, card });
+    if (done === undefined) return;
+    form.clear();
+    // A handover can end this doctor's access to the chart.
+    if (kind === 'home') return navigate('/doctor/patients?handed-over');
+    onSaved(
+      <Notice
+        tone={done.isTask ? 'good' : 'wait'}
+        {...titleAndText(done.isTask ? 'team.refer.done' : 'team.refer.no-task')}
+      >
+        <CommitStatus height={done.height} />
+      </Notice>,
+    );
+  };
+  return (
+    <Form isCompact onSubmit={submit} problems={problems}>
+      <DraftNotice restored={form.restored} onDiscard={form.clear} />
+      <TeamField teams={teams} value={team} onChange={(next) => form.set({ team: next })} />
+      <RadiosField
+        name="urgency"
+        label={t('team.refer.urgency')}
+        hint={t('team.refer.urgency.hint')}
+        value={urgency}
+        onChange={(next) => form.set({ urgency: next })}
+        choices={(['routine', 'urgent'] as const).map((value) => ({
+          value,
+          label: t(`team.refer.${value}`),
+        }))}
+      />
+      <RadiosField
+        name="kind"
+        label={t('team.refer.kind')}
+        value={kind}
+        onChange={(next) => form.set({ kind: next })}
+        choices={kinds.map((value) => ({
+          value,
+          label: t(`team.refer.${value}`),
+          disabled: chosen?.scope === 'summary' && value !== 'summary',
+        }))}
+      />
+      {kind === 'home' ? <CardField hint={t('team.refer.card')} value={card} onInput={setCard} /> : null}
+      <TextArea
+        {...form.bind('letter')}
+        name="letter"
+        label={t('team.refer.letter')}
+        hint={t(kind === 'summary' ? 'team.refer.letter.summary' : 'team.refer.letter.hint')}
+        isOptional
+        rows={8}
+        lengthMax={20_000}
+      />
+      <ActionStatus of={write} working={t('doctor.note.working')} />
+      <ActionStatus of={refer} working={t('design.commit.waiting')} />
+      {refer.error === undefined ? null : <Notice text={t('team.refer.letter.saved')} />}
+      <SubmitRow label={t('team.refer.action')} isBusy={write.isRunning || refer.isRunning} />
+    </Form>
+  );
+}

@@ -1,0 +1,18 @@
+import { useEffect, useRef } from 'preact/hooks';
+import { useCall, type CallState } from '../../state/use-call.ts';
+import { worklist } from '../../state/worklist.ts';
+import type { ReferralRow } from '../../worker/team/referrals.ts';
+
+/** The referrals to the user's teams. They are read again after each refresh of the worklist, which follows the ledger. */
+export function useReferrals(): CallState<ReferralRow[]> {
+  const state = useCall('team.referrals', undefined);
+  const isIdle = state.kind !== 'loading' && !(state.kind === 'ready' && state.isReloading);
+  const refreshed = worklist.value;
+  const seen = useRef(refreshed);
+  useEffect(() => {
+    if (!isIdle || seen.current === refreshed) return;
+    seen.current = refreshed;
+    state.reload();
+  }, [refreshed, isIdle]);
+  return state;
+}

@@ -1,0 +1,20 @@
+import { careIndex } from '../care/care-index.ts';
+import { loadRosterNames } from '../care/patient-names.ts';
+import { searchedPatient } from '../doctor/known-patients.ts';
+import { patientRow, type PatientRow } from '../doctor/patients.ts';
+import { UNNAMED_PATIENT } from '../record/patient-identity.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+
+/** What the desk knows of a patient without opening her record: her roster entry, or the name that found her. */
+export async function getPatientDetails(
+  context: WorkerContext,
+  { patient }: { patient: string },
+): Promise<Pick<PatientRow, 'person' | 'teams'>> {
+  const index = await careIndex(context);
+  const entry = index.find(patient);
+  const searched = searchedPatient(context.signedIn().client, patient) ?? UNNAMED_PATIENT;
+  if (entry === undefined) return { person: searched, teams: [] };
+  await loadRosterNames(context, index, [entry]);
+  const { person, teams } = patientRow(entry);
+  return { person: person.name === '' ? searched : person, teams };
+}

@@ -1,0 +1,229 @@
+/** Referrals as tasks. The ledger's care period gives the access; `referral-records.ts` has the letter and the acceptance. */
+import { DAY_MS, MINUTE_MS, SerialQueue } from '#base';
+import { ClientError, mapConcurrently } from '#client/sdk';
+import { mapPerClient } from '../cache/per-client.ts';
+import { teamPeriodOf, type TeamPeriod } from '../care/care-facts.ts';
+import {
+  careIndex,
+  isInCharge,
+  savedCareIndex,
+  type CareIndex,
+  type CarePatient,
+} from '../care/care-index.ts';
+import { loadRosterNames, personOf, recordVersion, rememberName } from '../care/patient-names.ts';
+import { parseHexId } from '../directory.ts';
+import { listChartAccess, requireInCharge } from '../record/chart-access.ts';
+import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import {
+  acceptanceRecord,
+  LETTER_LEAD_MS,
+  LETTER_LENGTH_MAX,
+  readReferral,
+  requestRecords,
+  type Referral,
+} from './referral-records.ts';
+import { lookUpTeams } from './teams.ts';
+
+/** A handover has no end, so its task lasts as long as a referral's would. */
+const HANDOVER_TASK_MS = 92 * DAY_MS;
+const RETRY_MS = MINUTE_MS;
+
+export interface ReferralRow extends Referral {
+  patient: string;
+  person: PatientIdentityView;
+  team: string;
+  teamName: string;
+}
+
+/** What the care index keeps of one team's referral. */
+export interface ReferralCheck {
+  /** The period and the state of the chart for which it holds. */
+  mark: string;
+  retryAtMs?: number;
+  found: (Referral & { teamName: string }) | null;
+}
+
+const updates = mapPerClient<SerialQueue, 'update'>();
+
+/**
+ * The referrals to the user's teams: the urgent ones first, then the oldest. Accepted ones come without their letters. The worklist
+ * and the counts keep the index current, so this sends no request unless a referred patient's chart has changed.
+ */
+export async function listReferrals(context: WorkerContext): Promise<ReferralRow[]> {
+  const { client } = context.signedIn();
+  const saved = await savedCareIndex(client);
+  const index = saved.timeMs === 0 ? await careIndex(context) : saved;
+  // The count and the panel ask at the same moment, and must not both open the records.
+  const queue = updates(client).get('update') ?? new SerialQueue();
+  updates(client).set('update', queue);
+  await queue.run(() => updateChecks(context, index));
+  return referredPeriods(index)
+    .flatMap(({ patient, period: { team } }) => {
+      const found = patient.referrals?.[team]?.found;
+      return found ? { ...found, patient: patient.id, person: personOf(patient), team } : [];
+    })
+    .toSorted((a, b) => Number(b.isUrgent) - Number(a.isUrgent) || (a.sentMs ?? 0) - (b.sentMs ?? 0));
+}
+
+export async function countOpenReferrals(context: WorkerContext): Promise<number> {
+  await careIndex(context);
+  return (await listReferrals(context)).filter(({ accepted }) => accepted === null).length;
+}
+
+/** The referrals behind one patient's running care, to whichever team. The referrer sees here who has accepted. */
+export async function listChartReferrals(
+  context: WorkerContext,
+  input: { patient: string },
+): Promise<(Referral & { team: string })[]> {
+  const { isSummary, client, patient, options } = await requireInCharge(context, input.patient);
+  const { periods } = await client.carePeriods.of(patient, options);
+  const chart = { ...listChartAccess(context, input.patient), isSummary };
+  const readable = periods
+    .map(teamPeriodOf)
+    .filter(({ referral, scope }) => referral && (!isSummary || scope === 'summary'));
+  const found = await mapConcurrently(readable, async (period) => {
+    const referral = await readReferral(chart, period);
+    return referral ? [{ ...referral, team: period.team }] : [];
+  });
+  return found.flat();
+}
+
+export interface ReferralLetterInput {
+  patient: string;
+  team: string;
+  isSummary: boolean;
+  isUrgent: boolean;
+  letter: string;
+  /** With `nowMs`, it makes a retry store the same records. */
+  submission: string;
+  nowMs: number;
+}
+
+/** Stores a referral's records. It comes before `refer`, because a handover ends the writer's access. */
+export async function writeReferral(context: WorkerContext, input: ReferralLetterInput): Promise<true> {
+  const chart = await requireInCharge(context, input.patient, 'refer');
+  const { client, patient, options } = chart;
+  const { team, isSummary, isUrgent, submission: id, nowMs } = input;
+  const letter = input.letter.trim();
+  if (letter.length > LETTER_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'letter' });
+  const teamName = await nameOfTeam(context, team);
+  const records = requestRecords(chart, { team, teamName, isSummary }, { id, nowMs, isUrgent, letter });
+  await client.records.uploadOnce({ patient, records }, options);
+  return true;
+}
+
+/** Records in the chart that a clinician of the receiving team has taken the referral on. */
+export async function acceptReferral(
+  context: WorkerContext,
+  input: { patient: string; team: string },
+): Promise<true> {
+  const { team } = input;
+  const { period } =
+    referredPeriods(await careIndex(context)).find(
+      (one) => one.patient.id === input.patient && one.period.team === team,
+    ) ?? {};
+  if (period === undefined) throw new ClientError('no-access', { what: 'not in the team' });
+  const chart = await requireInCharge(context, input.patient, 'write');
+  const to = { team, teamName: await nameOfTeam(context, team), isSummary: period.scope === 'summary' };
+  await chart.client.records.upload(
+    { patient: chart.patient, records: [acceptanceRecord(chart, to)] },
+    chart.options,
+  );
+  await careIndex(context);
+  return true;
+}
+
+async function nameOfTeam({ signedIn, signal }: WorkerContext, team: string): Promise<string> {
+  const id = parseHexId(team);
+  return (await lookUpTeams(signedIn().client, [id], { signal }))(id).name;
+}
+
+interface ReferredPeriod {
+  patient: CarePatient;
+  period: TeamPeriod;
+}
+
+/** The periods that may have a referral behind them, in the teams where the user is a clinician. */
+function referredPeriods({ patients, teams }: CareIndex): ReferredPeriod[] {
+  const clinical = teams.filter(({ job }) => job !== 'receptionist' && job !== 'program');
+  // A practice that takes over thousands of patients gets no letters, and must not open every chart to learn that.
+  const mayHaveLetter = ({ facts }: CarePatient, { sinceMs }: TeamPeriod): boolean =>
+    Date.now() - sinceMs < HANDOVER_TASK_MS && facts.writtenMs >= sinceMs - LETTER_LEAD_MS;
+  return patients.flatMap((patient) =>
+    patient.facts.periods.flatMap((period) =>
+      period.referral !== undefined &&
+      !patient.facts.isErased &&
+      clinical.some(({ id }) => id === period.team) &&
+      (period.untilMs !== null || mayHaveLetter(patient, period))
+        ? { patient, period }
+        : [],
+    ),
+  );
+}
+
+/** Only an open referral is read again when its chart gains a record. */
+function markOf({ patient, period }: ReferredPeriod, found: ReferralCheck['found']): string {
+  const isOpen = found !== null && found.accepted === null;
+  return `${period.referral?.height}/${isOpen ? recordVersion(patient) : patient.facts.erasures}`;
+}
+
+async function updateChecks(context: WorkerContext, index: CareIndex): Promise<void> {
+  const outdated = referredPeriods(index).filter((one) => {
+    const last = one.patient.referrals?.[one.period.team];
+    return (
+      last === undefined ||
+      last.mark !== markOf(one, last.found) ||
+      Date.now() >= (last.retryAtMs ?? Infinity)
+    );
+  });
+  if (outdated.length === 0) return;
+  const teamIds = outdated.map(({ period }) => parseHexId(period.team));
+  const [teamOf] = await Promise.all([
+    lookUpTeams(context.signedIn().client, teamIds, { signal: context.signal }),
+    loadRosterNames(
+      context,
+      index,
+      outdated.map(({ patient }) => patient),
+    ),
+  ]);
+  await mapConcurrently(outdated, (one) =>
+    check(context, index, one, teamOf(parseHexId(one.period.team)).name),
+  );
+  index.save(outdated.length);
+}
+
+const UNREAD: Referral = {
+  from: '',
+  sentMs: null,
+  isUrgent: false,
+  letter: '',
+  accepted: null,
+  isIncomplete: true,
+};
+
+async function check(
+  context: WorkerContext,
+  index: CareIndex,
+  { patient, period }: ReferredPeriod,
+  teamName: string,
+): Promise<void> {
+  // A refresh may replace the facts while the records are being read.
+  const before = { patient: { ...patient }, period };
+  const isSummary = !isInCharge(patient) && index.fullPeriods(patient).length === 0;
+  const chart = { ...listChartAccess(context, patient.id), isSummary };
+  let isFailed = false;
+  const referral = await readReferral(chart, period).catch((error: unknown) => {
+    if (!(error instanceof ClientError) || context.signal.aborted) throw error;
+    isFailed = true;
+    return period.referral?.by !== undefined && period.untilMs !== null ? UNREAD : null;
+  });
+  if (referral && !isFailed && personOf(patient).name === '')
+    rememberName(patient, await tryLoadPatientIdentity(chart));
+  const found = referral && { ...referral, teamName, ...(referral.accepted && { letter: '' }) };
+  const retry = isFailed ? { retryAtMs: Date.now() + RETRY_MS } : {};
+  patient.referrals = {
+    ...patient.referrals,
+    [period.team]: { mark: markOf(before, found), found, ...retry },
+  };
+}

@@ -1,0 +1,84 @@
+import { expect, it } from 'vitest';
+import {
+  isInFilter,
+  matchesPatient,
+  mergePatients,
+  onlyWard,
+  recordPath,
+} from '../../../../dashboard/app/pages/doctor/patient-list.ts';
+
+const person = (name: string) => ({ name, born: '1941-03-02', number: 'P-2041' });
+const inCare = (id: string, name: string, more: object) => ({
+  id,
+  person: person(name),
+  state: null,
+  teams: [],
+  ...more,
+});
+const onWard = { teams: [{ team: 'ward', untilMs: 1 }] };
+const share = (patient: string, name: string, state: string) => ({
+  id: `g-${patient}`,
+  patient,
+  person: person(name),
+  state,
+});
+
+const rows = mergePatients(
+  [
+    inCare('own', 'SANDVIK, Greta', { state: 'in-charge' }),
+    inCare('left', 'ÅBERG, Ove', { state: 'ended' }),
+    inCare('ward', '', onWard),
+  ],
+  [
+    share('ward', 'BERG, Erna', 'running'),
+    share('opinion', 'HOLM, Nils', 'running'),
+    share('over', 'DAHL, Eva', 'expired'),
+  ],
+  [{ patient: 'found', person: person(''), expiresAtMs: null }],
+);
+const idsIn = (filter: string): string[] => rows.filter((row) => isInFilter(row, filter)).map(({ id }) => id);
+
+it('each patient has one row, which leads to the widest view of her record', () => {
+  expect(rows.map((row) => [row.id, recordPath(row)])).toEqual([
+    ['left', undefined],
+    ['ward', '/doctor/patients/ward'],
+    ['over', undefined],
+    ['opinion', '/doctor/shared/g-opinion'],
+    ['own', '/doctor/patients/own'],
+    ['found', '/doctor/emergency'],
+  ]);
+});
+
+it('the filters narrow the list, and former patients are apart', () => {
+  expect(['all', 'own', 'ward', 'shared', 'former'].map(idsIn)).toEqual([
+    ['ward', 'opinion', 'own', 'found'],
+    ['own'],
+    ['ward'],
+    ['ward', 'over', 'opinion'],
+    ['left', 'over'],
+  ]);
+});
+
+it('the search takes parts of a name or number', () => {
+  const found = (query: string): string[] =>
+    rows.filter((row) => matchesPatient(row, query)).map(({ id }) => id);
+  expect([found('berg'), found('ndvi 204'), found('ndvi 999')]).toEqual([['left', 'ward'], ['own'], []]);
+});
+
+it('only a ward’s staff start on rows that open records', () => {
+  const practice = { teams: [{ team: 'practice', untilMs: null }] };
+  const startOf = (...all: object[]) =>
+    onlyWard(
+      mergePatients(
+        all.map((more, i) => inCare(`${i}`, 'A', more)),
+        [],
+        [],
+      ),
+    );
+  expect([
+    startOf(onWard, onWard),
+    startOf(practice, practice),
+    startOf(onWard, practice),
+    startOf(),
+  ]).toEqual(['ward', undefined, undefined, undefined]);
+});
