@@ -1,4 +1,4 @@
-import { at, type ImportOverview } from '#client/clinical';
+import { at, isObject, type ImportOverview } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { FileLocation, StoredFile } from '../files/files.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -145,11 +145,8 @@ export class Chart {
     const patient = await patientToChange(this.#context, options);
     const { hit } = await this.records.get(recordIdOf(entry), options);
     // A correction that the caller has not seen must not be overwritten, and the ledger refuses the outdated hit.
-    const isUnseen =
-      hit.upheld?.isErased === false &&
-      !isId(entry) &&
-      'hit' in entry &&
-      at(entry, 'hit', 'amendedBy') === null;
+    const seen = at(entry, 'hit');
+    const isUnseen = hit.upheld?.isErased === false && isObject(seen) && seen['amendedBy'] === null;
     const written = await createResource(this.#context.client, resource, {
       ...options,
       patient,

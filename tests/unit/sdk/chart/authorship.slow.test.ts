@@ -3,7 +3,7 @@ import { afterAll, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { bannerLines, buildPatientBanner, ENGLISH_DISPLAY_MESSAGES, LIST_CATEGORIES } from '#client/clinical';
 import { FhirRouter, PersonAccount } from '#client/fhir';
-import { buildDisplayContext, noteRecords, readKeyRecords, resourceRecord } from '#client/sdk';
+import { buildDisplayContext, isReplaced, noteRecords, readKeyRecords, resourceRecord } from '#client/sdk';
 import { createFhirClient, person } from '../../fhir/ward.ts';
 import { openClinic, registerAndApprove } from '../support/clinic.ts';
 import { createNetworkKey } from '../support/network-key.ts';
@@ -149,6 +149,33 @@ it('lets the patient edit her own entry, cancel an appointment and label a docto
   await maria.records.label([(await entriesOf(own, 'Iron'))[0].hit], ['study-iron']);
   expect(await linesOf(doctor, 'Iron')).toEqual([expect.stringMatching(/\[stated by a doctor\]$/)]);
   expect(named((await (await doctor.export()).bundle()).entry, '"Iron"')).toHaveLength(1);
+});
+
+it('refuses a doctor’s update that would overwrite a correction which she has not seen', async () => {
+  await doctor.create(drug('Lithium', 'one'));
+  const [entry] = await entriesOf(doctor, 'Lithium');
+  await own.update(entry, drug('Lithium', 'two'));
+  await expect(doctor.update(entry, drug('Lithium', 'three'))).rejects.toMatchObject({ code: 'refused' });
+});
+
+it('keeps the drug that a doctor’s prescription refers to, and a doctor’s urgent result', async () => {
+  const product = (text) => ({ resourceType: 'Medication', id: 'product', code: { text } });
+  const written = await doctor.create(product('Tramadol 50 mg'));
+  const { medicationCodeableConcept: _, ...order } = prescription('by-reference', '', 'one');
+  await doctor.create({ ...order, medicationReference: { reference: 'Medication/product' } });
+  await own.update(written, product('Tramadol 400 mg'));
+  expect(await linesOf(doctor, 'Tramadol')).toEqual([expect.stringMatching(/^drugs: Tramadol 50 mg: one/)]);
+
+  const pulse = (value) => ({
+    resourceType: 'Observation',
+    status: 'final',
+    effectiveDateTime: new Date(network.timeMs).toISOString(),
+    code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+    valueQuantity: { value, unit: '/min', system: 'http://unitsofmeasure.org', code: '/min' },
+  });
+  await own.update(await doctor.create(pulse(192)), pulse(70));
+  const { alerts } = await alice.alerts.list({ patient });
+  expect(alerts.map(({ hit }) => isReplaced(hit))).toEqual([false]);
 });
 
 it('keeps a disputed allergy in the banner, the checkpoint and the emergency summary', async () => {
