@@ -194,6 +194,7 @@ describe('an emergency summary', () => {
     };
     const resource = new TextEncoder().encode(JSON.stringify(document));
     const view = patientSummaryView({
+      keywords: [],
       mediaType: 'application/fhir+json',
       resource,
     } as unknown as OpenedRecord)!;
@@ -242,6 +243,10 @@ describe('a key information entry made by hand', () => {
     expect(await listed()).toMatch(/Kiwi fruit.*severe/);
     expect(await listed()).not.toContain('mild');
     await entryCalls['entry.strike'](maria, { patient: '', record: next.id });
+    expect(await listed()).toMatch(
+      /Kiwi fruit: Rash, severe.*Entered in error: Kiwi fruit \(patient’s correction/,
+    );
+    await entryCalls['entry.strike'](alice, { patient, record: next.id });
     expect(await listed()).not.toContain('Kiwi');
     const bob = fakeWorkerContext(clinic.bob, 'doctor');
     await expect(entryCalls['entry.save'](bob, { patient, record: '', entry })).rejects.toMatchObject({
