@@ -12,6 +12,7 @@ import {
 } from '#crypto';
 import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.ts';
 import { arrivalHandlers } from './arrival-handlers.ts';
+import { updateHandlers } from './update-handlers.ts';
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
 import {
@@ -72,6 +73,7 @@ export function createHandlers(deps: HandlerDeps): RouteHandlers {
     ...accountHandlers(deps),
     ...consultHandlers(deps.services),
     ...arrivalHandlers(deps.services),
+    ...updateHandlers(deps),
     ...mailHandlers(deps.notifier),
     ...openIdHandlers(deps),
   };

@@ -37,6 +37,8 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'POST /advice/read': 'Get your encrypted messages under a grant, and mark them as read.',
   'POST /arrivals': 'Post an encrypted list of arrivals, or a confirmation, for one of your care teams.',
   'POST /arrivals/read': 'Get the encrypted lists of arrivals, or the confirmations, of your care teams.',
+  'GET /updates/token': 'Get a token with which a locked page asks for updates, for 24 hours.',
+  'POST /updates': 'Count the patients in your care who have had updates; needs the token, and no session.',
   'GET /mail': 'Get your email notification settings.',
   'POST /mail': 'Change your notification settings. A new address receives a confirmation code.',
   'POST /mail/confirmation': 'Confirm an email address with its code.',

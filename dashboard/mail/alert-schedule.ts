@@ -7,6 +7,7 @@ import { MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import type { NodeServices, OpenAlert } from '#node/services';
 import { blob, inTransaction, openAccounts } from '../sqlite.ts';
+import type { SubscriberStore } from './subscriber-store.ts';
 import type { MailContent } from './templates.ts';
 
 /** After this long without an acknowledgement, everybody is reminded and the doctors' administrators are told. */
@@ -23,7 +24,7 @@ export interface AlertMail {
 
 interface Due {
   readonly person: Uint8Array;
-  readonly role: 'doctor' | 'family' | 'office';
+  readonly role: 'doctor' | 'nurse' | 'family' | 'office';
   readonly patient: Uint8Array;
   readonly alert: OpenAlert;
   readonly isOverdue: boolean;
@@ -43,8 +44,8 @@ export class AlertSchedule {
     this.#database.prepare('INSERT OR IGNORE INTO alert_patients VALUES (?)').run(patient);
   }
 
-  /** @param office the administrators of this institution who have an address */
-  due(nowMs: number, office: readonly Uint8Array[]): AlertMail[] {
+  due(nowMs: number, subscribers: Pick<SubscriberStore, 'office' | 'hasChosen'>): AlertMail[] {
+    const office = subscribers.office();
     const all = this.#patients().flatMap((patient): Due[] => {
       const alert = this.#services.openAlert(patient);
       if (alert === undefined) {
@@ -55,8 +56,11 @@ export class AlertSchedule {
       const isOverdue = nowMs >= alert.sinceMs + ESCALATE_AFTER_MS;
       // Whoever typed the value was told on the page.
       const family = alert.family.filter((id) => isOverdue || !alert.writer || !equalBytes(id, alert.writer));
+      // Staff are never told of emergency access, so for them this topic stands for urgent values.
+      const nurses = alert.nurses.filter((id) => subscribers.hasChosen(id, 'emergency'));
       return [
         ...alert.doctors.map((person) => ({ person, role: 'doctor' as const })),
+        ...nurses.map((person) => ({ person, role: 'nurse' as const })),
         ...family.map((person) => ({ person, role: 'family' as const })),
         ...(isOverdue && alert.doctors.length > 0 ? office : []).map((person) => ({
           person,
@@ -140,7 +144,7 @@ export class AlertSchedule {
 /** A patient's own mail does not say that it is about her health: others may read her inbox. */
 function contentOf({ role }: Due, about: readonly Due[]): MailContent {
   if (role === 'family') return { kind: 'urgent' };
-  if (role === 'doctor') return { kind: about.some(({ isOverdue }) => isOverdue) ? 'reminder' : 'alert' };
+  if (role !== 'office') return { kind: about.some(({ isOverdue }) => isOverdue) ? 'reminder' : 'alert' };
   const numbers = about.flatMap(({ alert }) => alert.doctors.map((id) => toHex(id).slice(0, 8)));
   return { kind: 'escalation', accounts: [...new Set(numbers)].join(', ') };
 }

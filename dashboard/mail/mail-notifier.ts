@@ -265,18 +265,18 @@ export class MailNotifier {
   #countUndelivered(): number {
     const { services, clock } = this.#init;
     const alerts = this.#alerts
-      .due(clock.now(), this.#book.office())
+      .due(clock.now(), this.#book)
       .filter(({ person }) => services.account(person)?.state === 'active' && this.#book.find(person));
     const notices = this.#book.untold(0).filter(({ urgent }) => urgent > 0);
     const people = new Set([...alerts, ...notices].map(({ person }) => toHex(person)));
     return [...people].filter((person) => this.#isPaused || this.#retries.has(person)).length;
   }
 
-  /** Alerts go to every address, whatever topics were chosen, and before all other mail. */
+  /** Alerts go before all other mail and, except for nurses, whatever topics were chosen. */
   async #sendAlerts(): Promise<void> {
     const { services, clock, logger } = this.#init;
     try {
-      const due = this.#alerts.due(clock.now(), this.#book.office());
+      const due = this.#alerts.due(clock.now(), this.#book);
       for (const mail of due.filter(({ person }) => !this.#deliveries.has(person)))
         await this.#deliveries.run(mail.person, true, () => this.#sendAlert(mail));
     } finally {

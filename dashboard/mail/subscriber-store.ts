@@ -107,6 +107,11 @@ export class SubscriberStore {
       .map((row) => blob(row['person']));
   }
 
+  hasChosen(person: Uint8Array, topic: MailTopic): boolean {
+    const select = this.#database.prepare('SELECT 1 FROM mail WHERE person = ? AND topics & ? != 0');
+    return select.get(person, bitsOf([topic])) !== undefined;
+  }
+
   /** The administrators among them. */
   office(): Uint8Array[] {
     return this.#database

@@ -22,6 +22,7 @@ export * from './schemas/error.ts';
 export * from './schemas/fields.ts';
 export * from './schemas/ledger.ts';
 export * from './schemas/mail.ts';
+export * from './schemas/updates.ts';
 export * from './schemas/older-clients.ts';
 export * from './schemas/openid.ts';
 export * from './schemas/record-log.ts';

@@ -92,6 +92,15 @@ export const ROUTES = [
     request: 'arrivalQuerySchema',
     response: 'arrivalNotesSchema',
   },
+  /** Lets a clinician's locked page ask whether anything is new. The token goes in the body: paths end up in proxy logs. */
+  { method: 'GET', path: '/updates/token', access: 'active', response: 'updatesTokenSchema' },
+  {
+    method: 'POST',
+    path: '/updates',
+    access: 'public',
+    request: 'updatesRequestSchema',
+    response: 'updatesSchema',
+  },
   /** A person's email address and notification settings. */
   { method: 'GET', path: '/mail', access: 'active', response: 'mailSchema' },
   {

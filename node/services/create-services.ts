@@ -36,6 +36,7 @@ import type { RecordLog } from '../indexes/record-log.ts';
 import type { TransactionRelay } from '../mempool/transaction-relay.ts';
 import { absentIfUnreadable, StorageError, type DiskSpace, type LedgerStore } from '#storage';
 import { ArrivalRelay } from './arrival-relay.ts';
+import { readCareUpdates } from './care-updates.ts';
 import { notificationTargets } from './notification-targets.ts';
 import { readOpenAlert, signMailReport } from './open-alerts.ts';
 import {
@@ -157,6 +158,8 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
         { get, nodeId: init.nodeId, nowMs: init.now(), height: application.head().height },
         patient,
       ),
+    careUpdates: (person, sinceMs) =>
+      readCareUpdates(get, { timeMs: init.now(), height: application.head().height }, person, sinceMs),
     reportAlertMail: async (mail, { signal }) => {
       await submit(
         init,

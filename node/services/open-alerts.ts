@@ -1,6 +1,7 @@
 /** Reads a patient's open urgent notices, and reports on the ledger that her doctors were emailed. */
 import { equalBytes, type Backend, type NodeKeys } from '#crypto';
 import {
+  peopleWith,
   readGuardians,
   readNonce,
   readPerson,
@@ -23,6 +24,8 @@ export interface OpenAlert {
   readonly sinceMs: number;
   /** The responders who belong to this node's institution. */
   readonly doctors: readonly Uint8Array[];
+  /** The members of staff at this institution who may acknowledge the notices. */
+  readonly nurses: readonly Uint8Array[];
   /** The patient and her guardians, at any institution. */
   readonly family: readonly Uint8Array[];
   /** Who wrote the newest urgent record. */
@@ -47,6 +50,9 @@ export function readOpenAlert(
     lastHeight: last.height,
     sinceMs: first.timeMs,
     doctors: respondersOf(get, patient, { timeMs: nowMs, height }).filter(isHere),
+    nurses: peopleWith(get, patient, 'acknowledge', { timeMs: nowMs, height }).filter(
+      (id) => isHere(id) && readPerson(get, id)?.role === 'staff',
+    ),
     family: [patient, ...readGuardians(get, patient, nowMs)],
     writer: readRecord(get, last.record)?.writer,
   };

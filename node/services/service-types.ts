@@ -16,6 +16,7 @@ import type { RecordedRefusal } from '../proxy/refusal-log.ts';
 import type { ArrivalRelay } from './arrival-relay.ts';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';
+import type { CareUpdates } from '../api/index.ts';
 import type { OpenAlert } from './open-alerts.ts';
 import type { BackupLogEntry } from '../backup/backup-log.ts';
 import type { SelfSealer } from '../backup/self-sealed-box.ts';
@@ -75,6 +76,8 @@ export interface NodeServices {
   notificationTargets(height: number): NotificationTarget[];
   /** A patient's urgent records that nobody has acknowledged, if she agreed to notices of them. */
   openAlert(patient: Uint8Array): OpenAlert | undefined;
+  /** What has happened for a clinician's patients since a block time; undefined if the ledger cannot say. */
+  careUpdates(person: Uint8Array, sinceMs: number): CareUpdates | undefined;
   /**
    * Records on the ledger that these doctors were emailed about the patient's urgent records.
    * @throws ServiceError as `submit` does

@@ -1,9 +1,10 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { Button, Icon, Literal } from '../design/index.ts';
+import { Button, Icon, Literal, Notice } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
 import { redirectAfterSignIn } from '../pages/public/after-sign-in.ts';
 import { endSession } from '../state/end-session.ts';
 import { lastPerson } from '../state/session.ts';
+import { lockedUpdates } from '../state/tasks.ts';
 import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -37,6 +38,9 @@ export function LockScreen({ reason }: { reason: LockReason }) {
           <Literal>{previous.name}</Literal>
         </p>
       )}
+      <div aria-live="polite">
+        <Updates />
+      </div>
       <UnlockForm
         key={isSwitch}
         account={isSwitch ? undefined : previous?.account}
@@ -56,5 +60,18 @@ export function LockScreen({ reason }: { reason: LockReason }) {
         </Button>
       </div>
     </dialog>
+  );
+}
+
+/** A node knows that a value is urgent only if the patient has alert emails on, so anything else may be urgent too. */
+function Updates() {
+  const updates = lockedUpdates.value;
+  if (updates === undefined) return null;
+  if (updates === 'unknown') return <p class="soft">{t('shell.locked.unknown')}</p>;
+  if (updates.patients === 0) return <p class="soft">{t('shell.locked.watching')}</p>;
+  return updates.hasUrgent ? (
+    <Notice tone="halt" title={t('shell.locked.urgent')} text={t('shell.locked.urgent.text')} />
+  ) : (
+    <Notice tone="wait" title={t('shell.locked.new')} text={t('shell.locked.new.text', { count: updates.patients })} />
   );
 }

@@ -13,11 +13,11 @@ export async function setNotificationsEnabled(isOn: boolean): Promise<boolean> {
   return notificationsEnabled();
 }
 
-/** Says that there is something, never what or of whom: others may see the screen. */
-export function showNotification(): void {
-  if (!notificationsEnabled() || !document.hidden) return;
+/** The text never names a patient or a value, because others may see the screen. */
+export function showNotification(body = t('shell.waiting', { count: totalTaskCount() })): void {
+  if (!notificationsEnabled() || (!document.hidden && document.hasFocus())) return;
   // One for all tabs.
-  const words = { body: t('shell.waiting', { count: totalTaskCount() }), tag: NOTIFY_STORAGE_KEY };
+  const words = { body, tag: NOTIFY_STORAGE_KEY };
   try {
     new Notification(t('shell.name'), words).addEventListener('click', () => window.focus());
   } catch {

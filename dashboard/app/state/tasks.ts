@@ -1,4 +1,5 @@
 import { computed, signal } from '@preact/signals';
+import type { CareUpdates } from '#node/api';
 import type { Alert } from '../worker/account/alerts.ts';
 import { urgentAlerts, worklist } from './worklist.ts';
 
@@ -22,6 +23,9 @@ export const totalTaskCount = (): number =>
 
 /** Counts up when something else waits than before: pages that list it ask again. */
 export const tasksRevision = signal(0);
+
+/** What has arrived since a clinician's page locked. `unknown`: the node cannot say. */
+export const lockedUpdates = signal<CareUpdates | 'unknown' | undefined>(undefined);
 
 /** Where this browser keeps whether the person wants to be told. */
 export const NOTIFY_STORAGE_KEY = 'phr-notify';

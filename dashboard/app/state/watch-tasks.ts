@@ -68,6 +68,9 @@ function notifyOfNewAlerts(alerts: typeof urgentAlerts.value): void {
 export function watchTasks(): void {
   void refreshWorklist();
   void refreshTaskCounts();
+  const now = session.peek();
+  if (now.kind === 'signed-in' && ['doctor', 'staff'].includes(now.person.role))
+    void import('./watch-updates.ts').then(({ watchUpdates }) => watchUpdates(), () => undefined);
   if (isFollowed) return;
   isFollowed = true;
   recentBlocks.subscribe(soon);

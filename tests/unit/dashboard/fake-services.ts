@@ -260,6 +260,14 @@ export class FakeServices implements NodeServices {
   readonly alerts = new Map<string, OpenAlert>();
   readonly mailReports: { patient: Uint8Array; doctors: Uint8Array[] }[] = [];
 
+  /** The block time that `careUpdates` was last asked about. */
+  updatesSinceMs = 0;
+
+  careUpdates(_person: Uint8Array, sinceMs: number) {
+    this.updatesSinceMs = sinceMs;
+    return { patients: 2, hasUrgent: false };
+  }
+
   openAlert(patient: Uint8Array): OpenAlert | undefined {
     return this.alerts.get(toHex(patient));
   }

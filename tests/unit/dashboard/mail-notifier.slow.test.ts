@@ -351,9 +351,9 @@ describe('an urgent value', () => {
     smtp.inbox.map(({ headers }) => /^Subject: .*?: (.*)$/m.exec(headers)?.[1]?.trim() ?? '');
 
   /** A block with an urgent record of Maria's, written by her watch. */
-  function raise(): void {
+  function raise(nurses: Uint8Array[] = []): void {
     const first = { firstHeight: height + 1, sinceMs: served.clock.now(), ...services.openAlert(maria.id) };
-    const people = { doctors: [alice.id], family: [maria.id], writer: idOf('watch') };
+    const people = { doctors: [alice.id], nurses, family: [maria.id], writer: idOf('watch') };
     services.alerts.set(toHex(maria.id), { ...first, ...people, lastHeight: height + 1 });
     commit({ kind: 'urgent-value', people: [maria.id] });
   }
@@ -384,6 +384,20 @@ describe('an urgent value', () => {
     expect(subjects()[1]).toContain('still not acknowledged');
     expect(smtp.inbox[2]?.text).toContain(toHex(alice.id).slice(0, 8));
     for (const { text } of smtp.inbox) expect(text).not.toContain(toHex(maria.id).slice(0, 8));
+  });
+
+  it('is mailed to the nurses who chose it, and only doctors are reported to the ledger', async () => {
+    const nurses = [personOf('nina'), personOf('noor')];
+    for (const [i, nurse] of nurses.entries()) {
+      services.addAccount(nurse, 'active', { home: services.nodeId, role: 'staff' });
+      tokens.set(nurse, await served.signIn(nurse));
+      await subscribe(nurse, `nurse${i}@north.example`, { topics: i === 0 ? ['emergency'] : ['news'] });
+    }
+    raise(nurses.map(({ id }) => id));
+    await soon(() => services.mailReports.length === 1).toBe(true);
+    expect(recipients()).toEqual([DOCTOR, '<nurse0@north.example>']);
+    expect(smtp.inbox[1]?.text).toContain('urgent alert for a patient');
+    expect(services.mailReports).toEqual([{ patient: maria.id, doctors: [alice.id] }]);
   });
 
   it('that the server is slow to confirm delays nobody else, is reported meanwhile, and is sent once', async () => {

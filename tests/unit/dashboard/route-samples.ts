@@ -37,6 +37,7 @@ const BODIES: Record<string, unknown> = {
   '/advice/read': { grant: hexOf('grant') },
   '/arrivals': { kind: 'list', team: hexOf('team'), keyNumber: 1, box: 'AAAA' },
   '/arrivals/read': { kind: 'list', teams: [hexOf('team')] },
+  '/updates': { token: 'AAAA', sinceMs: 0 },
   '/mail': { address: 'maria@mail.example', topics: ['emergency'], language: 'en' },
   '/mail/confirmation': { code: '123456' },
   '/openid/callback': { query: '?code=a&state=b' },

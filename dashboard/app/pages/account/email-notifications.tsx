@@ -12,6 +12,7 @@ import {
   TextField,
   type FieldError,
 } from '../../design/index.ts';
+import { isStaff } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -97,11 +98,10 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
         label={t('account.mail.topics')}
         values={topics}
         onChange={setTopics}
-        choices={TOPICS.map((value) => ({
-          value,
-          label: t(`account.mail.${value}`),
-          hint: t(`account.mail.${value}.when`),
-        }))}
+        choices={TOPICS.map((value) => {
+          const topic = value === 'emergency' && isStaff() ? 'urgent' : value;
+          return { value, label: t(`account.mail.${topic}`), hint: t(`account.mail.${topic}.when`) };
+        })}
       />
       <ErrorMessage error={error} />
       <div role="status">

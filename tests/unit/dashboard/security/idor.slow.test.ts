@@ -122,6 +122,8 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'POST /views': nobodys('POST /views', 204),
   'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },
   'POST /arrivals/read': { ...nobodys('POST /arrivals/read'), isByAsker: true },
+  'GET /updates/token': { ...nobodys('GET /updates/token'), isByAsker: true },
+  'POST /updates': nobodys('POST /updates'),
   'GET /advice': { ...nobodys('GET /advice'), isByAsker: true },
   'POST /advice': { ...nobodys('POST /advice', 204), isByAsker: true },
   'POST /advice/read': { ...nobodys('POST /advice/read'), isByAsker: true },

@@ -33,6 +33,8 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'POST /log/batch': 'pseudonyms',
   'POST /reports': 'nothing',
   'POST /log/tags': 'nothing',
+  'GET /updates/token': 'nothing',
+  'POST /updates': 'nothing',
   'GET /watched': 'nothing',
   'GET /ledger/:height': 'pseudonyms',
   'GET /chain/:height': 'pseudonyms',

@@ -1,0 +1,48 @@
+/** Tells a clinician's locked page whether anything is new. The node seals the token to itself, so it stores nothing. */
+import { concatBytes, CryptoError, equalBytes, toBase64Url, utf8 } from '#crypto';
+import type { Clock, NodeServices } from '#node/services';
+import { accountOf, decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
+
+/** A session lasts up to 12 hours, and its page may then stay locked for a night. */
+export const UPDATES_TOKEN_LIFETIME_MS = 24 * 3_600_000;
+/** Block times come from other members' clocks. */
+const CLOCK_SKEW_MS = 60_000;
+const CONTEXT = utf8('updates token');
+/** A token's plaintext is the account's id and signing key, followed by the time of issue in decimal. */
+const [ID_END, KEY_END] = [32, 64];
+
+interface UpdateHandlerDeps {
+  services: Pick<NodeServices, 'selfSealer' | 'account' | 'careUpdates'>;
+  clock: Pick<Clock, 'now'>;
+}
+
+export function updateHandlers({ services, clock }: UpdateHandlerDeps) {
+  const openToken = (token: string): Uint8Array | undefined => {
+    const box = decodeBase64Field(token, 'token');
+    try {
+      return services.selfSealer.open(CONTEXT, box);
+    } catch (error) {
+      if (error instanceof CryptoError) return undefined;
+      throw error;
+    }
+  };
+  return {
+    'GET /updates/token': ({ actor }) => {
+      const { id, signPublicKey } = accountOf(actor);
+      const plaintext = concatBytes(id, signPublicKey, utf8(String(clock.now())));
+      return replyJson({ token: toBase64Url(services.selfSealer.seal(CONTEXT, plaintext)) });
+    },
+    'POST /updates': ({ body: { token, sinceMs } }) => {
+      const plaintext = openToken(token);
+      if (plaintext === undefined) return replyJson({ updates: null });
+      const account = services.account(plaintext.subarray(0, ID_END));
+      const issuedMs = Number(new TextDecoder().decode(plaintext.subarray(KEY_END)));
+      const isValid =
+        account?.state === 'active' &&
+        equalBytes(account.signPublicKey, plaintext.subarray(ID_END, KEY_END)) &&
+        clock.now() < issuedMs + UPDATES_TOKEN_LIFETIME_MS;
+      const fromMs = Math.max(sinceMs, issuedMs - CLOCK_SKEW_MS);
+      return replyJson({ updates: (isValid ? services.careUpdates(account.id, fromMs) : undefined) ?? null });
+    },
+  } satisfies Partial<RouteHandlers>;
+}

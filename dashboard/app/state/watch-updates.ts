@@ -1,0 +1,94 @@
+/**
+ * Asks the node whether anything is new while a clinician's page is locked. The page has no keys or session then, only a
+ * token from its sign-in. The token is kept in memory, and gets nothing but a count and a flag.
+ */
+import type { CareUpdates } from '#node/api';
+import { t } from '../i18n/translate.ts';
+import type { SessionView } from '../worker/rpc/protocol.ts';
+import { recentBlocks } from './network.ts';
+import { showNotification } from './notifications.ts';
+import { session } from './session.ts';
+import { lockedUpdates } from './tasks.ts';
+
+const REQUEST_MS_MAX = 10_000;
+/** After a request, further blocks wait this long. */
+const PAUSE_MS = 10_000;
+/** An idle network makes no blocks, and the token can expire meanwhile. */
+const RECHECK_MS = 60_000;
+
+let token: string | undefined;
+/** The first block time that the page did not see unlocked; undefined while it is not locked. */
+let sinceMs: number | undefined;
+let announced: CareUpdates = { patients: 0, hasUrgent: false };
+let isBusy = false;
+let isAskedAgain = false;
+let isWatching = false;
+
+export function watchUpdates(): void {
+  if (isWatching) return;
+  isWatching = true;
+  session.subscribe(onSessionChange);
+  recentBlocks.subscribe(() => void refresh());
+  window.setInterval(() => void refresh(), RECHECK_MS);
+}
+
+function onSessionChange(now: SessionView): void {
+  const isWaiting = now.kind === 'locked' && (now.reason === 'idle' || now.reason === 'ended');
+  if (isWaiting && token !== undefined) {
+    if (sinceMs !== undefined) return;
+    sinceMs = (recentBlocks.peek()[0]?.timeMs ?? Date.now()) + 1;
+    announced = { patients: 0, hasUrgent: false };
+  } else {
+    [token, sinceMs, lockedUpdates.value] = [undefined, undefined, undefined];
+  }
+  void (now.kind === 'signed-in' ? fetchToken() : refresh());
+}
+
+async function refresh(): Promise<void> {
+  isAskedAgain = true;
+  if (isBusy) return;
+  isBusy = true;
+  while (isAskedAgain) {
+    isAskedAgain = false;
+    if (token !== undefined && sinceMs === undefined) break;
+    await (token === undefined ? fetchToken() : fetchUpdates());
+    await new Promise((resolve) => window.setTimeout(resolve, PAUSE_MS));
+  }
+  isBusy = false;
+}
+
+async function fetchToken(): Promise<void> {
+  const now = session.peek();
+  if (now.kind !== 'signed-in' || !['doctor', 'staff'].includes(now.person.role)) return;
+  const answer = await request<{ token: string }>('/updates/token');
+  if (session.peek() === now) token ??= answer?.token;
+}
+
+async function fetchUpdates(): Promise<void> {
+  const asked = { token, sinceMs };
+  const updates = (await request<{ updates: CareUpdates | null }>('/updates', asked))?.updates;
+  if (asked.token !== token) return;
+  if (!updates) {
+    // What has arrived stays on the screen.
+    if (announced.patients === 0) lockedUpdates.value = 'unknown';
+    return;
+  }
+  lockedUpdates.value = updates;
+  if (updates.patients > announced.patients || (updates.hasUrgent && !announced.hasUrgent))
+    showNotification(t(updates.hasUrgent ? 'shell.locked.urgent' : 'shell.locked.new'));
+  announced = updates;
+}
+
+async function request<Answer>(path: string, body?: object): Promise<Answer | undefined> {
+  const headers = { 'Content-Type': 'application/json' };
+  try {
+    const response = await fetch(`/api/v1${path}`, {
+      ...(body && { method: 'POST', headers, body: JSON.stringify(body) }),
+      redirect: 'error',
+      signal: AbortSignal.timeout(REQUEST_MS_MAX),
+    });
+    return response.ok ? ((await response.json()) as Answer) : undefined;
+  } catch {
+    return undefined;
+  }
+}
