@@ -1,12 +1,13 @@
 /** Tells a clinician's locked page whether anything is new. The node seals the token to itself, so it stores nothing. */
+import { DAY_MS, MINUTE_MS } from '#base';
 import { concatBytes, CryptoError, equalBytes, toBase64Url, utf8 } from '#crypto';
 import type { Clock, NodeServices } from '#node/services';
 import { accountOf, decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
 
 /** A session lasts up to 12 hours, and its page may then stay locked for a night. */
-export const UPDATES_TOKEN_LIFETIME_MS = 24 * 3_600_000;
+export const UPDATES_TOKEN_LIFETIME_MS = DAY_MS;
 /** Block times come from other members' clocks. */
-const CLOCK_SKEW_MS = 60_000;
+const CLOCK_SKEW_MS = MINUTE_MS;
 const CONTEXT = utf8('updates token');
 /** A token's plaintext is the account's id and signing key, followed by the time of issue in decimal. */
 const [ID_END, KEY_END] = [32, 64];

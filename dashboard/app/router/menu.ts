@@ -101,8 +101,6 @@ const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
         page('/doctor/messages', 'shell.menu.messages'),
         page('/doctor/requests', 'doctor.requests.title'),
         page('/doctor/delegations', 'doctor.delegations.title'),
-        page('/doctor/pending', 'team.pending.title'),
-        page('/doctor/card-patients', 'desk.watch.title'),
       ],
     },
     DESK,

@@ -2,6 +2,8 @@ import type { Redirect } from './route.ts';
 
 /** Addresses of earlier releases. Bookmarks and e-mails still lead to them. */
 export const REDIRECTS: readonly Redirect[] = [
+  { path: '/doctor/pending', to: '/doctor' },
+  { path: '/doctor/card-patients', to: '/doctor' },
   { path: '/patient/add', to: '/patient/records?form=reading' },
   { path: '/patient/entries/:kind', to: '/patient/records?form=:kind' },
   { path: '/patient/wards/:patient/entries/:kind', to: '/patient/wards/:patient/records?form=:kind' },

@@ -72,6 +72,10 @@ function Updates() {
   return updates.hasUrgent ? (
     <Notice tone="halt" title={t('shell.locked.urgent')} text={t('shell.locked.urgent.text')} />
   ) : (
-    <Notice tone="wait" title={t('shell.locked.new')} text={t('shell.locked.new.text', { count: updates.patients })} />
+    <Notice
+      tone="wait"
+      title={t('shell.locked.new')}
+      text={t('shell.locked.new.text', { count: updates.patients })}
+    />
   );
 }

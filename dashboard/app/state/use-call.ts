@@ -17,7 +17,7 @@ export type CallState<T> =
 type Settled<T> = { kind: 'ready'; value: T; isPart?: true } | { kind: 'failed'; error: CallError };
 
 /** What is asked again when something new waits. */
-const NEWS = /home|requests|access-list|queue|emergenc|contact|shared$|\.patients|\.guardians/;
+const NEWS = /home|requests|access-list|queue|emergenc|contact|conversations|shared$|\.patients|\.guardians/;
 
 /** What is asked again when something was written. */
 const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|\.alerts/;

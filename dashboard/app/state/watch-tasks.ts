@@ -70,7 +70,10 @@ export function watchTasks(): void {
   void refreshTaskCounts();
   const now = session.peek();
   if (now.kind === 'signed-in' && ['doctor', 'staff'].includes(now.person.role))
-    void import('./watch-updates.ts').then(({ watchUpdates }) => watchUpdates(), () => undefined);
+    void import('./watch-updates.ts').then(
+      ({ watchUpdates }) => watchUpdates(),
+      () => undefined,
+    );
   if (isFollowed) return;
   isFollowed = true;
   recentBlocks.subscribe(soon);

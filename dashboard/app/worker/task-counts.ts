@@ -41,6 +41,7 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
     ...shares,
     '/doctor/messages': conversations.reduce((sum, { unread }) => sum + unread, 0),
     '/doctor/requests': requests,
+    // The menu counts these two for Home, whose path is the longest that they begin with.
     '/doctor/pending': acts,
     '/doctor/card-patients': notices,
     '/doctor#referrals': referrals,

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import { boundedBase64Url, integer } from './fields.ts';
 
-const token = boundedBase64Url(1, 512);
+const token = boundedBase64Url(1, 4096);
 
 /** A token with which a locked page, which has neither keys nor a session, asks whether anything is new. */
 export const updatesTokenSchema = z.object({ token });

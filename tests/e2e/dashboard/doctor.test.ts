@@ -266,9 +266,10 @@ describe('a doctor in charge', () => {
 
     const page = await aliceAtWork();
     await navigateInApp(page, '/doctor');
-    await page.getByRole('link', { name: '1 new message', exact: true }).click();
+    const tasks = page.getByRole('region', { name: uiText('doctor.home.waiting') });
+    await tasks.getByText('1 new message', { exact: true }).waitFor();
     await page.waitForFunction(() => document.title.startsWith('(1) '));
-    await page.getByRole('link', { name: 'KELLER, Maria' }).click();
+    await tasks.getByRole('link', { name: 'KELLER, Maria' }).click();
     await page.getByRole('log').getByText('May I take it with milk?').waitFor();
     await page.waitForFunction(() => !document.title.startsWith('('));
     expect(await axeViolations(page)).toEqual([]);
@@ -393,7 +394,6 @@ describe('a doctor in charge', () => {
     await bob.getByText(uiText('doctor.emergency.absent')).first().waitFor();
 
     const alice = await doctorAt('alice', 'north');
-    await alice.getByRole('link', { name: '1 request to see a patient’s data' }).click();
     await alice.getByText('Second opinion on the potassium.').waitFor();
     await alice.getByRole('button', { name: uiText('sharing.request.refuse') }).click();
     await alice.getByLabel(uiText('sharing.request.reason')).fill('Please ask the patient herself.');
@@ -401,6 +401,8 @@ describe('a doctor in charge', () => {
       .getByRole('dialog')
       .getByRole('button', { name: uiText('sharing.request.refuse') })
       .click();
+    await alice.getByText(uiText('doctor.home.requests.none')).waitFor();
+    await navigateInApp(alice, '/doctor/requests');
     await alice.getByText(uiText('sharing.request.status.refused')).first().waitFor();
     await navigateInApp(bob, '/doctor/requests');
     await bob.getByText('Please ask the patient herself.').waitFor();

@@ -10,6 +10,7 @@ interface AcknowledgeButtonProps {
   /** Says which of several lines it is for. */
   about: string;
   kind?: ButtonKind;
+  onDone?: () => void;
 }
 
 /** Stays busy until the line has left the worklist. */
@@ -19,12 +20,16 @@ export function AcknowledgeButton({
   text,
   about,
   kind = 'secondary',
+  onDone,
 }: AcknowledgeButtonProps) {
   const action = useAction('alerts.acknowledge');
   const [isBusy, setBusy] = useState(false);
   const acknowledge = async (): Promise<void> => {
     setBusy(true);
-    if (await action.run({ patient, records })) await refreshWorklist();
+    if (await action.run({ patient, records })) {
+      await refreshWorklist();
+      onDone?.();
+    }
     setBusy(false);
   };
   return (

@@ -1,9 +1,8 @@
 import './alerts.css';
 import type { ComponentChildren } from 'preact';
 import { LevelTag, List, ListRow, Literal, Loading, Notice, Panel, Tag } from '../../design/index.ts';
-import { categoryNames } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { recentTimeText } from '../../i18n/format.ts';
+import { dateText, recentTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { connectionState } from '../../state/network.ts';
@@ -14,6 +13,7 @@ import { patientNameText } from '../common/name-text.ts';
 import { PatientDoctors } from '../doctor/phone-list.tsx';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
+import { ReviewRow } from './review-row.tsx';
 
 const nameOf = ({ person, patient }: WatchedChart | HiddenAlert): string => patientNameText(person, patient);
 
@@ -174,8 +174,8 @@ export function SilentDevicesPanel() {
 
 export function ReviewPanel() {
   const rows = charts()
-    .flatMap((chart) => (chart.review === null ? [] : [{ chart, ...chart.review }]))
-    .toSorted((a, b) => b.newestMs - a.newestMs);
+    .flatMap((chart) => (chart.review === null ? [] : [{ chart, review: chart.review }]))
+    .toSorted((a, b) => b.review.newestMs - a.review.newestMs);
   return (
     <div class="worklist">
       <Panel title={t('urgent.review.title')} icon="laboratory">
@@ -183,29 +183,8 @@ export function ReviewPanel() {
           <Nothing text={t(isEverybodyChecked() ? 'urgent.review.none' : 'urgent.partly-checked')} />
         ) : (
           <List>
-            {rows.map(({ chart, records, categories, newestMs }) => (
-              <ListRow
-                key={chartPath(chart)}
-                title={<Literal>{nameOf(chart)}</Literal>}
-                to={chart.grant === null ? `${chartPath(chart)}/search?words=abnormal` : chartPath(chart)}
-                detail={
-                  <>
-                    {categoryNames(categories)} · <Ago atMs={newestMs} />
-                  </>
-                }
-                action={
-                  <AcknowledgeButton
-                    patient={chart.patient}
-                    records={records}
-                    text={t('urgent.review.done')}
-                    about={nameOf(chart)}
-                  />
-                }
-              >
-                <LevelTag level="out-of-range">
-                  {t('urgent.review.count', { count: records.length })}
-                </LevelTag>
-              </ListRow>
+            {rows.map((row) => (
+              <ReviewRow key={chartPath(row.chart)} {...row} />
             ))}
           </List>
         )}
@@ -216,29 +195,39 @@ export function ReviewPanel() {
 
 export function AppointmentsPanel() {
   const today = new Date().toDateString();
+  const sinceMs = worklist.value?.appointmentsSinceMs;
   const rows = charts()
     .flatMap((chart) =>
-      chart.appointments.map(({ what, start }) => ({ chart, what, startMs: Date.parse(start) })),
+      chart.appointments.map(({ what, aside = '', start }) => ({
+        chart,
+        what,
+        aside,
+        startMs: Date.parse(start),
+      })),
     )
     .filter(({ startMs }) => new Date(startMs).toDateString() === today)
     .toSorted((a, b) => a.startMs - b.startMs);
   return (
     <Panel title={t('urgent.today.title')} icon="appointment">
       {rows.length === 0 ? (
-        <Nothing text={t('urgent.today.none')} />
+        <Nothing text={t(isEverybodyChecked() ? 'urgent.today.none' : 'urgent.partly-checked')} />
       ) : (
         <List>
-          {rows.map(({ chart, what, startMs }, i) => (
+          {rows.map(({ chart, what, aside, startMs }, i) => (
             <ListRow
               key={i}
               title={<Literal>{nameOf(chart)}</Literal>}
               to={chartPath(chart)}
               time={recentTimeText(startMs)}
+              detail={formatPhrase(aside) || undefined}
             >
               {formatPhrase(what)}
             </ListRow>
           ))}
         </List>
+      )}
+      {sinceMs === undefined ? null : (
+        <p class="soft small">{t('urgent.today.since', { date: dateText(sinceMs) })}</p>
       )}
     </Panel>
   );

@@ -1,15 +1,6 @@
-import {
-  Button,
-  CommitNotice,
-  EmptyState,
-  Link,
-  Literal,
-  PageLayout,
-  Panel,
-  Time,
-} from '../../design/index.ts';
+import { Button, CommitNotice, Link, Literal, Panel, Time } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
@@ -31,7 +22,7 @@ interface Props<Kind extends Row['kind']> {
 }
 
 /** Admissions, emergencies and cards of the home patients who cannot check their own access history. */
-export function Page() {
+export function HomeNotices() {
   const state = useCall('desk.home-notices', undefined);
   const seen = useAction('desk.mark-seen');
   const reload = (): void => {
@@ -40,34 +31,37 @@ export function Page() {
   };
   const { height, onDone } = useCommit(reload);
   return (
-    <PageLayout title={t('desk.watch.title')} lead={t('desk.watch.lead')}>
-      <CommitNotice height={height} />
-      <CallResult state={state}>
-        {(rows) => {
-          if (rows.length === 0) return <EmptyState {...titleAndText('desk.watch.none')} />;
-          const newest = rows.find((row) => row.kind !== 'card');
-          return (
-            <>
-              {rows.map((row, i) => (
-                <Entry key={keyOf(row)} row={row} number={i + 1} onDone={onDone} />
-              ))}
-              {newest === undefined ? null : (
-                <div class="actions">
-                  <Button
-                    kind="secondary"
-                    isBusy={seen.isRunning}
-                    onClick={() => void seen.run({ height: newest.height }).then(reload)}
-                  >
-                    {t('team.card-use.seen')}
-                  </Button>
-                </div>
-              )}
-              <ActionStatus of={seen} />
-            </>
-          );
-        }}
-      </CallResult>
-    </PageLayout>
+    <Panel title={t('desk.watch.title')} icon="key">
+      <div class="stack">
+        <p class="soft">{t('desk.watch.lead')}</p>
+        <CommitNotice height={height} />
+        <CallResult state={state}>
+          {(rows) => {
+            if (rows.length === 0) return <p>{t('desk.watch.none')}</p>;
+            const newest = rows.find((row) => row.kind !== 'card');
+            return (
+              <>
+                {rows.map((row) => (
+                  <Entry key={keyOf(row)} row={row} onDone={onDone} />
+                ))}
+                {newest === undefined ? null : (
+                  <div class="actions">
+                    <Button
+                      kind="secondary"
+                      isBusy={seen.isRunning}
+                      onClick={() => void seen.run({ height: newest.height }).then(reload)}
+                    >
+                      {t('team.card-use.seen')}
+                    </Button>
+                  </div>
+                )}
+                <ActionStatus of={seen} />
+              </>
+            );
+          }}
+        </CallResult>
+      </div>
+    </Panel>
   );
 }
 
@@ -76,20 +70,19 @@ const keyOf = (row: Row): string =>
     ? row.emergency
     : `${row.patient.id}/${row.kind === 'admission' ? row.team.id : ''}`;
 
-function Entry({ row, number, onDone }: { row: Row; number: number; onDone: OnCommitted }) {
+function Entry({ row, onDone }: { row: Row; onDone: OnCommitted }) {
   const name = patientNameText(row.patient, row.patient.id);
   const shared = { name, onDone };
   return (
-    <Panel title={`${number}. ${t(`desk.watch.${row.kind}`, { name })}`}>
-      <div class="stack">
-        {row.kind === 'card' ? <Card row={row} {...shared} /> : null}
-        {row.kind === 'admission' ? <Admission row={row} {...shared} /> : null}
-        {row.kind === 'emergency' ? <Emergency row={row} {...shared} /> : null}
-        <p>
-          <Link to={`/doctor/patients/${row.patient.id}`}>{t('desk.watch.chart', { name })}</Link>
-        </p>
-      </div>
-    </Panel>
+    <div class="stack">
+      <h3>{t(`desk.watch.${row.kind}`, { name })}</h3>
+      {row.kind === 'card' ? <Card row={row} {...shared} /> : null}
+      {row.kind === 'admission' ? <Admission row={row} {...shared} /> : null}
+      {row.kind === 'emergency' ? <Emergency row={row} {...shared} /> : null}
+      <p>
+        <Link to={`/doctor/patients/${row.patient.id}`}>{t('desk.watch.chart', { name })}</Link>
+      </p>
+    </div>
   );
 }
 

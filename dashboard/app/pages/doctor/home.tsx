@@ -1,7 +1,6 @@
 import { useEffect } from 'preact/hooks';
 import {
   EmptyState,
-  Icon,
   Link,
   List,
   ListRow,
@@ -14,7 +13,6 @@ import {
   Time,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { ALERTS_PATH, areTasksCounted, taskCounts } from '../../state/tasks.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
 import type { OwnTeamRow } from '../../worker/team/teams.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
@@ -25,10 +23,10 @@ import {
   SilentDevicesPanel,
   UrgentPanel,
 } from '../alerts/worklist-panels.tsx';
-import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { ReferralsPanel } from '../team/referrals-panel.tsx';
 import { MissingKeys } from './missing-keys.tsx';
+import { TaskPanels } from './task-panels.tsx';
 import { isStaff } from '../../state/session.ts';
 
 /** The software writes these by itself, so they are no news to a doctor. */
@@ -56,7 +54,8 @@ function StaffWorklist() {
     >
       <UrgentPanel />
       <ReferralsPanel />
-      <SilentDevicesPanel />
+      <ClinicalPanels />
+      <EmailHint />
       {count === 0 ? null : (
         <Notice tone="wait">
           <Link to="/doctor/team">{t('team.job.task', { count })}</Link>
@@ -77,21 +76,16 @@ const jobsToChoose = (teams: readonly OwnTeamRow[]): number =>
 
 function DoctorWorklist() {
   const home = useCall('doctor.home', undefined);
+  const jobs = jobsToChoose(useOwnTeams());
   return (
     <PageLayout title={t('doctor.home.hello')} isWide>
       <UrgentPanel />
       <ReferralsPanel />
       <div class="worklist-columns">
+        <ClinicalPanels />
         <div class="stack">
-          <SilentDevicesPanel />
-          <ReviewPanel />
-        </div>
-        <div class="stack">
-          <Panel title={t('doctor.home.waiting')} icon="message">
-            <CallResult state={home}>{(view) => <Tasks view={view} />}</CallResult>
-          </Panel>
+          <TaskPanels home={home} jobs={jobs} />
           {home.kind === 'ready' ? <MissingKeys work={home.value.work} /> : null}
-          <AppointmentsPanel />
         </div>
       </div>
       <EmailHint />
@@ -100,7 +94,18 @@ function DoctorWorklist() {
   );
 }
 
-/** A doctor without an address hears of nothing while she is signed out, and should know that. */
+/** What doctors and nurses both see, after the urgent values. */
+function ClinicalPanels() {
+  return (
+    <div class="stack">
+      <SilentDevicesPanel />
+      <ReviewPanel />
+      <AppointmentsPanel />
+    </div>
+  );
+}
+
+/** A clinician without an address hears of nothing while she is signed out, and should know that. */
 function EmailHint() {
   const mail = useCall('mail.find', undefined);
   if (mail.kind !== 'ready' || mail.value.address !== undefined) return null;
@@ -111,54 +116,6 @@ function EmailHint() {
         <Link to="/account">{t('urgent.doctor.add-address')}</Link>
       </p>
     </Notice>
-  );
-}
-
-function Tasks({ view }: { view: DoctorHome }) {
-  const { requests, shared, emergencies, sealedOut } = view;
-  const counted = (page: string): number => taskCounts.value[page] ?? 0;
-  const jobs = jobsToChoose(useOwnTeams());
-  const tasks = [
-    { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealedOut },
-    { to: '/doctor/requests', icon: 'people', text: 'doctor.home.requests', count: requests },
-    { to: '/doctor/patients?filter=shared', icon: 'share', text: 'doctor.home.shared', count: shared },
-    { to: '/doctor/emergency', icon: 'emergency', text: 'doctor.home.emergencies', count: emergencies },
-    // These counts arrive later, so they come last: no link moves while somebody is about to click it.
-    { to: ALERTS_PATH, icon: 'warning', text: 'alerts.title', count: counted(ALERTS_PATH) },
-    {
-      to: '/doctor/card-patients',
-      icon: 'key',
-      text: 'desk.watch.count',
-      count: counted('/doctor/card-patients'),
-    },
-    {
-      to: '/doctor/pending',
-      icon: 'administrative',
-      text: 'team.pending.count',
-      count: counted('/doctor/pending'),
-    },
-    { to: '/doctor/messages', icon: 'message', text: 'clinical.unread', count: counted('/doctor/messages') },
-    {
-      to: '/doctor/delegations',
-      icon: 'note',
-      text: 'doctor.home.answers',
-      count: counted('/doctor/delegations'),
-    },
-    { to: '/doctor/team', icon: 'people', text: 'team.job.task', count: jobs },
-  ] as const;
-  const waiting = tasks.filter(({ count }) => count > 0);
-  if (waiting.length === 0)
-    return (
-      <p class="soft">
-        {t(areTasksCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
-      </p>
-    );
-  return (
-    <List>
-      {waiting.map(({ to, icon, text, count }) => (
-        <ListRow key={to} to={to} icon={icon} title={t(text, { count })} action={<Icon name="next" />} />
-      ))}
-    </List>
   );
 }
 

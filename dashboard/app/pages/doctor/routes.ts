@@ -41,7 +41,5 @@ export const doctorRoutes: PageRoute[] = [
   page('/shared/:grant', 'doctor.granted.title', () => import('./shared-record.tsx')),
   page('/shared/:grant/records/:id', 'doctor.record.title', loadRecordPage),
   page('/shared/:grant/series/:code', 'doctor.series.title', loadSeriesPage),
-  page('/card-patients', 'desk.watch.title', () => import('../desk/home-notices.tsx')),
-  page('/pending', 'team.pending.title', () => import('../team/pending-acts.tsx')),
   page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx')),
 ];

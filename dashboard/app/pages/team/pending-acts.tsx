@@ -26,13 +26,24 @@ import { teamText } from './team-fields.tsx';
 type Act = OutputOf<'team.queue'>[number];
 type TeamChange = Extract<Act, { proposed: object }>;
 
-/** The joint acts that an administrator or doctor can approve, and those for which she is waiting. */
+/** The administrator's page. A doctor has the same list on her worklist. */
 export function Page() {
+  return (
+    <PageLayout title={t('team.pending.title')} lead={t('team.pending.lead')}>
+      <PendingActs />
+    </PageLayout>
+  );
+}
+
+/** The joint acts that the user can approve, and those for which she is waiting. On the worklist, nothing shows while there are none. */
+export function PendingActs({ isOnWorklist = false }) {
   const state = useCall('team.queue', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Act>(state.reload);
   const [outcome, setOutcome] = useState<OutputOf<'team.approve'>>();
+  const isEmpty = state.kind === 'loading' || (state.kind === 'ready' && state.value.length === 0);
+  if (isOnWorklist && isEmpty && height === undefined) return null;
   return (
-    <PageLayout title={t('team.pending.title')} lead={t('team.pending.lead')}>
+    <>
       <CommitNotice height={height} what={outcomeText(outcome)} />
       <CallResult state={state}>
         {(acts) =>
@@ -41,6 +52,7 @@ export function Page() {
           ) : (
             acts.map((act, i) => (
               <Panel key={act.id} title={`${i + 1}. ${t(`team.pending.${act.kind}`)}`}>
+                {isOnWorklist && act.canApprove ? <p class="soft">{t('team.pending.lead')}</p> : null}
                 <SummaryList
                   rows={[
                     ...detailsOf(act),
@@ -94,7 +106,7 @@ export function Page() {
           </p>
         </ConfirmDialog>
       )}
-    </PageLayout>
+    </>
   );
 }
 

@@ -13,12 +13,14 @@ import type { Candidate } from './watched-charts.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const WEEK_MS = 7 * DAY_MS;
+/** Few appointments are booked further ahead than this. */
+const BOOKED_AHEAD_MS = 53 * WEEK_MS;
 const RESEND_MS = 3_600_000;
 
 export interface CheckStart {
   /** For a chart that this clinician has not checked. */
   readonly firstMs: number;
-  /** Colleagues have found nothing open before this. */
+  /** Colleagues have found nothing open before this, and she has looked for appointments up to it herself. */
   readonly settledMs: number;
 }
 
@@ -46,9 +48,18 @@ export async function readCheckStarts(
     );
     return {
       firstMs: Math.min(...starts),
-      settledMs: Math.min(...periods.map(({ team }) => recorded?.get(team) ?? 0)),
+      settledMs: Math.min(index.checkedMs - WEEK_MS, ...periods.map(({ team }) => recorded?.get(team) ?? 0)),
     };
   };
+}
+
+/** The time before which a booking for a team's patient may not have been seen, while that can still matter. */
+export function appointmentsKnownSince(index: CareIndex): number | undefined {
+  const sinceMs = index.teamsSinceMs - WEEK_MS;
+  const hasOlderCare = index.patients.some((one) =>
+    index.fullPeriods(one).some((period) => period.sinceMs < sinceMs),
+  );
+  return hasOlderCare && Date.now() < sinceMs + BOOKED_AHEAD_MS ? sinceMs : undefined;
 }
 
 const sentAtMs = mapPerClient<number>();

@@ -14,9 +14,9 @@ const OVERLAP_MS = 2 * DAY_MS;
 export interface WatchedChart {
   patient: string;
   grant: string | null;
-  /** The doctor was named as cover, so the patient's appointments are not hers. */
+  /** The doctor was named as cover. */
   isCovering?: boolean;
-  /** The patient is her team's; the same holds for appointments. */
+  /** The patient is her team's. */
   isCarer?: boolean;
   person: PatientIdentityView;
 }
@@ -27,10 +27,10 @@ interface ChartWork {
   /** Records that are out of range or were not checked, that raised no alert and that no doctor has reviewed. */
   review: { records: string[]; categories: string[]; newestMs: number } | null;
   /** Those of today and tomorrow, and any later one in the same months. */
-  appointments: { what: Phrase; start: string }[];
+  appointments: { what: Phrase; aside?: Phrase; start: string }[];
   /** There may be more than was found. */
   isIncomplete: boolean;
-  /** Nothing before this can be open, so the next scan starts here. */
+  /** No earlier record is an open alert or a team patient's coming appointment, so the next scan starts here. */
   sinceMs: number;
   /** The scan holds until then if nothing is written. */
   untilMs: number;
@@ -62,7 +62,7 @@ export const hasWork = ({ alerts, silent, review, appointments, isIncomplete }: 
 /** Finds the alerts among the records written since `sinceMs`, and whatever else the worklist shows. */
 export async function scanChart(
   access: ChartAccess,
-  { grant, isCovering, isCarer }: WatchedChart,
+  { grant, isCarer }: WatchedChart,
   sinceMs: number,
 ): Promise<ChartWork> {
   const { client, patient, options } = access;
@@ -73,7 +73,7 @@ export async function scanChart(
   const [{ silent, nextMs }, outside, booked] = await Promise.all([
     client.alerts.silentDevices(source, options),
     client.alerts.toReview(source, options),
-    grant === null && !isCovering && !isCarer ? appointmentsAhead(access, nowMs) : undefined,
+    grant === null ? appointmentsAhead(access, nowMs, isCarer ? sinceMs : undefined) : undefined,
   ]);
   const review = outside.hits.filter(({ recordId }) => !urgent.has(toHex(recordId)));
   return {
@@ -93,7 +93,11 @@ export async function scanChart(
     appointments: booked?.appointments ?? [],
     isIncomplete: !complete,
     sinceMs: complete
-      ? Math.min(nowMs - OVERLAP_MS, ...alerts.map(({ hits }) => hits[0]?.timeMs ?? 0))
+      ? Math.min(
+          nowMs - OVERLAP_MS,
+          (isCarer ? booked?.bookedMs : undefined) ?? Infinity,
+          ...alerts.map(({ hits }) => hits[0]?.timeMs ?? 0),
+        )
       : sinceMs,
     untilMs: Math.min(nextMs ?? Infinity, booked?.nextMs ?? Infinity, complete ? Infinity : nowMs + DAY_MS),
   };
@@ -101,17 +105,23 @@ export async function scanChart(
 
 const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
-/** Opens only those of the present months. `nextMs` is when a later month that has one comes into view. */
+/**
+ * Opens only those of the present months. `nextMs` is when a later month that has one comes into view, and `bookedMs` is when
+ * the first of all these was written.
+ * @param sinceMs leaves out what was written earlier, so that a ward does not download ten years of each patient's log
+ */
 async function appointmentsAhead(
   { client, patient, options }: ChartAccess,
   nowMs: number,
-): Promise<Pick<ChartWork, 'appointments'> & { nextMs: number }> {
+  sinceMs: number | undefined,
+): Promise<Pick<ChartWork, 'appointments'> & { nextMs: number; bookedMs: number }> {
   const months = [...new Set([nowMs - DAY_MS, nowMs + 2 * DAY_MS].map(monthOf))];
   const wanted = {
     patient,
     categories: ['encounter'],
     keywords: 'type:Appointment',
     isByPeople: true,
+    ...(sinceMs !== undefined && { sinceMs }),
   };
   const all = (await client.records.search(wanted, options)).hits.filter((hit) => !isReplaced(hit));
   const hits = all.filter(({ compartment }) => months.includes(compartment.period));
@@ -120,13 +130,20 @@ async function appointmentsAhead(
     .filter((timeMs) => timeMs > nowMs);
   const read = (records: readonly OpenedRecord[]): Promise<Uint8Array> => {
     const ahead = upcomingAppointments({ ...buildDisplayContext(records, undefined), nowMs: nowMs - DAY_MS });
-    const booked = ahead.filter(({ isOff }) => !isOff).map(({ what, start }) => ({ what, start }));
+    const booked = ahead
+      .filter(({ isOff }) => !isOff)
+      .map(({ what, aside, start }) => ({ what, aside, start }));
     return Promise.resolve(utf8(JSON.stringify(booked)));
   };
   const digest = await client.records.digest(hits, read, {
     ...options,
-    slot: `appointments/${toHex(patient)}`,
+    slot: `appointments 2/${toHex(patient)}`,
   });
   const appointments = JSON.parse(new TextDecoder().decode(digest)) as ChartWork['appointments'];
-  return { appointments, nextMs: Math.min(...later) };
+  const coming = all.filter(({ compartment }) => compartment.period >= monthOf(nowMs - DAY_MS));
+  return {
+    appointments,
+    nextMs: Math.min(...later),
+    bookedMs: Math.min(...coming.map(({ timeMs }) => timeMs)),
+  };
 }

@@ -10,7 +10,7 @@ import { loadRosterNames, personOf } from '../care/patient-names.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { finishCheck, readCheckStarts, type CheckStart } from './check-start.ts';
+import { appointmentsKnownSince, finishCheck, readCheckStarts, type CheckStart } from './check-start.ts';
 import { findHiddenAlerts, type HiddenAlert } from './hidden-alerts.ts';
 import { hasWork, NO_WORK, scanChart, type ChartScan, type WatchedChart } from './scan-chart.ts';
 import { settleScan } from './settle-scan.ts';
@@ -23,6 +23,8 @@ const SCANS_CONCURRENT = 24;
 const BATCH_CHARTS = 192;
 /** A scan that failed is tried again after this long. */
 const RETRY_MS = 20_000;
+/** Searches that start further back are prefetched apart, so that one old booking does not lengthen everybody's log. */
+const RECENT_MS = 21 * 86_400_000;
 
 export interface Worklist {
   /** Only the charts that have something to show. */
@@ -31,6 +33,8 @@ export interface Worklist {
   hidden?: HiddenAlert[];
   /** The doctor's own patients whose keys she has not been given. */
   withoutKeys?: WatchedChart[];
+  /** Appointments that were booked for her teams' patients before this time may be missing. */
+  appointmentsSinceMs?: number | undefined;
   /** False while charts are still being searched. */
   isWhole: boolean;
 }
@@ -79,7 +83,8 @@ export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const withoutKeys = candidates.flatMap(({ chart, entry, isReadable }) =>
     entry && !isReadable ? chart : [],
   );
-  return { ...scans.list(true), withoutKeys, hidden: await findHiddenAlerts(client, candidates, scans.all) };
+  const hidden = await findHiddenAlerts(client, candidates, scans.all);
+  return { ...scans.list(true), withoutKeys, hidden, appointmentsSinceMs: appointmentsKnownSince(index) };
 }
 
 const keyOf = ({ patient, grant }: WatchedChart): string => grant ?? patient;
@@ -160,14 +165,14 @@ class Scans {
   async search(searches: readonly Search[]): Promise<void> {
     const context = this.#context;
     const { known } = this.#index;
-    const patients = searches.flatMap(({ candidate: { entry } }) => (entry ? [fromHex(entry.id)] : []));
-    const options = {
-      signal: context.signal,
-      known,
-      sinceMs: Math.min(...searches.map((one) => one.sinceMs)),
-    };
-    if (patients.length > SCANS_CONCURRENT)
-      await context.signedIn().client.records.lookAhead(patients, options);
+    const inCare = searches.filter(({ candidate }) => candidate.entry !== undefined);
+    const groups = Map.groupBy(inCare, ({ sinceMs }) => sinceMs < Date.now() - RECENT_MS);
+    for (const group of groups.values()) {
+      if (group.length <= SCANS_CONCURRENT) continue;
+      const patients = group.map(({ candidate }) => fromHex(candidate.chart.patient));
+      const sinceMs = Math.min(...group.map((one) => one.sinceMs));
+      await context.signedIn().client.records.lookAhead(patients, { signal: context.signal, known, sinceMs });
+    }
     await mapConcurrently(searches, (one) => this.#searchOne(one, known), SCANS_CONCURRENT);
   }
 

@@ -62,6 +62,8 @@ interface StoredIndex {
   marks: Record<string, string>;
   /** Block time of the first refresh. */
   createdMs?: number;
+  /** Block time at which the newest of her teams was first listed. */
+  teamsSinceMs?: number;
   /** The worklist has checked every team patient's records from before this block time. */
   checkedMs?: number;
   /** The records that her colleagues had closed before the index listed their team. */
@@ -105,6 +107,10 @@ export class CareIndex {
 
   get createdMs(): number {
     return this.#stored.createdMs ?? 0;
+  }
+
+  get teamsSinceMs(): number {
+    return this.#stored.teamsSinceMs ?? this.createdMs;
   }
 
   get checkedMs(): number {
@@ -220,6 +226,7 @@ export class CareIndex {
     [this.#teams, this.timeMs] = [own, timeMs];
     Object.assign(stored, { cursor, teamIds: teams, marks, createdMs: stored.createdMs ?? timeMs });
     stored.factsVersion = FACTS_VERSION;
+    if (hasNewTeam) stored.teamsSinceMs = timeMs;
     if (changed > 0) stored.patients = [...this.#byId.values()];
     if (changed > 0 || isFirst) this.save(changed);
   }

@@ -1,4 +1,6 @@
 import { countProfessionalTasks } from '../task-counts.ts';
+import { openResultsToReview } from '../alerts/results-to-review.ts';
+import { listUnreadConversations } from '../messaging/doctor-unread.ts';
 import * as home from './home.ts';
 import * as patients from './patients.ts';
 import * as notes from './notes.ts';
@@ -18,6 +20,9 @@ export const doctorCalls = {
   /** How much waits for the person, by the page where it is. */
   'doctor.waiting': countProfessionalTasks,
   'doctor.home': home.getDoctorHome,
+  'doctor.open-results-to-review': openResultsToReview,
+  'doctor.list-unread-conversations': listUnreadConversations,
+  'doctor.list-open-requests': requests.listOpenRequests,
   'doctor.patients': patients.listPatients,
   'doctor.whose': patients.getPatientBanner,
   'doctor.give-keys': patients.giveKeys,

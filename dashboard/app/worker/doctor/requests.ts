@@ -20,7 +20,7 @@ import {
 import type { WorkerContext } from '../rpc/context.ts';
 import { splitStudyMessage } from '../sharing/study-request.ts';
 import { namesOfPatients, rememberRequestedPatient } from './known-patients.ts';
-import { readRequestMessage } from '../sharing/incoming-requests.ts';
+import { findOpenRequests, readRequestMessage } from '../sharing/incoming-requests.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
 export interface DoctorRequest {
@@ -60,6 +60,27 @@ export async function listDoctorRequests(
     ...toMe.entries.map((request) => ({ request, direction: 'to-me' as const })),
     ...fromMe.entries.map((request) => ({ request, direction: 'from-me' as const })),
   ];
+  return { rows: await requestRows(context, all), older: toMe.older + fromMe.older };
+}
+
+/** The requests on her worklist, including those to her teams' patients who have only a card. */
+export async function listOpenRequests(context: WorkerContext): Promise<DoctorRequest[]> {
+  const open = await findOpenRequests(context.signedIn().client, { signal: context.signal });
+  return await requestRows(
+    context,
+    open.map((request) => ({ request, direction: 'to-me' })),
+  );
+}
+
+interface DirectedRequest {
+  request: GrantRequest;
+  direction: DoctorRequest['direction'];
+}
+
+async function requestRows(
+  context: WorkerContext,
+  all: readonly DirectedRequest[],
+): Promise<DoctorRequest[]> {
   const patients = await namesOfPatients(
     context,
     all.map(({ request }) => toHex(request.patient)),
@@ -68,12 +89,12 @@ export async function listDoctorRequests(
     ...(await requestRow(context, each)),
     patientName: patients.get(toHex(each.request.patient))?.name ?? '',
   }));
-  return { rows: rows.toSorted((a, b) => b.timeMs - a.timeMs), older: toMe.older + fromMe.older };
+  return rows.toSorted((a, b) => b.timeMs - a.timeMs);
 }
 
 async function requestRow(
   context: WorkerContext,
-  { request, direction }: { request: GrantRequest; direction: 'to-me' | 'from-me' },
+  { request, direction }: DirectedRequest,
 ): Promise<Omit<DoctorRequest, 'patientName'>> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };

@@ -7,24 +7,42 @@ import { patientsByName } from '../doctor/known-patients.ts';
 import { patientsWith } from '../record/chart-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ConversationPair } from './pairs.ts';
-import { summarizeConversation, UNREAD_WINDOW_MS, type UnreadCount } from './unread.ts';
+import {
+  contactRow,
+  summarizeConversation,
+  UNREAD_WINDOW_MS,
+  type ContactRow,
+  type UnreadCount,
+} from './unread.ts';
 
 const FIRST_LOOK_MS = 7 * 86_400_000;
 const SEARCHES_CONCURRENT = 48;
 
-/** A doctor's conversations of the last two months, with the patients' names. `isAutomatic` keeps only unread ones. */
-export async function listDoctorConversations(
-  context: WorkerContext,
-  { isAutomatic }: { isAutomatic: boolean },
-): Promise<(UnreadCount & { name: string })[]> {
-  const counted = await countDoctorUnread(context, { isAutomatic });
-  const listed = counted.filter(({ unread, newestMs }) => (isAutomatic ? unread > 0 : newestMs !== null));
-  if (listed.length === 0) return [];
+/** A doctor's conversations of the last two months. */
+export async function listDoctorConversations(context: WorkerContext): Promise<ContactRow[]> {
+  const counted = await countDoctorUnread(context, { isAutomatic: false });
+  return await withNames(
+    context,
+    counted.filter(({ newestMs }) => newestMs !== null),
+  );
+}
+
+/** The conversations on her worklist, with the patient who has waited longest first. */
+export async function listUnreadConversations(context: WorkerContext): Promise<ContactRow[]> {
+  const counted = await countDoctorUnread(context, { isAutomatic: true });
+  const rows = await withNames(
+    context,
+    counted.filter(({ unread }) => unread > 0),
+  );
+  return rows.toSorted((a, b) => (a.newestMs ?? 0) - (b.newestMs ?? 0));
+}
+
+async function withNames(context: WorkerContext, counted: readonly UnreadCount[]): Promise<ContactRow[]> {
   const patients = await patientsByName(
     context,
-    listed.map(({ other }) => other),
+    counted.map(({ other }) => other),
   );
-  return listed.map((one) => ({ ...one, name: patients.get(one.other)?.name ?? '' }));
+  return counted.map((one) => contactRow(one, patients.get(one.other)?.name ?? ''));
 }
 
 /** The revisions at which patients' records did not open, so that they are not tried after every block. */

@@ -11,6 +11,21 @@ export const UNREAD_WINDOW_MS = 62 * 86_400_000;
 
 export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
 
+/** Somebody to write to, or who wrote. */
+export interface ContactRow {
+  /** Hex. */
+  id: string;
+  name: string;
+  isOpen: boolean;
+  unread: number;
+  newestMs: number | null;
+}
+
+export const contactRow = (
+  { other: id, isOpen, unread, newestMs }: UnreadCount,
+  name: string,
+): ContactRow => ({ id, name, isOpen, unread, newestMs });
+
 /** A guardian may share a doctor with the patient, so their conversations need read marks of their own. */
 export const readMarkKey = (other: string, ward = ''): string => (ward === '' ? other : `${ward}/${other}`);
 

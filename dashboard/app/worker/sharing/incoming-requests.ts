@@ -51,12 +51,15 @@ const REQUESTS_LOOKED_AT = 128;
 export const isForReader = (client: PhrClient, { to, patient }: GrantRequest): boolean =>
   equalBytes(to, patient) || equalBytes(to, client.keys.id);
 
-/** How many of the newest requests wait for this person's answer: all that she got, or those about one `patient`. */
-export async function countOpenRequests(
+export const countOpenRequests = async (...query: Parameters<typeof findOpenRequests>): Promise<number> =>
+  (await findOpenRequests(...query)).length;
+
+/** Those of the newest requests that wait for this person's answer: all that she got, or those about one `patient`. */
+export async function findOpenRequests(
   client: PhrClient,
   options: CallOptions,
   patient?: Uint8Array,
-): Promise<number> {
+): Promise<GrantRequest[]> {
   const isWard = patient !== undefined && !equalBytes(patient, client.keys.id);
   const { entries } = await client.sharing.newestRequests(isWard ? 'about' : 'received', {
     ...options,
@@ -66,5 +69,5 @@ export async function countOpenRequests(
   return entries.filter(
     (one) =>
       one.status === 'open' && isForReader(client, one) && equalBytes(one.patient, patient ?? one.patient),
-  ).length;
+  );
 }

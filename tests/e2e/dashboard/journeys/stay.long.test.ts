@@ -120,7 +120,7 @@ it('tells the practice of admissions and emergencies, and another member’s aud
     await countersigner.emergencies.countersign(emergency);
     if (i < 4) await consultant.emergencies.end(emergency);
   }
-  await navigateAndWait(surgery, '/doctor/card-patients');
+  await navigateAndWait(surgery, '/doctor');
   await see(surgery, uiText('desk.watch.open'));
   await inspect(surgery, 'stay-notices');
   await confirm(surgery, uiText('desk.end-emergency'));

@@ -65,7 +65,7 @@ async function approve(
   name: string,
   done = uiText('team.pending.done'),
 ): Promise<void> {
-  await navigateAndWait(page, `/${role}/pending`);
+  await navigateAndWait(page, role === 'doctor' ? '/doctor' : `/${role}/pending`);
   await see(page, detail);
   await inspect(page, name);
   await confirm(page, uiText('team.approve'));
@@ -150,9 +150,9 @@ describe('an institution', () => {
     const { patient } = await gp.cards.enrol({ profile, team: practice, emergency: false });
     const issued = await fixture.nodes.administrators('north')[1].cards.issue(patient);
     const gpPage = await signIn('greta', 'doctor');
-    await see(gpPage, /need your approval: \D?1/);
+    await see(gpPage, uiText('team.pending.lead'));
     await approve(gpPage, 'doctor', 'VOGEL, Erna', 'approve-card', uiText('team.pending.done.held'));
-    await navigateAndWait(gpPage, '/doctor/card-patients');
+    await navigateAndWait(gpPage, '/doctor');
     await see(gpPage, /admits nobody until/);
     await inspect(gpPage, 'card-on-hold');
     expect(await gp.cards.patientOf(issued.card)).toEqual(patient);

@@ -53,7 +53,7 @@ export async function admit(page: Page, card: string): Promise<string> {
 /** Approves the only joint act that is waiting. */
 export async function approve(page: Page, role = 'administrator'): Promise<void> {
   await navigateAndWait(page, '/account');
-  await navigateAndWait(page, `/${role}/pending`);
+  await navigateAndWait(page, role === 'doctor' ? '/doctor' : `/${role}/pending`);
   await confirm(page, uiText('team.approve'));
   await see(page, uiText('team.pending.done'));
 }

@@ -134,7 +134,6 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/shared/:grant', { who: DELEGATE, path: found.grant }],
     ['/doctor/shared/:grant/records/:id', { who: DELEGATE, path: found.sharedRecord }],
     ['/doctor/shared/:grant/series/:code', { who: DELEGATE, path: `${found.grant}/series/8867-4` }],
-    ...by(DOCTOR, '/doctor/pending', '/doctor/card-patients'),
     ...by(RESEARCHER, '/researcher', '/researcher/ask', '/researcher/requests', '/researcher/accesses'),
     ['/researcher/studies/:protocol', { who: RESEARCHER, path: '/researcher/studies/PHR-2026-014' }],
     ...by(ADMINISTRATOR, '/administrator', '/administrator/approvals', '/administrator/people'),

@@ -4,7 +4,11 @@ import { Icon, Panel } from '../../../../dashboard/app/design/index.ts';
 import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
 import { AcknowledgeButton } from '../../../../dashboard/app/pages/alerts/acknowledge-button.tsx';
 import { Ago } from '../../../../dashboard/app/pages/alerts/alert-value.tsx';
-import { ReviewPanel, UrgentPanel } from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
+import {
+  AppointmentsPanel,
+  ReviewPanel,
+  UrgentPanel,
+} from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
 import { worklist } from '../../../../dashboard/app/state/worklist.ts';
 import { alertView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
 import { NO_WORK } from '../../../../dashboard/app/worker/alerts/scan-chart.ts';
@@ -34,6 +38,7 @@ function pulseAlert(value, ...records) {
 it.each([
   ['urgent.none', UrgentPanel],
   ['urgent.review.none', ReviewPanel],
+  ['urgent.today.none', AppointmentsPanel],
 ])('says %s only when every patient was checked', (key, panel) => {
   worklist.value = { charts: [], isWhole: true };
   expect(contentOf(panel())).toContain(t(key));

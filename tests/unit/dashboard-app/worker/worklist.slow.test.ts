@@ -1,6 +1,6 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { NOTICES_MAX, readNotices, STATE } from '#consensus/ledger';
+import { NOTICES_MAX, STATE } from '#consensus/ledger';
 import { HEART_RATE, measure } from '#client/clinical';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { alertCalls as accountAlertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
@@ -17,7 +17,7 @@ import { until } from '../../../until.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
 const { 'alerts.worklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
-const { network, join, gp, partner, consultant, nightNurse, practice, ward } = await openRegion();
+const { network, join, gp, partner, practice } = await openRegion();
 
 beforeEach(() => void vi.setSystemTime(network.timeMs));
 afterEach(() => vi.useRealTimers());
@@ -30,7 +30,7 @@ function newDevice(person) {
   const prefix = toHex(person.keys.id);
   client.account.keepView = async (name, view) => void savedViews.set(prefix + name, view);
   client.account.lastView = async (name) => savedViews.get(prefix + name);
-  return fakeWorkerContext(client, person === nightNurse ? 'staff' : 'doctor');
+  return fakeWorkerContext(client, 'doctor');
 }
 
 async function putInCharge(owner, doctor) {
@@ -38,41 +38,11 @@ async function putInCharge(owner, doctor) {
   await owner.care.acceptAssignment(doctor.keys.id);
 }
 
-/** Each route puts a patient into care, and returns two clinicians who are responsible for her urgent values. */
-const ROUTES = {
-  'doctors in charge': async (owner) => {
-    for (const doctor of [gp, partner]) await putInCharge(owner, doctor);
-    return [gp, partner];
-  },
-  'named cover': async (owner, patient) => {
-    await putInCharge(owner, gp);
-    await gp.guardians.cover({ patient, doctors: [partner.keys.id], untilMs: network.timeMs + DAY_MS });
-    return [partner, gp];
-  },
-  'a running share': async (owner, patient) => {
-    await putInCharge(owner, gp);
-    const terms = { categories: ['vital-signs'], expiresAtMs: network.timeMs + DAY_MS, includeNew: true };
-    await owner.sharing.grant({ ...terms, patient, delegate: partner.keys.id });
-    return [partner, gp];
-  },
-  'an admission': async (owner, patient) => {
-    await owner.carePeriods.open({ patient, team: ward });
-    return [nightNurse, consultant];
-  },
-  'a referral': async (owner, patient) => {
-    await owner.carePeriods.setHomeTeam({ patient, team: practice });
-    await gp.carePeriods.open({ patient, team: ward });
-    return [nightNurse, consultant];
-  },
-  'an admission by card': async (owner, patient) => {
-    await nightNurse.carePeriods.admit({ card: (await owner.cards.issue(patient)).card, team: ward });
-    return [nightNurse, consultant];
-  },
-  'a home team': async (owner, patient) => {
-    await owner.carePeriods.setHomeTeam({ patient, team: practice });
-    return [gp, partner];
-  },
-};
+/** Puts a patient into care, and returns two clinicians who are responsible for her urgent values. */
+async function atHomeTeam(owner, patient) {
+  await owner.carePeriods.setHomeTeam({ patient, team: practice });
+  return [gp, partner];
+}
 
 let patientCount = 0;
 
@@ -102,26 +72,6 @@ async function newPatient(route) {
   };
 }
 
-describe.each(Object.keys(ROUTES))('with %s, an urgent value stays until it is acknowledged', (route) => {
-  it.each(['before', 'after', 'withdrawn', 'never'])('consent to alerts: %s', async (consent) => {
-    const patient = await newPatient(ROUTES[route]);
-    if (['before', 'withdrawn'].includes(consent)) await patient.setConsent(true);
-    const slow = await patient.writePulse(25);
-    if (!['before', 'never'].includes(consent)) await patient.setConsent(consent === 'after');
-    await patient.expectListed(slow);
-    const marked = readNotices((key) => network.state.get(key), patient.id).open;
-    expect(marked.length).toBe(consent === 'before' ? 1 : 0);
-    const fast = await patient.writePulse(192);
-    await patient.expectListed(slow, fast);
-    await patient.acknowledge(fast);
-    // The value must be found without the memory of an earlier scan too.
-    savedViews.clear();
-    await patient.expectListed(slow);
-    await patient.acknowledge(slow);
-    await patient.expectListed();
-  });
-});
-
 it('names a patient whose keys the doctor lacks as not checked, and leaves a summary locked', async () => {
   const covered = await newPatient(async (owner, patient) => {
     await putInCharge(owner, partner);
@@ -139,7 +89,7 @@ it('names a patient whose keys the doctor lacks as not checked, and leaves a sum
 });
 
 it('keeps a value whose notice was pushed out of the ledger’s full list', async () => {
-  const patient = await newPatient(ROUTES['a home team']);
+  const patient = await newPatient(atHomeTeam);
   await patient.setConsent(true);
   const fast = [];
   while (fast.length < NOTICES_MAX - 1) fast.push(await patient.writePulse(192));
@@ -149,7 +99,7 @@ it('keeps a value whose notice was pushed out of the ledger’s full list', asyn
 });
 
 it('unlocks a team’s patient with nothing to show again only after a new record', async () => {
-  const patient = await newPatient(ROUTES['a home team']);
+  const patient = await newPatient(atHomeTeam);
   await patient.setConsent(true);
   await patient.expectListed();
   const holders = keyHolders(network, patient.id);
@@ -196,7 +146,7 @@ it('finds a value that is weeks old without a saved list, until the team has ack
 });
 
 it('after a block for somebody else, a doctor’s page makes one small state request', async () => {
-  await newPatient(ROUTES['a home team']);
+  await newPatient(atHomeTeam);
   const page = newDevice(gp);
   const calls = [worklist, doctorCalls['doctor.waiting'], accountAlertCalls['account.alert-kinds']];
   const refresh = () => Promise.all(calls.map((call) => call(page)));

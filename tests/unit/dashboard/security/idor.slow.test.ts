@@ -122,7 +122,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'POST /views': nobodys('POST /views', 204),
   'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },
   'POST /arrivals/read': { ...nobodys('POST /arrivals/read'), isByAsker: true },
-  'GET /updates/token': { ...nobodys('GET /updates/token'), isByAsker: true },
+  'GET /updates/token': nobodys('GET /updates/token'),
   'POST /updates': nobodys('POST /updates'),
   'GET /advice': { ...nobodys('GET /advice'), isByAsker: true },
   'POST /advice': { ...nobodys('POST /advice', 204), isByAsker: true },

@@ -167,7 +167,7 @@ async function showOverview(call: WorkerCall, chart: { patient: string; grant?: 
 
 /** pages/doctor/home.tsx, beside the first refresh. */
 const showHome = (call: WorkerCall): Promise<unknown> =>
-  Promise.all([call('team.mine'), call('doctor.home'), refreshTasks(call)]);
+  Promise.all([call('team.mine'), call('doctor.home'), call('team.queue'), refreshTasks(call)]);
 
 /** state/watch-tasks.ts, after a sign-in and after each block. */
 const refreshTasks = (call: WorkerCall): Promise<unknown> =>

@@ -1,0 +1,95 @@
+import { useState } from 'preact/hooks';
+import { Button, LevelTag, List, ListRow, Literal } from '../../design/index.ts';
+import { categoryNames } from '../../i18n/clinical-names.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { chartPath } from '../../state/worklist.ts';
+import type { ChartScan } from '../../worker/alerts/scan-chart.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { patientNameText } from '../common/name-text.ts';
+import { ResourceTags, ResourceTitle, ResourceValue } from '../record/resource-row.tsx';
+import { AcknowledgeButton } from './acknowledge-button.tsx';
+import { Ago } from './alert-value.tsx';
+
+/** One patient's results to review. They are opened only on request, because each opening is in her access history. */
+export function ReviewRow({ chart, review }: { chart: ChartScan; review: NonNullable<ChartScan['review']> }) {
+  // Fixed when the row is opened, so that a result which arrives later is not marked unseen.
+  const [opened, setOpened] = useState<string[]>();
+  const name = patientNameText(chart.person, chart.patient);
+  const toggle = t(opened ? 'urgent.review.hide' : 'urgent.review.show');
+  return (
+    <>
+      <ListRow
+        title={<Literal>{name}</Literal>}
+        to={chartPath(chart)}
+        detail={
+          <>
+            {categoryNames(review.categories)} · <Ago atMs={review.newestMs} />
+          </>
+        }
+        action={
+          <Button
+            kind="secondary"
+            label={`${toggle}: ${name}`}
+            onClick={() => setOpened(opened ? undefined : review.records)}
+          >
+            {toggle}
+          </Button>
+        }
+      >
+        <LevelTag level="out-of-range">{t('urgent.review.count', { count: review.records.length })}</LevelTag>
+      </ListRow>
+      {opened === undefined ? null : (
+        <li class="review-results stack">
+          <Results chart={chart} name={name} records={opened} onDone={() => setOpened(undefined)} />
+        </li>
+      )}
+    </>
+  );
+}
+
+function Results(props: { chart: ChartScan; name: string; records: string[]; onDone: () => void }) {
+  const { chart, name, records, onDone } = props;
+  const { patient, grant } = chart;
+  const state = useCall('doctor.open-results-to-review', {
+    patient,
+    records,
+    ...(grant !== null && { grant }),
+  });
+  return (
+    <CallResult state={state}>
+      {({ results, left }) => (
+        <>
+          <List>
+            {results.map(({ id, read }) => (
+              <ListRow
+                key={id}
+                title={<ResourceTitle read={read} />}
+                to={`${chartPath(chart)}/records/${id}`}
+                time={formatPhrase(read.time)}
+              >
+                <Literal>
+                  <ResourceValue read={read} isExcerpt={false} />
+                </Literal>{' '}
+                <ResourceTags read={read} />
+              </ListRow>
+            ))}
+          </List>
+          {left === 0 ? null : <p class="soft">{t('urgent.review.left', { left })}</p>}
+          {results.length + left === 0 ? <p class="soft">{t('urgent.review.gone')}</p> : null}
+          {results.length === 0 ? null : (
+            <AcknowledgeButton
+              kind="primary"
+              patient={patient}
+              records={results.map(({ id }) => id)}
+              text={t('urgent.review.done')}
+              about={name}
+              onDone={onDone}
+            />
+          )}
+        </>
+      )}
+    </CallResult>
+  );
+}

@@ -1,0 +1,122 @@
+import '../record/record.css';
+import { useState } from 'preact/hooks';
+import { Button, Link, Literal, SummaryList, Tag, Time } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import type { OnCommitted } from '../../state/use-confirmation.ts';
+import type { DoctorRequest } from '../../worker/doctor/requests.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
+
+/** Requests for records. The open ones to this doctor can be answered here. */
+export function RequestList({
+  requests,
+  onRefused,
+}: {
+  requests: readonly DoctorRequest[];
+  onRefused: OnCommitted;
+}) {
+  const [asked, ask] = useState<DoctorRequest>();
+  return (
+    <>
+      <ul class="lines">
+        {requests.map((request) => (
+          <RequestItem
+            key={request.id}
+            request={request}
+            onRefuse={request.direction === 'to-me' ? ask : undefined}
+          />
+        ))}
+      </ul>
+      {asked === undefined ? null : (
+        <ConfirmDialog
+          title={t('doctor.requests.refuse.title')}
+          call="doctor.refuse-request"
+          input={{ id: asked.id, reason: '' }}
+          action={t('sharing.request.refuse')}
+          reason={{
+            label: t('sharing.request.reason'),
+            hint: t('sharing.request.reason.hint'),
+            missing: t('sharing.request.reason.wrong'),
+          }}
+          onClose={() => ask(undefined)}
+          onDone={(done) => {
+            ask(undefined);
+            onRefused(done);
+          }}
+        />
+      )}
+    </>
+  );
+}
+
+const TONES = { open: 'wait', granted: 'good', refused: 'halt' } as const;
+
+function RequestItem({
+  request,
+  onRefuse,
+}: {
+  request: DoctorRequest;
+  onRefuse: ((request: DoctorRequest) => void) | undefined;
+}) {
+  const { other, otherName, otherHome, patient, patientName, status, timeMs, message, reason, grant } =
+    request;
+  const about = patientName || t('doctor.requests.unnamed', { id: patient.slice(0, 8) });
+  const tone = Object.hasOwn(TONES, status) ? TONES[status as keyof typeof TONES] : 'plain';
+  return (
+    <li>
+      <span class="line-title">
+        <Literal>{patient === other ? about : personNameText(otherName, other)}</Literal>
+        {otherHome === '' ? null : (
+          <span class="soft">
+            {t('design.comma')}
+            <Literal>{otherHome}</Literal>
+          </span>
+        )}
+      </span>
+      <span class="line-end">
+        <Tag tone={tone}>{requestStatusText(status)}</Tag>
+      </span>
+      <span class="line-facts">
+        {patient === other ? (
+          <span>{t('doctor.requests.own')}</span>
+        ) : (
+          <span>
+            {t('doctor.requests.about')} <Literal>{about}</Literal>
+          </span>
+        )}
+        <Time atMs={timeMs} />
+      </span>
+      {request.study === null ? null : <SummaryList rows={studyRow(request.study)} />}
+      {message === '' ? null : (
+        <p class="said">
+          <Literal>{message}</Literal>
+        </p>
+      )}
+      {request.isSealed ? <p class="soft">{t('doctor.requests.sealed')}</p> : null}
+      {reason === '' ? null : (
+        <p class="said">
+          {t('doctor.requests.reason')} <Literal>{reason}</Literal>
+        </p>
+      )}
+      {status === 'granted' && onRefuse === undefined && grant !== '' ? (
+        <p>
+          <Link to={`/doctor/shared/${grant}`}>{t('doctor.requests.open')}</Link>
+        </p>
+      ) : null}
+      {status === 'open' && onRefuse !== undefined ? (
+        <div class="actions">
+          <Link
+            kind="primary"
+            to={`/doctor/delegations/new?patient=${patient}&request=${request.id}&to=${other}`}
+          >
+            {t('sharing.request.approve')}
+          </Link>
+          <Button kind="secondary" onClick={() => onRefuse(request)}>
+            {t('sharing.request.refuse')}
+          </Button>
+        </div>
+      ) : null}
+    </li>
+  );
+}

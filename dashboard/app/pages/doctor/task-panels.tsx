@@ -1,0 +1,117 @@
+/** The part of a doctor's worklist that other people wait for. Each list is loaded only once it has been counted. */
+import { useRef } from 'preact/hooks';
+import { CommitNotice, Icon, List, ListRow, Literal, Panel, Tag } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { ALERTS_PATH, areTasksCounted, taskCounts } from '../../state/tasks.ts';
+import { useCall, type CallState } from '../../state/use-call.ts';
+import { useCommit } from '../../state/use-confirmation.ts';
+import type { DoctorHome } from '../../worker/doctor/home.ts';
+import { Ago } from '../alerts/alert-value.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { HomeNotices } from '../desk/home-notices.tsx';
+import { PendingActs } from '../team/pending-acts.tsx';
+import { RequestList } from './request-list.tsx';
+
+interface TaskProps {
+  home: CallState<DoctorHome>;
+  /** Members of her teams whose job she has to choose. */
+  jobs: number;
+}
+
+const counted = (page: string): number => taskCounts.value[page] ?? 0;
+
+/** Stays true, so that a panel can confirm its last task instead of vanishing. */
+function useEverTrue(isTrue: boolean): boolean {
+  const ever = useRef(false);
+  return (ever.current ||= isTrue);
+}
+
+export function TaskPanels({ home, jobs }: TaskProps) {
+  const hasRequests = useEverTrue(home.kind === 'ready' && home.value.requests > 0);
+  const hasNotices = useEverTrue(counted('/doctor/card-patients') > 0);
+  return (
+    <>
+      <Panel title={t('doctor.home.waiting')} icon="message">
+        <CallResult state={home}>{(view) => <Tasks view={view} jobs={jobs} />}</CallResult>
+      </Panel>
+      {hasRequests ? <OpenRequests /> : null}
+      <PendingActs isOnWorklist />
+      {hasNotices ? <HomeNotices /> : null}
+    </>
+  );
+}
+
+function Tasks({ view, jobs }: { view: DoctorHome; jobs: number }) {
+  const { shared, emergencies, sealedOut } = view;
+  const tasks = [
+    { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealedOut },
+    { to: '/doctor/patients?filter=shared', icon: 'share', text: 'doctor.home.shared', count: shared },
+    { to: '/doctor/emergency', icon: 'emergency', text: 'doctor.home.emergencies', count: emergencies },
+    // These counts arrive later, so they come last: no link moves while somebody is about to click it.
+    { to: ALERTS_PATH, icon: 'warning', text: 'alerts.title', count: counted(ALERTS_PATH) },
+    {
+      to: '/doctor/delegations',
+      icon: 'note',
+      text: 'doctor.home.answers',
+      count: counted('/doctor/delegations'),
+    },
+    { to: '/doctor/team', icon: 'people', text: 'team.job.task', count: jobs },
+  ] as const;
+  const waiting = tasks.filter(({ count }) => count > 0);
+  const unread = counted('/doctor/messages');
+  if (waiting.length + unread === 0) {
+    const hasOthers = view.requests + counted('/doctor/pending') + counted('/doctor/card-patients') > 0;
+    const none = hasOthers ? 'doctor.home.messages.none' : 'doctor.home.waiting.none';
+    return <p class="soft">{t(areTasksCounted() && view.proof !== null ? none : 'design.loading')}</p>;
+  }
+  return (
+    <List>
+      {waiting.map(({ to, icon, text, count }) => (
+        <ListRow key={to} to={to} icon={icon} title={t(text, { count })} action={<Icon name="next" />} />
+      ))}
+      {unread === 0 ? null : <UnreadRows count={unread} />}
+    </List>
+  );
+}
+
+/** One row for each patient. Until they are named, one row leads to all conversations. */
+function UnreadRows({ count }: { count: number }) {
+  const state = useCall('doctor.list-unread-conversations', undefined);
+  if (state.kind !== 'ready')
+    return <ListRow to="/doctor/messages" icon="message" title={t('clinical.unread', { count })} />;
+  return (
+    <>
+      {state.value.map(({ id, name, unread, newestMs }) => (
+        <ListRow
+          key={id}
+          to={`/doctor/messages/${id}`}
+          icon="message"
+          title={<Literal>{personNameText(name, id)}</Literal>}
+          time={newestMs === null ? undefined : <Ago atMs={newestMs} />}
+        >
+          <Tag tone="busy">{t('clinical.unread', { count: unread })}</Tag>
+        </ListRow>
+      ))}
+    </>
+  );
+}
+
+function OpenRequests() {
+  const state = useCall('doctor.list-open-requests', undefined);
+  const { height, onDone } = useCommit(state.reload);
+  return (
+    <Panel title={t('doctor.home.requests')} icon="share">
+      <CommitNotice height={height} />
+      <CallResult state={state}>
+        {(requests) =>
+          requests.length === 0 ? (
+            <p class="soft">{t('doctor.home.requests.none')}</p>
+          ) : (
+            <RequestList requests={requests} onRefused={onDone} />
+          )
+        }
+      </CallResult>
+    </Panel>
+  );
+}

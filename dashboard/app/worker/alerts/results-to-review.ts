@@ -1,0 +1,40 @@
+import { fromHex, toHex } from '#crypto';
+import { parseRecordResource } from '#client/sdk';
+import { loadDisplayContext } from '../record/display-context.ts';
+import { allowingGaps, openHits } from '../record/find-and-open.ts';
+import { requireReadAccess, type ChartRef } from '../record/resolve-access.ts';
+import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+
+/** As many as somebody can read before she marks them together. */
+export const RESULTS_SHOWN_MAX = 20;
+
+export interface ResultsToReview {
+  /** Newest first. `id` is the record's, in hex. */
+  results: { id: string; read: ResourceDisplayView }[];
+  /** How many more there are, including those that could not be opened. */
+  left: number;
+}
+
+/** Opens those of `records` that still wait for review. The patient sees each opening in her access history. */
+export async function openResultsToReview(
+  context: WorkerContext,
+  { records, ...chartRef }: ChartRef & { records: readonly string[] },
+): Promise<ResultsToReview> {
+  const chart = await requireReadAccess(context, chartRef);
+  const source =
+    chartRef.grant === undefined ? { patient: chart.patient } : { grant: fromHex(chartRef.grant) };
+  const wanted = new Set(records);
+  const hits = (await chart.client.alerts.toReview(source, chart.options)).hits
+    .filter(({ recordId }) => wanted.has(toHex(recordId)))
+    .toSorted((a, b) => b.timeMs - a.timeMs);
+  const opened = await openHits(allowingGaps(chart), hits.slice(0, RESULTS_SHOWN_MAX));
+  const displayContext = await loadDisplayContext(chart, opened);
+  const results = opened.flatMap((record) => {
+    const resource = parseRecordResource(record);
+    return resource
+      ? { id: toHex(record.hit.recordId), read: resourceDisplayView(resource, displayContext) }
+      : [];
+  });
+  return { results, left: hits.length - results.length };
+}
