@@ -41,7 +41,13 @@ function OwnHome() {
 function WardHome({ ward }: { ward: string }) {
   const state = useCall('patient.guardians', undefined);
   const row = state.kind === 'ready' ? state.value.wards.find(({ patient }) => patient === ward) : undefined;
-  return <Home ward={ward} title={row ? personNameText(row.patientName, ward) : t('patient.home.title')} />;
+  const title = t('patient.home.title');
+  return (
+    <Home
+      ward={ward}
+      title={row ? t('ward.titled', { name: personNameText(row.patientName, ward), title }) : title}
+    />
+  );
 }
 
 function Home({ ward, title, children }: { ward: string; title: string; children?: ComponentChildren }) {

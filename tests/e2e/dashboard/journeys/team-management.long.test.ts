@@ -245,6 +245,7 @@ describe('the patient’s side', () => {
     const page = await signIn('olof', 'patient');
     await see(page, /Greta Lind.* used the patient’s card/);
     await follow(page, uiText('team.card-use.unknown'));
+    await page.getByText(uiText('team.own.choose')).click();
     await page.locator('#team').selectOption(toHex(practice));
     await inspect(page, 'guardian');
     await confirm(page, uiText('team.bar'), 'Elm Street');

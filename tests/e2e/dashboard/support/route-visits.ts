@@ -101,8 +101,8 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       { who: GUARDIAN, path: `${inCare}/messages/${id('elena-petrova')}` },
     ],
     ...by(GUARDIAN, '/patient/profiles'),
-    // Her ward has no request, so this shows the error for an unknown one.
-    ['/patient/wards/:patient/requests/:id', { who: GUARDIAN, path: `${inCare}/requests/${'0'.repeat(64)}` }],
+    // The ward has no request. Anybody else's is never shown in his profile.
+    ['/patient/wards/:patient/requests/:id', { who: ASKED, path: found.request.replace('/patient', inCare) }],
     ['/patient/wards/:patient/accesses/:position', { who: GUARDIAN, path: `${inCare}/accesses/0` }],
     ['/patient/wards/:patient/records/:id', { who: GUARDIAN, path: found.wardRecord }],
     ['/patient/wards/:patient/records/:id/node', { who: GUARDIAN, path: `${found.wardRecord}/node` }],
