@@ -13,7 +13,9 @@ export interface KeptRounds {
  * a time and must detect the resulting fault. A real node always runs `qbftRules`.
  */
 export interface Rules {
-  /** Distinct validators that make a certificate, a prepared certificate, or a justified round. */
+  /**
+   * The number of distinct validators needed for a certificate, a prepared certificate or a justified round.
+   */
   quorum(n: number): number;
   /** The number of validators in higher rounds that makes a node follow them. At least one of them is honest. */
   jumpQuorum(n: number): number;

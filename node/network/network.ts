@@ -44,7 +44,7 @@ export type GossipVerdict = 'accept' | 'ignore' | 'reject';
 /** Validates and processes a gossip message before it is forwarded. */
 export type GossipValidator = (from: NodeId, bytes: Uint8Array) => GossipVerdict | Promise<GossipVerdict>;
 
-/** Answers one request. What it throws reaches the asking peer as its `code` only, never as text. */
+/** Answers one request. If it throws, the peer receives only the error's `code`, never its text. */
 export type RequestHandler = (from: NodeId, bytes: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
 
 /** Handles a direct message. Returning a promise holds back that peer's next message until it settles. */

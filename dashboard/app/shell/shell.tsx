@@ -26,13 +26,16 @@ import { menuOf } from '../router/menu.ts';
 import { timeZoneName } from '../i18n/format.ts';
 import { watchCalendarAndPrinting } from '../i18n/relative-time.ts';
 
-/** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
+/**
+ * The menu's counts wait for the first page, for at most this many checks. With 200 patients they would delay
+ * it by seconds.
+ */
 const CHECK_INTERVAL_MS = 250;
 const CHECKS_MAX = 60;
-/** Before its first question a page is quiet too, while its scripts come. */
+/** A page is also idle before its first call, while its scripts load. */
 const QUIET_CHECKS = 3;
 
-/** The node says that the session is over: blurred at once, and the worker wipes the keys. */
+/** The node has ended the session: blur the page at once, and have the worker wipe the keys. */
 function onSessionEnded(isClosed: boolean): void {
   const now = session.value;
   // A patient who is erasing her account signs out when that call returns.
@@ -42,11 +45,12 @@ function onSessionEnded(isClosed: boolean): void {
   void call('account.ended', { reason });
 }
 
-/** Counts up when another person takes the place of one: then no page of the first stays. */
+/** Increments when a different person signs in, so that none of the previous person's pages stay mounted. */
 function usePersonCount(): number {
   const now = session.value;
   const last = useRef<{ id: string | undefined; count: number }>({ id: undefined, count: 0 });
-  // No page of hers is left then, and the next one who applies must keep the page with her recovery code.
+  // A sign-out already removes her pages, and the next applicant must keep the page that shows her recovery
+  // code.
   if (now.kind === 'signed-out') last.current.id = undefined;
   if (now.kind === 'signed-in' && now.person.id !== last.current.id) {
     const isFirst = last.current.id === undefined;
@@ -55,7 +59,7 @@ function usePersonCount(): number {
   return last.current.count;
 }
 
-/** What surrounds every page. */
+/** The frame around every page. */
 export function Shell() {
   const now = session.value;
   const role = now.kind === 'signed-in' ? now.person.role : undefined;
@@ -86,7 +90,7 @@ export function Shell() {
     now.kind === 'signed-in' && now.person.state !== 'suspended'
       ? menuOf(now.person.isReceptionist ? 'receptionist' : now.person.role, isActive, ward)
       : [];
-  // A lock leaves the work where it was. A closed account, and a person who hands the computer over, leave nothing.
+  // A lock keeps the user's work. Closing the account or switching users clears it.
   const isCleared = isLocked && (now.reason === 'closed' || now.reason === 'switch');
   return (
     <>

@@ -1,7 +1,7 @@
 import { effect, signal } from '@preact/signals';
 import type { SessionPerson, SessionView } from '../worker/rpc/protocol.ts';
 
-/** Who is signed in; the worker says it, the page only shows it. A page that was just loaded holds no keys. */
+/** The signed-in user, as reported by the worker. A page that has just loaded holds no keys. */
 export const session = signal<SessionView>({ kind: 'signed-out' });
 
 /** Who is signed in, or was until the page locked. Kept in memory only. */
@@ -11,7 +11,7 @@ effect(() => {
   if (now.kind !== 'locked') lastPerson.value = now.kind === 'signed-in' ? now.person : undefined;
 });
 
-/** Where somebody who is signed in begins. */
+/** The start page of a signed-in user. */
 export const homePath = ({ role, state }: SessionPerson): string =>
   state === 'pending' ? '/account/application' : role === 'staff' ? '/doctor' : `/${role}`;
 

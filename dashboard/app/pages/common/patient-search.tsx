@@ -9,7 +9,10 @@ import { IdentityFields, missingIdentityErrors, type IdentityValues } from './id
 import { LimitText } from './identity-limit.tsx';
 import { ActionStatus } from './action-status.tsx';
 
-/** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
+/**
+ * Finds an unknown patient by the details on her identity document. It is used inside forms, so it is not a
+ * form itself.
+ */
 export function PatientSearch({
   onFound,
   isEmergency = false,
@@ -24,7 +27,7 @@ export function PatientSearch({
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
   const findPatient = useAction('doctor.find-patient');
-  // The form around it is filled in while the institutions are asked.
+  // The enclosing form may change while the search runs, so always call the latest `onFound`.
   const newest = useRef(onFound);
   newest.current = onFound;
   if (values === undefined)
@@ -51,7 +54,7 @@ export function PatientSearch({
     if (missing.length > 0) return;
     const next = await findPatient.run({ ...values, isEmergency });
     setAnswer(next);
-    // Nobody in a hurry presses the only name once more.
+    // Select a single match automatically, to save a click.
     const [only, ...others] = next?.found ?? [];
     if (only !== undefined && others.length === 0 && next?.unchecked.length === 0)
       newest.current({ id: only.id, name });
@@ -92,7 +95,7 @@ export function PatientSearch({
 
 function Answer(props: {
   answer: OutputOf<'doctor.find-patient'>;
-  /** As it was looked for. */
+  /** The name as it was searched for. */
   name: string;
   onFound: (patient: { id: string; name: string }) => void;
 }) {

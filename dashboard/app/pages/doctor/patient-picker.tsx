@@ -22,7 +22,7 @@ export function PatientPicker(props: {
   patient: string;
   /** `name` is empty if it is not known. */
   onChange: (patient: string, name: string) => void;
-  /** The field below a card of somebody whose name is not known. */
+  /** The name field shown below a card whose holder's name is unknown. */
   naming?: { value: string; onInput: (name: string) => void; hint: string };
   isEmergency?: boolean;
   /** Offers only patients whose chart the user can open. */

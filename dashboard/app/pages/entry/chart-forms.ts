@@ -25,7 +25,7 @@ export interface ChartForm {
   isFor?: (chart: ChartLocation) => boolean;
   /** Its confirmation offers "Add another". */
   isRepeatable?: true;
-  /** It takes the place of the chart, which is not read meanwhile. */
+  /** It replaces the chart, which is not loaded meanwhile. */
   isFullPage?: true;
 }
 

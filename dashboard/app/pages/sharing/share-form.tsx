@@ -37,7 +37,7 @@ import {
 } from './share-values.ts';
 import { StudyWarning } from './study-warning.tsx';
 
-/** Twelve grants' worth; more would take minutes. */
+/** The capacity of twelve grants; more would take minutes. */
 const COMPARTMENTS_MAX = 12 * 64;
 /** As `LETTER_MESSAGE_LENGTH_MAX`. */
 const MESSAGE_LENGTH_MAX = 700;

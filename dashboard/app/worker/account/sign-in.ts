@@ -19,11 +19,11 @@ import { browserKeyringCache } from '../cache/keyring-cache.ts';
 import { browserOfflineStore } from '../browser-store/offline-store.ts';
 import { fullName } from '../directory.ts';
 
-/** What unlocking led to: in, or an account that is closed by a decision of the institution. */
+/** The result of unlocking: signed in, or an account that the institution has closed. */
 export type UnlockResult =
   | { kind: 'in'; person: SessionPerson }
   | { kind: 'closed'; state: string }
-  /** The keys are good, and the ledger knows nobody with them. */
+  /** The keys are valid, but belong to no account on the ledger. */
   | { kind: 'unknown' };
 
 /** A credential as the page sends it. `person` is the account number, needed with a recovery code after a key change. */
@@ -62,9 +62,10 @@ export async function createWorkerClient(
 }
 
 /**
- * Lets keys into the worker's state when the node lets them in.
+ * Signs in with the keys and, if the node accepts them, stores them in the worker's state.
+ *
  * @param known the names that the caller has; a profile's name takes precedence
- * @param from `running session`: the browser has the session of another page, and goes on with it
+ * @param from `running session` reuses the session of another page
  */
 export async function activateAccount(
   context: WorkerContext,

@@ -284,7 +284,7 @@ function readDoctorTie(
 
 /** True for every patient about whom `account/alerts.ts` could tell a doctor anything. */
 function mayNeedDecision(get: Get, block: Moment, patient: Uint8Array): boolean {
-  // Everything is read before anything decides, so that one request proves it.
+  // Read everything before deciding, so that a single request proves it all.
   const signs = [
     readPerson(get, patient)?.status === 'suspended',
     readRecovery(get, patient)?.status === 'open',

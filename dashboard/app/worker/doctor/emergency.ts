@@ -23,11 +23,11 @@ import { readEmergencySetting } from '../emergency-setting.ts';
 const DIRECTORY_MS = 2_000;
 
 export interface EmergencyAvailability {
-  /** The patient opted in and has not taken it back. */
+  /** The patient has opted in and has not withdrawn. */
   isShared: boolean;
   threshold: number;
   institutions: number;
-  /** Who it is, where this doctor knows. */
+  /** The patient's identity, if this doctor knows it. */
   person: PatientIdentityView | undefined;
 }
 
@@ -78,7 +78,7 @@ export async function listRunningEmergencies(context: WorkerContext): Promise<Ru
   );
 }
 
-/** Whether anything is laid down for an emergency of this patient. */
+/** Whether this patient has set up emergency access. */
 export async function getEmergencyAvailability(
   context: WorkerContext,
   input: { patient: string },
@@ -98,14 +98,17 @@ export async function getEmergencyAvailability(
 
 export interface EmergencyInput {
   patient: string;
-  /** What the doctor calls a patient of whom there is nothing but a card. */
+  /** The name that the doctor enters for a patient known only from a card. */
   name?: string;
   reason: EmergencyReason;
   text: string;
   hours: number;
 }
 
-/** Of somebody found by name, or of whom something was shared. An emergency does not wait for a name. */
+/**
+ * The identity of a patient who was found by name or shared with this doctor. An emergency never waits for
+ * it.
+ */
 async function knownAs(context: WorkerContext, patient: string): Promise<PatientIdentityView | undefined> {
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(DIRECTORY_MS)]);
   const searched = searchedPatient(context.signedIn().client, patient);
@@ -135,8 +138,8 @@ export async function requestEmergency(
 }
 
 /**
- * Who may vouch for it or judge it: administrators and auditors of the two institutions. An emergency does not wait for that
- * list: the first administrators can read the reason in any case.
+ * The people who may countersign or review it: administrators and auditors of the two institutions. An
+ * emergency never waits for this list, since the founding administrators can always read the reason.
  */
 async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8Array): Promise<Uint8Array[]> {
   const { client } = signedIn();
@@ -154,19 +157,19 @@ async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8A
     );
 }
 
-/** What was laid down for an emergency: the summary, if there is one, and whatever else lies there. */
+/** The patient's emergency records: the summary, if there is one, and any others. */
 export interface EmergencyOpened extends OpeningReceipts {
   summary: SummaryView | null;
   /** What may be missing: entries of any kind, or only what devices wrote. Null when nothing is. */
   gap: 'behind' | 'devices' | null;
-  /** `read`: null for what is no FHIR resource. */
+  /** `read` is null for a record that is not a FHIR resource. */
   records: { id: string; read: ResourceDisplayView | null; json: string }[];
   /** The patient, if her chart opens too, with the summary scope. */
   livePatient: string | null;
   threshold: number;
 }
 
-/** Asks the institutions for their parts and opens what was laid down: each round leaves a receipt. */
+/** Gets the institutions' key parts and opens the emergency records. Each round leaves a receipt. */
 export async function openEmergencyAsDoctor(
   context: WorkerContext,
   input: { id: string },

@@ -92,7 +92,10 @@ export function patientRow(patient: CarePatient): PatientRow {
   };
 }
 
-/** Whose record it is, while that is being read: by the clinician's own list, or by the one record that says it. */
+/**
+ * The patient's identity while her record is loading, from the clinician's own list or from her identity
+ * record.
+ */
 export async function getPatientBanner(
   context: WorkerContext,
   input: { patient: string },

@@ -18,18 +18,18 @@ import { namesOfPatients } from './known-patients.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { markShareSeen } from './new-shares.ts';
 
-/** What is shared with this doctor, with what its opened terms say. */
+/** A share received by this doctor, with its decrypted terms. */
 export interface SharedGrant {
   id: string;
   patient: string;
-  /** Who the patient is, by whoever shares it; empty where that was not said. */
+  /** The patient's identity as given by the issuer; empty if it was not given. */
   person: PatientIdentityView;
-  /** What the issuer wrote to go with it. */
+  /** The issuer's covering message. */
   message: string;
   issuer: string;
   issuerName: string;
   issuerRole: string;
-  /** How else a doctor is reached; empty for a patient, whose application is nobody's. */
+  /** A doctor's contact details; empty for a patient, whose application is private. */
   issuerContact: string;
   home: string;
   createdMs: number;
@@ -37,16 +37,16 @@ export interface SharedGrant {
   state: ShareState;
   threshold: number;
   categories: string[];
-  /** Categories that have the same months, with these in order: what still holds comes along from further back. */
+  /** Groups of categories with their months, in order. Current entries may come from further back. */
   periods: ShareTerms['scope'];
   /** v3-ActReason, or what the issuer wrote. */
   purpose: string;
 }
 
-/** How records were opened through the institutions, and what proves it. */
+/** The records opened through the institutions, and their receipts. */
 export interface OpeningReceipts {
   count: number;
-  /** The patient's list has the lines up to this block. */
+  /** The patient's audit list contains the entries up to this block. */
   height: number;
   receipts: { name: string; bytes: Uint8Array }[];
   /** Institutions, by name. */
@@ -103,7 +103,10 @@ async function shareRow(
   };
 }
 
-/** Says what was opened under a share in this sign-in, and again after each opening, until the page is left. */
+/**
+ * Reports what has been opened under a share during this sign-in, and again after each opening until the page
+ * is left.
+ */
 export async function watchOpenings(
   context: WorkerContext,
   input: { grant: string },
@@ -131,7 +134,7 @@ export async function watchOpenings(
   return await promise.finally(() => watchers?.delete(tell));
 }
 
-/** Who lied, and who did not take part. */
+/** The proxies that gave false answers, and those that did not take part. */
 export function proxyFaults(
   client: PhrClient,
   openings: readonly {

@@ -12,20 +12,23 @@ import { chartOf, type ChartAccess } from './chart-access.ts';
 import { patientIdentity, type BannerView } from './key-information.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
-/** By which a list names a patient. */
+/** A patient's identity, as shown in lists. */
 export interface PatientIdentityView {
-  /** `KELLER, Maria`; empty when nobody said. */
+  /** `KELLER, Maria`; empty if it is unknown. */
   name: string;
-  /** `YYYY-MM-DD`, or less of it. */
+  /** `YYYY-MM-DD`, or a less precise date. */
   born: string;
   /** Her number at the desk or in an imported record, if she has one. */
   number?: string;
 }
 
-/** Looked up once in the life of a sign-in, by the headers of the records that say it. */
+/** Cached for the sign-in, keyed by the headers of the records that hold the identity. */
 const identities = mapPerClient<PatientIdentityView>();
 
-/** Who she is by her account, or without a record of that by all that her whole log has. A first look does not wait for the log. */
+/**
+ * The patient's identity from her account record or, without one, from her whole log. A first look does not
+ * wait for the log.
+ */
 export async function loadPatientIdentity(
   chart: ChartAccess,
   { isFirstLook = false } = {},
@@ -50,7 +53,7 @@ export async function loadPatientIdentity(
   return person;
 }
 
-/** Of somebody of whom nothing else is known yet. */
+/** A banner with only the identity, for when nothing else is known yet. */
 export function identityBanner({ name, born }: PatientIdentityView): BannerView {
   const known = { resourceType: 'Patient', ...(born === '' ? {} : { birthDate: born }) };
   return { ...buildPatientBanner(buildDisplayContext([], known)), name, gap: 'coming' };
@@ -58,7 +61,7 @@ export function identityBanner({ name, born }: PatientIdentityView): BannerView 
 
 export const UNNAMED_PATIENT: PatientIdentityView = { name: '', born: '' };
 
-/** A list must not fail for one patient whose record can not be read just now. */
+/** One unreadable record must not fail the whole list. */
 export async function tryLoadPatientIdentity(
   chart: ChartAccess,
   { isFirstLook = false } = {},

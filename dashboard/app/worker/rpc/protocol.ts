@@ -1,17 +1,17 @@
 import type { PersonRole } from '#consensus/ledger';
 import type { ClientErrorReason } from '#client/sdk';
 
-/** Who is signed in, as the page may know it: no key ever leaves the worker. */
+/** The session as the page may know it. No key ever leaves the worker. */
 export type SessionView =
   | { kind: 'signed-out' }
-  /** The page was just loaded, and what another one kept is being opened. */
+  /** The page has just loaded, and is resuming another page's session. */
   | { kind: 'returning' }
   | { kind: 'locked'; name: string; reason: LockReason }
   | { kind: 'signed-in'; person: SessionPerson };
 
 /**
- * Nobody touched it; the node ended the session; the account is closed, or has other keys; somebody else signed in, in
- * another tab of this browser; the person chose "Switch user".
+ * Why the page locked: inactivity; the node ended the session; the account was closed or its keys changed;
+ * somebody else signed in from another tab; or the user chose "Switch user".
  */
 export type LockReason = 'idle' | 'ended' | 'closed' | 'other-person' | 'switch';
 
@@ -29,21 +29,21 @@ export interface SessionPerson {
   isReceptionist?: true;
 }
 
-/** One step of a long work: `done` of `total` units of `what`. */
+/** The progress of a long task: `done` of `total` units of `what`. */
 export interface ProgressStep {
   done: number;
   total: number;
   what: string;
-  /** Institutions that hold what is stored so far, of how many. */
+  /** The number of institutions that hold what has been stored so far. */
   holders?: number;
   institutions?: number;
-  /** Hex: the file that is on its way. */
+  /** The hex id of the file being uploaded. */
   file?: string;
 }
 
 export type ErrorDetails = Readonly<Record<string, string | number | boolean | null>>;
 
-/** An error on its way out of the worker. `api` holds the words of the node when it was the node that refused. */
+/** An error as the worker sends it to the page. `api` holds the node's text if the node refused. */
 export interface SerializedError {
   code: string;
   reason?: ClientErrorReason;
@@ -58,7 +58,7 @@ export type ToWorker =
 export type FromWorker =
   | { kind: 'done'; id: number; output: unknown }
   | { kind: 'failed'; id: number; error: SerializedError }
-  /** What there is of an answer so far. */
+  /** A partial result. */
   | { kind: 'part'; id: number; output: unknown }
   | { kind: 'progress'; id: number; step: ProgressStep }
   | { kind: 'session'; session: SessionView };

@@ -14,7 +14,7 @@ import {
 import { activate, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** The paper, in five windows at two institutions: nobody uses anything but a browser. */
+/** The paper's scenario, in five browser windows at two institutions. */
 
 let fixture: DashboardFixture;
 let [maria, alice, bob, first, second]: Page[] = [];
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 afterAll(async () => fixture?.close());
 
-describe('from registration to the end of a delegation', () => {
+describe('from registration to revocation', () => {
   it('a patient applies at north, the administrator approves and prints a slip without a secret', async () => {
     maria = await openWindow(fixture, 'north');
     const applied = await applyAsPatient(maria, { account: 'maria', family: 'Keller', given: 'Maria' });
@@ -48,7 +48,7 @@ describe('from registration to the end of a delegation', () => {
     await waitForApproval(maria, 'patient');
   });
 
-  it('two doctors apply at two institutions; one voice is not enough, two are', async () => {
+  it('two doctors apply at two institutions, and each needs two approvals', async () => {
     alice = await openWindow(fixture, 'north');
     bob = await openWindow(fixture, 'east');
     const aliceId = (await applyAsDoctor(alice, { account: 'alice', family: 'Berg', given: 'Alice' })).id;
@@ -68,7 +68,7 @@ describe('from registration to the end of a delegation', () => {
     await waitForApproval(bob, 'doctor');
   });
 
-  it('the doctor who is assigned reads nothing before the patient has accepted her', async () => {
+  it('the assigned doctor reads nothing before the patient has accepted her', async () => {
     const administrator = of(first);
     await navigateAndWait(administrator, `/administrator/people/${mariaId}/assign`);
     await tickCheckbox(administrator.getByLabel('Alice Berg'));
@@ -88,14 +88,14 @@ describe('from registration to the end of a delegation', () => {
     await of(maria).getByText(uiText('design.commit.agreed')).waitFor();
   });
 
-  it('the patient adds readings, and her doctor finds them by a word begun, with the proof in plain words', async () => {
+  it("the patient adds readings, and her doctor finds them by a word's prefix, with the proof explained", async () => {
     await navigateAndWait(of(maria), '/patient/records?form=reading');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.systolic')), '148');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.diastolic')), '96');
     await press(of(maria), uiText('patient.reading.add'));
     await of(maria).getByText(uiText('patient.reading.added')).waitFor();
 
-    // She stands on the page that was refused before: it is asked for anew when she comes to it again.
+    // She is on the page that was refused before, which reloads when she returns to it.
     await navigateAndWait(of(alice), '/doctor/patients');
     await navigateAndWait(of(alice), `/doctor/patients/${mariaId}`);
     await activate(of(alice).getByRole('link', { name: uiText('record.search.action'), exact: true }));
@@ -122,7 +122,7 @@ describe('from registration to the end of a delegation', () => {
     await press(asking, uiText('doctor.request.action'));
     await asking.getByText(uiText('doctor.request.done')).waitFor();
 
-    // The request does not say whom he means: his list does, also when the window has forgotten it.
+    // The request does not name the patient, but his list does, even after a reload.
     await asking.goto('/doctor/requests');
     await asking.getByText('Maria Keller').waitFor();
 
@@ -166,7 +166,7 @@ describe('from registration to the end of a delegation', () => {
     expect(await of(maria).locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
-  it('after the patient has taken it back, nothing opens any more, in words that say why', async () => {
+  it('after the patient revokes the share, nothing opens and the page says why', async () => {
     await navigateAndWait(of(maria), '/patient/sharing');
     await activate(of(maria).getByRole('button', { name: 'Stop sharing: Bob Whitfield' }));
     await activate(
@@ -179,7 +179,7 @@ describe('from registration to the end of a delegation', () => {
       .first()
       .waitFor();
 
-    // His page, which stood open, says so by itself, and what he had opened is gone from it.
+    // His open page updates by itself, and removes what he had opened.
     await of(bob).getByText(uiText('doctor.granted.over')).first().waitFor();
     await of(bob)
       .getByText(/148.*96/)
@@ -193,7 +193,7 @@ describe('from registration to the end of a delegation', () => {
       .waitFor();
   });
 
-  it('and no page complained, or was refused anything by its own policy', () => {
+  it('no page logged an error or violated its content security policy', () => {
     expect(fixture.complaints).toEqual([]);
   });
 });

@@ -69,7 +69,7 @@ it.each([4, 5])(
   },
 );
 
-it('the key check takes a few patients at each sign-in, and comes to all in turn', async () => {
+it('the key check covers a few patients at each sign-in, and reaches all of them in turn', async () => {
   const { network, alice, administrators } = await openClinic();
   vi.setSystemTime(network.timeMs);
   for (let i = 0; i < 7; i += 1) {

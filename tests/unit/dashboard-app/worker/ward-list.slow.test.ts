@@ -80,7 +80,7 @@ it('a ward list shows nothing whose audit line a node only claims to have commit
   );
 });
 
-it('one refused audit line in a batch holds up no other', async () => {
+it('one refused audit line in a batch does not block the others', async () => {
   const before = committedTransactions(network).length;
   const patients = written.map(({ patient }) => patient);
   const outcomes = await Promise.allSettled(
