@@ -306,7 +306,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect(await receiversOfNewResult('ward')).toEqual(['app', 'owner', 'vendor', 'ward']);
     await stop?.();
     const stored = JSON.parse(saved) as { resource: { channel: { endpoint: string } } }[];
-    // Still the test's receiver, but no longer an address that `planOf` accepts.
+    // Still the test's receiver, but no longer an address that `parseSubscription` accepts.
     stored[2]!.resource.channel.endpoint = endpoint!.replace('//', '//name@');
     saved = JSON.stringify(stored);
     await start(BOTH, `${TOKEN}-2`);
