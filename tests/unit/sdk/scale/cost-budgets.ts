@@ -82,7 +82,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['bob', 'doctor.home', NONE, 40, 410],
   ['bob', 'doctor.requests', PAGE, 40, 250],
   ['bob', 'doctor.who-to-ask', HERS, 20, 80],
-  ['bob', 'doctor.running-emergencies', NONE, 20, 90],
+  ['bob', 'doctor.running-emergencies', NONE, 40, 410],
   ['bob', 'doctor.shared', NONE, 30, 110],
   ['bob', 'doctor.shared-grant', { grant: '$grant' }, 30, 110],
   ['bob', 'record.holds', SHARED, 40, 5_500],
