@@ -22,9 +22,9 @@ export async function refreshTaskCounts(): Promise<void> {
   const turn = (begun += 1);
   // Each count can fail alone, and then keeps its last value: a record that does not open must not hide an alert.
   const [tasks, alerts] = await Promise.all([
-    role === 'researcher' || role === 'staff'
+    role === 'researcher'
       ? {}
-      : call(`${role}.waiting`, undefined).catch(() => undefined),
+      : call(`${role === 'staff' ? 'doctor' : role}.waiting`, undefined).catch(() => undefined),
     call('account.alert-kinds', undefined).catch(() => undefined),
   ]);
   if ((tasks === undefined && !alerts?.length) || session.peek() !== now || turn < taken) return;

@@ -19,6 +19,8 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
   switch (context.signedIn().person.role) {
     case 'doctor':
       return await forDoctor(context);
+    case 'staff':
+      return { '/doctor/referrals': await countOpenReferrals(context) };
     case 'administrator':
       return await forAdministrator(context);
     case 'auditor':
@@ -41,10 +43,10 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
     ...shares,
     '/doctor/messages': conversations.reduce((sum, { unread }) => sum + unread, 0),
     '/doctor/requests': requests,
-    // The menu counts these two for Home, whose path is the longest that they begin with.
+    // The menu counts these three for Home, whose path is the longest that they begin with.
     '/doctor/pending': acts,
     '/doctor/card-patients': notices,
-    '/doctor#referrals': referrals,
+    '/doctor/referrals': referrals,
   };
 }
 

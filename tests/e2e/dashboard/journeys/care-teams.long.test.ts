@@ -136,6 +136,7 @@ it('lets her doctor record an allergy and consent to alerts, and refer her with 
 it('shows the night nurse her allergy and the letter, and nothing that is for doctors only', async () => {
   nursePage = await signIn('nils', 'east');
   await see(nursePage, 'Palpitations since Monday.');
+  await nursePage.locator('nav a[href="/doctor"] .count').waitFor();
   await inspect(nursePage, 'referral-task');
   await navigateAndWait(nursePage, '/doctor/patients');
   await see(nursePage, 'Penicillin');

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import type { PhrClient } from '#client/sdk';
+import { writeOwnerOnce, type PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
@@ -43,7 +43,10 @@ beforeAll(async () => {
       emergency: false,
     });
   visitor = await enrol('Sandvik');
-  await partner.carePeriods.open({ patient: (await enrol('Holm')).patient, team: practice });
+  // A patient who chooses a team herself is in no roster until a member opens her record.
+  const holm = await fixture.admit('ove', { role: 'patient', given: 'Ove', family: 'Holm', at: 'north' });
+  await writeOwnerOnce(holm, holm.keys.id, {});
+  await holm.carePeriods.open({ patient: holm.keys.id, team: practice });
   await Promise.all(
     fixture.nodes.plan.nodes.map(({ name }) =>
       fixture.nodes.administrators(name as NodeName)[0].identities.ensureKey(),
@@ -64,7 +67,7 @@ it('asks the lead to choose a job, and to add the names that reception lacks', a
   await inspect(page, 'job-dialog');
   await click(page, uiText('team.job.save'));
   await see(page, uiText('team.fill.why'));
-  expect(await page.getByText(uiText('team.job.due')).count()).toBe(0);
+  await page.getByText(uiText('team.job.due')).waitFor({ state: 'detached' });
   await inspect(page, 'jobs-chosen');
   await confirm(page, uiText('team.fill'));
   await see(page, uiText('team.fill.done'));
