@@ -65,7 +65,6 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
     >
       <p class="hint">{t('patient.reading.lead')}</p>
       <div class="observation-fields">
-        {isLay ? <p>{measurementName(BLOOD_PRESSURE)}</p> : null}
         {MANUAL_MEASURES.map(({ field, code, unit }) => (
           <TextField
             key={field}
