@@ -57,11 +57,11 @@ export interface HandlerDeps extends AccountHandlerDeps {
   localCodes?: Uint8Array | undefined;
   /** The node's status, with what only its HTTP server knows. */
   status: () => NodeStatus;
-  /** Undefined where the institution has no mail server for it. */
+  /** Undefined if the institution has no mail server configured. */
   notifier: () => MailNotifier | undefined;
 }
 
-/** One handler for every route of ROUTES: the type demands all of them and no other. */
+/** One handler for every route in ROUTES. The type enforces that none is missing or extra. */
 export function createHandlers(deps: HandlerDeps): RouteHandlers {
   return {
     ...networkHandlers(deps),
@@ -155,7 +155,7 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions, pr
         admission,
       );
       if (opened === undefined) throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
-      // The session that it came with is over: nobody goes on with a token from before the sign-in.
+      // End the request's previous session, so that no token from before the sign-in stays valid.
       if (presented !== undefined) sessions.replace(presented, opened.token);
       if (account.state === 'active')
         services.clients.signedIn({ rules: rulesOfClient(accept), account, address: ip });
@@ -163,7 +163,7 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions, pr
       const facts = { session: id, by: client === 'page' ? 'browser' : client, state: account.state };
       const event = { name: 'signed-in', account: person, facts } as const;
       if (client !== 'page') return replyJson(session, { event });
-      // A script of the page never sees the token: the browser keeps it.
+      // The token goes only into the cookie, so page scripts never see it.
       const headers = { 'Set-Cookie': sessionCookie(session.token) };
       return replyJson({ ...session, token: '' }, { headers, event });
     },
@@ -306,7 +306,7 @@ const blockJson = ({ block, certificate }: CertifiedBytes) => ({
   certificate: toBase64Url(certificate),
 });
 
-/** As many blocks as fit one answer, and one whatever its size. */
+/** As many blocks as fit into one response, but always at least one. */
 function blocksFrom(services: NodeServices, first: number): ReturnType<typeof blockJson>[] {
   const found: ReturnType<typeof blockJson>[] = [];
   let bytes = 0;
@@ -320,8 +320,10 @@ function blocksFrom(services: NodeServices, first: number): ReturnType<typeof bl
 }
 
 /**
- * Stores the block that a registration links: whoever registers has no account that could store it first.
- * @throws ServiceError `malformed` when the transaction links another block, or none
+ * Stores the profile block that a registration links to, since the applicant has no account with which to
+ * store it first.
+ *
+ * @throws ServiceError `malformed` if the transaction links to another block or to none
  */
 async function storeProfile(services: NodeServices, transaction: string, profile: string): Promise<void> {
   const bytes = decodeBase64Field(profile, 'profile');

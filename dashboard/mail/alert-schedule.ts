@@ -12,7 +12,7 @@ import type { MailContent } from './templates.ts';
 
 /** After this long without an acknowledgement, everybody is reminded and the doctors' administrators are told. */
 export const ESCALATE_AFTER_MS = 15 * MINUTE_MS;
-/** Between two mails to one person about one patient, as long as nothing was acknowledged. */
+/** Minimum time between two mails to one person about one patient, while nothing is acknowledged. */
 export const ALERT_MAIL_GAP_MS = 10 * MINUTE_MS;
 
 /** One mail to one person, for all the patients that it is due for. */
@@ -34,7 +34,7 @@ export class AlertSchedule {
   readonly #database: DatabaseSync;
   readonly #services: Pick<NodeServices, 'openAlert' | 'account'>;
 
-  /** @param file of the accounts, or `:memory:` */
+  /** @param file the accounts database, or `:memory:` */
   constructor(file: string, services: Pick<NodeServices, 'openAlert' | 'account'>) {
     this.#database = openAccounts(file);
     this.#services = services;
@@ -92,7 +92,9 @@ export class AlertSchedule {
     });
   }
 
-  /** Mails to doctors of which the ledger does not know yet, and for which it would still take a report. */
+  /**
+   * Mails to doctors that the ledger does not know about yet, and for which it would still accept a report.
+   */
   unreported(): { patient: Uint8Array; doctors: Uint8Array[] }[] {
     const select = this.#database.prepare(
       'SELECT person FROM alert_mails WHERE patient = ? AND unreported = 1 AND height >= ?',

@@ -17,14 +17,17 @@ import { SubscriberStore, type PendingNotifications, type Subscriber } from './s
 import { SlowDeliveries } from './slow-deliveries.ts';
 import { MailError, sendMail, type MailOptions } from './smtp-client.ts';
 
-/** Whoever was told of something new hears of the rest this much later, all in one mail. What is urgent never waits. */
+/**
+ * After a notification, further news is collected for this long and sent in one mail. Urgent mail is never
+ * delayed.
+ */
 export const MAIL_DIGEST_DELAY_MS = 3 * HOUR_MS;
 /** Delay before a person's mail is sent again; it doubles with each failure. */
 const RETRY_MS = 60_000;
 const RETRY_MS_MAX = 10 * MINUTE_MS;
 const POLL_INTERVAL_MS = 60_000;
 const BLOCKS_AT_ONCE = 20;
-/** Nothing for anybody: how far that goes is noted now and then. */
+/** When blocks concern nobody, the position is saved only once in this many blocks. */
 const NOTED_EACH = 1_000;
 const SEND_CONCURRENCY = 50;
 /** A person waits on a page while her code is sent. */
@@ -36,7 +39,7 @@ interface MailNotifierInit {
   readonly services: NodeServices;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Of the accounts. */
+  /** The accounts database. */
   readonly file: string;
   /** See `SubscriberStore`. */
   readonly onAddressChange: (person: Uint8Array) => void;
@@ -44,7 +47,7 @@ interface MailNotifierInit {
   readonly url: string;
 }
 
-/** Since the start, and how many people wait for a mail now. */
+/** Counts since start-up, and the number of people currently waiting for a mail. */
 export interface MailMetrics {
   readonly sent: number;
   readonly failed: number;
@@ -52,8 +55,8 @@ export interface MailMetrics {
 }
 
 /**
- * Tells people by e-mail that something is new. What concerns whom is read from committed blocks, from where it stopped, so
- * that nothing is missed while the node or the mail server is away.
+ * Notifies people of news by e-mail. It reads committed blocks from its last saved position, so nothing is
+ * missed while the node or the mail server is down.
  */
 export class MailNotifier {
   readonly #init: MailNotifierInit;
@@ -80,7 +83,7 @@ export class MailNotifier {
   /** When an urgent mail last found no such address, by the person's id in hex. */
   readonly #bouncedAtMs = new Map<string, number>();
 
-  /** Undefined where no mail server is configured: then no address is kept either. */
+  /** Undefined if no mail server is configured, in which case no addresses are stored either. */
   static open(
     init: Omit<MailNotifierInit, 'options'> & { options: MailOptions | undefined },
   ): MailNotifier | undefined {
@@ -106,7 +109,7 @@ export class MailNotifier {
     this.#newest = services.status().height;
     this.#height = this.#book.height ?? this.#newest;
     this.#noted = this.#height;
-    // A backup that was put back has people who left since.
+    // A restored backup may include people who have since left.
     for (const person of this.#book.people()) this.#accountOf(person);
     this.#unsubscribe = services.onEvent((event) => {
       if (event.kind === 'advice') this.#takeAdvice(event.reader);
@@ -147,7 +150,10 @@ export class MailNotifier {
     return this.#book.find(person);
   }
 
-  /** Gives whether the choice counts at once; else a code was mailed. @throws ServiceError `rate-limited`, `unavailable` */
+  /**
+   * Returns whether the settings apply immediately; otherwise a verification code was mailed. @throws
+   * ServiceError `rate-limited`, `unavailable`
+   */
   async choose(account: LedgerAccount, wish: Subscriber): Promise<boolean> {
     if (this.#book.find(account.id)?.address === wish.address) {
       this.#keep(account, wish);
@@ -171,7 +177,7 @@ export class MailNotifier {
   }
 
   #keep(account: LedgerAccount, wish: Subscriber): void {
-    // What happened before anybody wanted to hear of it is no news.
+    // Skip the blocks from before the first subscriber.
     if (this.#book.isEmpty) this.#height = this.#newest;
     this.#book.put(account.id, wish, account.role === 'administrator');
     this.#retries.delete(toHex(account.id));
@@ -179,10 +185,10 @@ export class MailNotifier {
     this.#note([]);
   }
 
-  /** Goes through the blocks that came, some at a time. */
+  /** Processes the new blocks in batches. */
   #read(): void {
     this.#cancelReading = undefined;
-    // A node that lost its ledger hears of old blocks again.
+    // A node that lost its ledger receives old blocks again.
     if (this.#newest <= this.#height) return;
     if (this.#book.isEmpty) this.#height = this.#newest;
     const from = this.#height + 1;
@@ -212,7 +218,7 @@ export class MailNotifier {
     if (told.length + urgent.length > 0 && !this.#isPaused) this.#sendAfter(0);
   }
 
-  /** The note is on the disk, whatever becomes of the mail. */
+  /** The note is already on disk, whether or not the mail succeeds. */
   #takeAdvice(reader: Uint8Array): void {
     if (this.#book.find(reader) === undefined) return;
     try {
@@ -231,7 +237,7 @@ export class MailNotifier {
   #sendAfter(ms: number): void {
     this.#cancelSending?.();
     this.#cancelSending = this.#init.clock.setTimeout(() => {
-      // What came while mails go out is looked for when they are out.
+      // Anything that arrives while mails are being sent is handled when they are done.
       this.#isAsked = this.#sending !== undefined;
       this.#sending ??= this.#tellAll().finally(() => {
         this.#sending = undefined;
@@ -358,11 +364,14 @@ export class MailNotifier {
     this.#retries.set(toHex(person), { failures: failures + 1, dueMs });
   }
 
-  /** The account of somebody who belongs here; forgets the address of who does not any more. */
+  /**
+   * Returns the account of a current member of this institution, and deletes the address of anybody who has
+   * left.
+   */
   #accountOf(person: Uint8Array): LedgerAccount | undefined {
     const { services } = this.#init;
     const account = services.account(person);
-    // A node that lost its ledger knows nobody until it has it again.
+    // A node that lost its ledger knows no accounts until it has restored it.
     if (account === undefined) return undefined;
     const hasLeft = account.state === 'revoked' || account.state === 'refused';
     if (!hasLeft && equalBytes(account.home, services.nodeId)) return account;

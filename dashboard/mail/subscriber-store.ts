@@ -15,7 +15,7 @@ export interface Subscriber {
   readonly topics: readonly MailTopic[];
 }
 
-/** What a person is to be told of. */
+/** A person's pending notifications. */
 export interface PendingNotifications {
   readonly person: Uint8Array;
   readonly urgent: number;
@@ -26,17 +26,18 @@ const bitsOf = (topics: readonly MailTopic[]): number =>
   MAIL_TOPICS.reduce((bits, topic, i) => bits | (topics.includes(topic) ? 1 << i : 0), 0);
 
 interface SubscriberStoreInit {
-  /** Of the accounts, or `:memory:`. */
+  /** The accounts database, or `:memory:`. */
   readonly file: string;
   readonly services: Pick<NodeServices, 'selfSealer' | 'reportDamage'>;
   readonly clock: Pick<Clock, 'now'>;
-  /** Hears whose address was set or removed, for the copy that the other members keep. */
+  /** Called when an address is set or removed, to update the copy that the other members keep. */
   readonly onAddressChange: (person: Uint8Array) => void;
 }
 
 /**
- * Who wants to be mailed, where, and of what; every change is on the disk when it returns. An address and its language are
- * in a box that opens with the node's key. What waits to be mailed is only counted, as anybody with the ledger could.
+ * Stores each subscriber's address and topics. Every change is on disk when the call returns. The address and
+ * language are encrypted with the node's key. Pending notifications are stored only as counts, which anybody
+ * with the ledger could compute.
  */
 export class SubscriberStore {
   readonly #database: DatabaseSync;
@@ -51,7 +52,10 @@ export class SubscriberStore {
     this.#init = init;
   }
 
-  /** Without a mail server an address is of no use, and nobody would see to it that it goes with its account. */
+  /**
+   * Deletes all addresses. Without a mail server they are useless, and nothing would delete them with their
+   * accounts.
+   */
   static forgetAll({ file, onAddressChange }: SubscriberStoreInit): void {
     if (!existsSync(file)) return;
     using database = openAccounts(file);
@@ -74,7 +78,7 @@ export class SubscriberStore {
         topics: MAIL_TOPICS.filter((_, i) => (bits & (1 << i)) !== 0),
       };
     } catch {
-      // Sealed for a key that this node has no more.
+      // Encrypted with a key that this node no longer has.
       this.forget(person);
       return undefined;
     }
@@ -112,7 +116,7 @@ export class SubscriberStore {
     return select.get(person, bitsOf([topic])) !== undefined;
   }
 
-  /** The administrators among them. */
+  /** The subscribers who are administrators. */
   office(): Uint8Array[] {
     return this.#database
       .prepare('SELECT person FROM mail WHERE office = 1')
@@ -124,13 +128,13 @@ export class SubscriberStore {
     return this.#database.prepare('SELECT 1 FROM mail LIMIT 1').get() === undefined;
   }
 
-  /** The block up to which everybody was counted; undefined at the first start. */
+  /** The last block whose notifications were counted; undefined at the first start. */
   get height(): number | undefined {
     const row = this.#database.prepare('SELECT height FROM mail_height').get();
     return row === undefined ? undefined : Number(row['height']);
   }
 
-  /** Counts for those who want to hear of it, and notes how far that has come: both or neither. */
+  /** Counts notifications for their subscribers and saves the height, atomically. */
   count(
     height: number,
     found: readonly { topic: MailTopic | 'alert'; people: readonly Uint8Array[]; isForOffice: boolean }[],
@@ -148,7 +152,10 @@ export class SubscriberStore {
     });
   }
 
-  /** Whom to tell now: of what is urgent, and of the rest who was told nothing since `sinceMs`. */
+  /**
+   * The people to notify now: all with urgent items, and those with other news who have had no mail since
+   * `sinceMs`.
+   */
   untold(sinceMs: number): PendingNotifications[] {
     const rows = this.#database
       .prepare('SELECT * FROM mail WHERE urgent > 0 OR (news > 0 AND told <= ?) ORDER BY urgent = 0')
@@ -160,7 +167,10 @@ export class SubscriberStore {
     }));
   }
 
-  /** She was told: what came meanwhile stays. Only a mail of all that is new begins the time until the next one. */
+  /**
+   * Records a sent mail, keeping anything that arrived meanwhile. Only a news mail starts the delay until the
+   * next one.
+   */
   told({ person, urgent, news }: PendingNotifications, nowMs: number): void {
     this.#database
       .prepare(
@@ -169,7 +179,7 @@ export class SubscriberStore {
       .run(urgent, news, Number(news > 0), nowMs, person);
   }
 
-  /** How many people have something to hear of. */
+  /** The number of people with pending notifications. */
   get waiting(): number {
     return Number(
       this.#database.prepare('SELECT count(*) AS n FROM mail WHERE urgent + news > 0').get()?.['n'],

@@ -160,7 +160,7 @@ const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
   ],
 };
 
-/** Somebody who waits for approval has an account, and nothing of the role yet. A guardian gets the menu of her `ward`. */
+/** A user who is awaiting approval has only the account menu. A guardian gets the menu of her `ward`. */
 export function menuOf(
   role: PersonRole | 'receptionist',
   isActive: boolean,

@@ -18,7 +18,7 @@ interface RoutePage {
   Page: ComponentType<PageProps>;
 }
 
-/** The page of the present path, for who may see it. */
+/** Renders the page for the current path, if the user may see it. */
 export function RouterView() {
   const now = session.value;
   const isSuspended = now.kind === 'signed-in' && now.person.state === 'suspended';
@@ -49,7 +49,7 @@ function routeAccess({ role, isForStaff }: PageRoute): RouteAccess {
   const now = session.value;
   if (now.kind === 'returning') return 'wait';
   if (role === 'public') return 'open';
-  // A locked window keeps what is on it, blurred; the lock screen lies over it.
+  // A locked window keeps its page, blurred behind the lock screen.
   if (now.kind === 'locked') return 'open';
   if (now.kind !== 'signed-in') return 'sign-in';
   if (isForStaff && now.person.role === 'staff') return 'open';
@@ -80,7 +80,7 @@ function useLoaded(route: PageRoute | undefined): Loaded {
       ({ Page }) => {
         if (!isCurrent) return;
         setFailed(undefined);
-        // Before the page is shown: it may know a better name for itself.
+        // Set the title before the page renders, so that the page can override it.
         setDocumentTitle(t(route.title));
         setShown({ route, Page });
       },
@@ -95,7 +95,7 @@ function useLoaded(route: PageRoute | undefined): Loaded {
   useEffect(() => {
     if (failed === undefined) return;
     const since = lastEventAtMs.peek();
-    // With every word of the node the page that could not be fetched is asked for again: the first try may come too early.
+    // Retry a failed page load on every event from the node, since the first retry may be too early.
     return lastEventAtMs.subscribe((heard) => {
       if (heard !== since) setRound((n) => n + 1);
     });
@@ -106,9 +106,9 @@ function useLoaded(route: PageRoute | undefined): Loaded {
 }
 
 /**
- * A new page begins at its top, with its name in the title and the focus on its heading, as if it had been loaded:
- * a screen reader then says where the person is. Before it is painted: what is typed as soon as the page shows must go
- * to the field that was chosen, and not find the focus moved away.
+ * After a navigation, scrolls to the top, sets the title and focuses the heading, as a page load would, so
+ * that screen readers announce the new page. It runs before painting, so that it cannot take the focus from a
+ * field that the user has just chosen.
  */
 function useFocusOnNavigation(isShown: boolean): { key: string } {
   const here = currentPath.value;

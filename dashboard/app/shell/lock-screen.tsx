@@ -9,8 +9,8 @@ import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
 
 /**
- * Lies over the blurred page; nothing behind it can be reached. The person who was here continues where she was;
- * somebody else begins at the home of her own role, and nothing of the page behind stays.
+ * Covers the blurred page and makes it unreachable. The same user continues where she was. A different user
+ * starts at her own home page, and nothing of the previous page remains.
  */
 export function LockScreen({ reason }: { reason: LockReason }) {
   const box = useRef<HTMLDialogElement>(null);

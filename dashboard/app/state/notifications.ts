@@ -1,7 +1,7 @@
 import { t } from '../i18n/translate.ts';
 import { NOTIFY_STORAGE_KEY, totalTaskCount } from './tasks.ts';
 
-/** Whether this browser may say so while the person looks elsewhere. */
+/** Whether this browser may show notifications while the page is hidden. */
 export const notificationsEnabled = (): boolean =>
   'Notification' in window &&
   Notification.permission === 'granted' &&
@@ -16,12 +16,12 @@ export async function setNotificationsEnabled(isOn: boolean): Promise<boolean> {
 /** The text never names a patient or a value, because others may see the screen. */
 export function showNotification(body = t('shell.waiting', { count: totalTaskCount() })): void {
   if (!notificationsEnabled() || (!document.hidden && document.hasFocus())) return;
-  // One for all tabs.
+  // The tag merges the notifications of all tabs.
   const words = { body, tag: NOTIFY_STORAGE_KEY };
   try {
     new Notification(t('shell.name'), words).addEventListener('click', () => window.focus());
   } catch {
-    // Some phones leave it to the service worker.
+    // Some phones allow notifications only from a service worker.
     void navigator.serviceWorker.ready.then((worker) => worker.showNotification(t('shell.name'), words));
   }
 }

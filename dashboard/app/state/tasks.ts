@@ -6,28 +6,28 @@ import { urgentAlerts, worklist } from './worklist.ts';
 /** The doctor's home, whose count is that of her open alerts. */
 export const WORKLIST_PATH = '/doctor';
 
-/** What the worker counted last, by the page where it is; empty for who is not signed in. */
+/** The worker's last task counts, by page; empty if nobody is signed in. */
 export const countedTasks = signal<Readonly<Record<string, number>>>({});
 
-/** How much waits for the person, by the page where it is. */
+/** The number of pending tasks, by page. */
 export const taskCounts = computed<Readonly<Record<string, number>>>(() => ({
   ...countedTasks.value,
   [WORKLIST_PATH]: urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0),
 }));
 
-/** Before that nobody can say that nothing waits. */
+/** Until tasks have been counted, no page may say that there are none. */
 export const areTasksCounted = (): boolean => Object.keys(countedTasks.value).length > 0;
 
 export const totalTaskCount = (): number =>
   Object.values(taskCounts.value).reduce((sum, count) => sum + count, 0);
 
-/** Counts up when something else waits than before: pages that list it ask again. */
+/** Increments when the pending tasks change, so that pages that list them reload. */
 export const tasksRevision = signal(0);
 
 /** What has arrived since a clinician's page locked. `unknown`: the node cannot say. */
 export const lockedUpdates = signal<CareUpdates | 'unknown' | undefined>(undefined);
 
-/** Where this browser keeps whether the person wants to be told. */
+/** The storage key of the user's notification setting. */
 export const NOTIFY_STORAGE_KEY = 'phr-notify';
 
 /** The page of recoveries, guardianships and erasures to which the user can object. */

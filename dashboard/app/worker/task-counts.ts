@@ -14,7 +14,7 @@ import { countHomeNotices } from './desk/home-notices.ts';
 import { countPendingActs } from './team/pending-acts.ts';
 import { countOpenReferrals } from './team/referrals.ts';
 
-/** How much waits for who is no patient, by the page where it is. */
+/** A professional's pending tasks, by page. */
 export async function countProfessionalTasks(context: WorkerContext): Promise<Record<string, number>> {
   switch (context.signedIn().person.role) {
     case 'doctor':
@@ -68,7 +68,7 @@ async function countDoctorRequests(context: WorkerContext): Promise<number> {
   return count;
 }
 
-/** Shares that are new to her, and what was written under those that she has or gave. */
+/** Counts her new shares, and the unread notes under the shares that she received or gave. */
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {
   const [threads, fresh] = await Promise.all([listConsultThreads(context), newShares(context)]);
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);

@@ -18,7 +18,7 @@ let maria: PhrClient;
 let aliceClient: PhrClient;
 let patient: string;
 
-/** Somebody with an account at her home, admitted. */
+/** Creates an approved account at the person's own institution. */
 async function admit(
   name: string,
   init: { role: 'patient' | 'doctor'; family: string; given: string; at?: string },
@@ -77,7 +77,7 @@ const CHART: UploadRecord[] = [
   }),
   POTASSIUM,
   ...wearableReadings(30, Date.now() - DAY_MS),
-  // Both in one bucket of the sealed index.
+  // Both fall into one bucket of the encrypted index.
   temperature('warmer', 37.96),
   temperature('warm', 37.92),
 ];
@@ -103,7 +103,7 @@ async function doctorAt(name: string, at: string): Promise<Page> {
   return page;
 }
 
-/** One window of hers for several tests: each sign-in takes a passphrase its time. */
+/** Several tests share her window, because each sign-in spends time on the passphrase. */
 let herWindow: Promise<Page> | undefined;
 const aliceAtWork = (): Promise<Page> => (herWindow ??= doctorAt('alice', 'north'));
 
@@ -146,7 +146,7 @@ describe('a doctor in charge', () => {
   it('reads the record under a banner, searches with a proof, and writes a note that is found', async () => {
     const page = await aliceAtWork();
     await navigateInApp(page, `/doctor/patients/${patient}`);
-    // Her name stands before the record is read.
+    // The patient's name appears before the record is read.
     const banner = page.locator('.patient-banner', { hasText: 'Penicillin' });
     await banner.waitFor();
     const text = await banner.innerText();
@@ -154,7 +154,7 @@ describe('a doctor in charge', () => {
     await page.getByRole('link', { name: /Heart rate/ }).waitFor();
 
     await navigateInApp(page, `/doctor/patients/${patient}/search`);
-    // Whose record it is stands there before anything is looked for.
+    // The patient's name appears before any search.
     await page.getByText('KELLER, Maria').waitFor();
     await page.getByLabel(uiText('record.search.words')).fill('potassium');
     await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
@@ -163,7 +163,7 @@ describe('a doctor in charge', () => {
       /block \d+ proves it, signed by [34] of 4/,
     );
 
-    // The nodes find both by their bucket; what is opened and not in the range is not shown.
+    // The bucket matches both, but a record outside the range is not shown after opening.
     const ask = async (words: string): Promise<void> => {
       await page.getByLabel(uiText('record.search.words')).fill(words);
       await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
@@ -248,7 +248,7 @@ describe('a doctor in charge', () => {
     expect(await current.innerText()).toContain('changed since: 1 no longer listed');
   });
 
-  it('answers what the patient wrote: each sees it, and nothing is left to read', async () => {
+  it("replies to the patient's message, after which both see it and nothing is unread", async () => {
     const { page: hers } = await fixture.window();
     await signInWithForm(hers, 'maria', PASSPHRASE);
     await hers.waitForURL((url) => url.pathname === '/patient');
@@ -275,14 +275,14 @@ describe('a doctor in charge', () => {
     expect(await axeViolations(page)).toEqual([]);
     await write(page, 'Better with water.');
 
-    // Her page stands open: the answer comes by itself, and counts as read.
+    // Her page is open, so the reply appears by itself and counts as read.
     await hers.getByRole('log').getByText('Better with water.').waitFor();
     await hers.waitForFunction(() => !document.title.startsWith('('));
     await page.context().close();
     await hers.context().close();
   });
 
-  it('delegates a part; the delegate opens it with a receipt that anybody can verify; then it is taken back', async () => {
+  it('shares part of a record, which the delegate opens with a verifiable receipt, and then revokes it', async () => {
     const alice = await doctorAt('alice', 'north');
     await navigateInApp(alice, `/doctor/delegations/new?patient=${patient}`);
     await alice.getByRole('heading', { name: 'KELLER, Maria' }).waitFor();
@@ -301,7 +301,7 @@ describe('a doctor in charge', () => {
     await bob.waitForFunction(() => document.title.startsWith('(1) '));
     await bob.getByRole('link', { name: 'KELLER, Maria' }).click();
     await bob.getByText('Please watch the potassium.').waitFor();
-    // One press has opened it.
+    // One click has opened it.
     await bob.getByRole('tabpanel').getByText('6.1 mmol/L').waitFor();
     await bob.getByText('1 record opened').waitFor();
     expect(await axeViolations(bob)).toEqual([]);
@@ -316,7 +316,7 @@ describe('a doctor in charge', () => {
     await bob.getByRole('button', { name: uiText('doctor.opened.receipt') }).click();
     const receipt = await (await saving).path();
 
-    // On paper: what was opened, the proof line, whose delegation and who read it; nothing that was not opened.
+    // The printout has the opened records, the proof line, the issuer and the reader, and nothing unopened.
     const sheet = bob.locator('.print-only').getByText(uiText('doctor.granted.sheet'));
     expect(await sheet.isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'print' });
@@ -337,7 +337,7 @@ describe('a doctor in charge', () => {
     await stranger.getByText(uiText('public.verify.not')).waitFor();
     await context.close();
 
-    // His answer has come from his institution to hers, is counted, and goes into the record.
+    // His reply has reached her institution, is counted, and is saved to the record.
     await navigateInApp(alice, '/doctor');
     await alice.getByRole('link', { name: '1 reply from a colleague' }).click();
     await alice.locator('summary', { hasText: uiText('contact.advice.answers', BOB) }).press('Enter');
@@ -347,7 +347,7 @@ describe('a doctor in charge', () => {
     await alice.getByRole('button', { name: uiText('doctor.advice.add') }).press('Enter');
     await alice.getByText(uiText('doctor.note.done')).waitFor();
 
-    // A question that is left gives the focus back.
+    // Cancelling the dialog restores the focus.
     const takeBack = alice.getByRole('button', { name: 'Stop sharing: Bob Okoye' });
     await takeBack.press('Enter');
     await alice
@@ -363,7 +363,7 @@ describe('a doctor in charge', () => {
     await alice.getByText(/^Stopped$/).waitFor();
     await bob.getByText(uiText('doctor.granted.over')).first().waitFor();
     await bob.getByText('6.1 mmol/L').waitFor({ state: 'detached' });
-    // It is not only the page that refuses.
+    // The network refuses too, not just the page.
     const { sharing } = await fixture.client('bob', 'east');
     const [grant] = await sharing.received();
     await expect(sharing.search({ grant: grant!.id, keywords: '*' })).rejects.toSatisfy((error) =>
@@ -373,10 +373,10 @@ describe('a doctor in charge', () => {
     await alice.context().close();
   });
 
-  it('asks another patient’s side, and is told what can not be opened in an emergency', async () => {
+  it("requests another patient's record, and is told what cannot be opened in an emergency", async () => {
     const bob = await doctorAt('bob', 'east');
     await navigateInApp(bob, '/doctor/requests/new');
-    // Something of her was shared with him before.
+    // Some of her records were shared with him before.
     await bob.getByLabel(uiText('doctor.request.patient')).fill('maria kel');
     await bob.getByRole('button', { name: 'KELLER, Maria' }).click();
     await bob
@@ -410,7 +410,7 @@ describe('a doctor in charge', () => {
     await bob.context().close();
   });
 
-  it('opens the emergency summary at night once somebody else has vouched, and nothing after the end', async () => {
+  it('opens the emergency summary once somebody has countersigned, and nothing after the access ends', async () => {
     const latex = {
       resourceType: 'AllergyIntolerance',
       id: 'latex',
@@ -430,7 +430,7 @@ describe('a doctor in charge', () => {
     await bob.getByLabel(uiText('account.confirm.passphrase')).fill(PASSPHRASE);
     await bob.getByRole('button', { name: uiText('account.mail.confirm'), exact: true }).click();
     await bob.getByText(uiText('doctor.request.done')).waitFor();
-    // Before anybody vouched there is nothing to open.
+    // Nothing can be opened before the countersignature.
     expect(await bob.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
     const administrator = await fixture.client(fixture.node('east').administrators[0]!, 'east');
     const [emergency] = await administrator.emergencies.of(maria.keys.id);
@@ -454,7 +454,7 @@ describe('a doctor in charge', () => {
     await bob.context().close();
   });
 
-  it('opens nothing of a patient who is not hers', async () => {
+  it("cannot open the record of another doctor's patient", async () => {
     const bob = await doctorAt('bob', 'east');
     await navigateInApp(bob, `/doctor/patients/${patient}`);
     await bob.locator('.failure').waitFor();
@@ -487,8 +487,8 @@ describe('a second opinion', () => {
   });
 });
 
-describe('over all of it', () => {
-  it('and no page complained, or was refused anything by its own policy', () => {
+describe('across all tests', () => {
+  it('no page logged an error or violated its content security policy', () => {
     expect(fixture.complaints).toEqual([]);
   });
 });

@@ -39,7 +39,7 @@ export function personOf(name: string): Person {
 
 const INSTITUTIONS = ['North Hospital', 'East Clinic', 'South University Hospital', 'West Laboratory'];
 
-/** A node of four institutions that tests lead through its states; records nothing but what it was asked. */
+/** A fake node in a network of four institutions, whose state tests control. It only records its calls. */
 export class FakeServices implements NodeServices {
   readonly nodeId = idOf('node');
   readonly chainId = idOf('chain');
@@ -65,7 +65,7 @@ export class FakeServices implements NodeServices {
     this.current = this.statusWith(4);
   }
 
-  /** A status in which `reachable` institutions, this one included, are in reach. */
+  /** A status in which `reachable` institutions, including this one, are reachable. */
   statusWith(reachable: number, more: Partial<NodeStatus> = {}): NodeStatus {
     return {
       node: hexOf('node'),
@@ -249,14 +249,14 @@ export class FakeServices implements NodeServices {
     untagged: (reader) => (this.#note('untagged', reader.id), []),
   };
 
-  /** By height, as a test wants them. */
+  /** By height; set by tests. */
   readonly news = new Map<number, NotificationTarget[]>();
 
   notificationTargets(height: number): NotificationTarget[] {
     return this.news.get(height) ?? [];
   }
 
-  /** By patient (hex), as a test wants them. */
+  /** By patient (hex); set by tests. */
   readonly alerts = new Map<string, OpenAlert>();
   readonly mailReports: { patient: Uint8Array; doctors: Uint8Array[] }[] = [];
 
@@ -301,7 +301,7 @@ export class FakeServices implements NodeServices {
     send: ({ writer }) => Promise.resolve(this.#note('advice', writer)),
   };
 
-  /** In this fake a box is what it holds, turned round. */
+  /** In this fake, a box is its content reversed. */
   readonly selfSealer = {
     seal: (_context: Uint8Array, plaintext: Uint8Array) => plaintext.toReversed(),
     open: (_context: Uint8Array, box: Uint8Array) => box.toReversed(),
@@ -309,7 +309,7 @@ export class FakeServices implements NodeServices {
 
   readonly reportDamage = (): void => undefined;
 
-  /** Of no institution that is in reach: a test that wants some puts its own in this place. */
+  /** No other institution is reachable. A test that needs some replaces this. */
   startPeerBackup(): { changed(): void; end(): void } {
     return { changed: () => undefined, end: () => undefined };
   }

@@ -99,7 +99,7 @@ function commit(...concerns: NotificationTarget[]): void {
   services.emit({ kind: 'block', block: services.blockEvent(height) });
   served.clock.advance(0);
 }
-/** Moves the clock on until it is so. */
+/** Advances the clock until the assertion holds. */
 const after = <T>(ms: number, read: () => T) =>
   eventually(() => {
     served.clock.advance(ms);
@@ -118,7 +118,7 @@ const stored = (): string =>
     .join('');
 
 describe('an address', () => {
-  it('counts when its code was said back, lies sealed on the disk, and is forgotten on request', async () => {
+  it('is active once its code is confirmed, is stored encrypted, and is deleted on request', async () => {
     expect((await choose(maria, ADDRESS)).json()).toEqual({ isConfirmed: false });
     expect(smtp.inbox[0]).toMatchObject({ from: '<phr@north.example>', to: `<${ADDRESS}>` });
     expect(smtp.logins).toEqual(['phr a secret of the mail server']);
@@ -127,13 +127,13 @@ describe('an address', () => {
     expect((await ask(maria, 'POST', '/mail/confirmation', { code: wrong })).json()).toEqual({
       isConfirmed: false,
     });
-    // Whose code it is counts, and not only which.
+    // A code works only for the person who requested it.
     expect((await ask(alice, 'POST', '/mail/confirmation', { code })).json()).toEqual({ isConfirmed: false });
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });
     expect((await ask(maria, 'POST', '/mail/confirmation', { code })).json()).toEqual({ isConfirmed: true });
     const topics = ['emergency', 'request', 'news'];
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, address: ADDRESS, topics });
-    // Other topics for the same address need no other code.
+    // Changing the topics for the same address needs no new code.
     expect((await choose(maria, ADDRESS, { topics: ['news'] })).json()).toEqual({ isConfirmed: true });
     const row = Buffer.from(maria.id).toString('latin1');
     expect(stored()).toContain(row);
@@ -143,7 +143,7 @@ describe('an address', () => {
     expect(stored()).not.toContain(row);
   });
 
-  it('is one address and nothing else', async () => {
+  it('must be exactly one address', async () => {
     for (const address of [
       'maria@mail.example\r\nBcc: all@mail.example',
       'maria@mail.example, all@mail.example',
@@ -157,7 +157,7 @@ describe('an address', () => {
     expect(smtp.inbox).toEqual([]);
   });
 
-  it('gets few codes an hour, whoever names it, and none works for long', async () => {
+  it('gets only a few codes per hour, whoever requests them, and each expires soon', async () => {
     for (let n = 0; n < CODES_PER_HOUR; n++) expect((await choose(maria, ADDRESS)).status).toBe(200);
     expect((await choose(maria, 'other@mail.example')).status).toBe(429);
     expect((await choose(alice, ADDRESS.toUpperCase())).status).toBe(429);
@@ -169,8 +169,8 @@ describe('an address', () => {
   });
 });
 
-describe('people are told', () => {
-  it('of an emergency at once, and of the rest in one mail in some hours; nothing in it is about anybody', async () => {
+describe('people are notified', () => {
+  it('of an emergency at once, and of other news in one mail every few hours that names nobody', async () => {
     await subscribe(maria, ADDRESS);
     await subscribe(alice, 'alice@mail.example', { topics: ['emergency'] });
     await subscribe(office, 'office@mail.example', { language: 'ar' });
@@ -197,7 +197,7 @@ describe('people are told', () => {
     expect(all).not.toMatch(/emergency|record|patient|doctor|result|message for|[0-9a-f]{64}/i);
   });
 
-  it('of an answer under a share, which is in no block', async () => {
+  it('of a reply under a share, which is not in any block', async () => {
     await subscribe(alice, 'alice@mail.example');
     await subscribe(maria, ADDRESS, { topics: ['emergency'] });
     for (const { id } of [maria, office, alice]) services.emit({ kind: 'advice', reader: id });
@@ -205,7 +205,7 @@ describe('people are told', () => {
     expect(smtp.inbox[0]?.text).toContain('Something new is waiting for you');
   });
 
-  it('of what happened while the node was away, and once', async () => {
+  it('exactly once of what happened while the node was down', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     height += 1;
@@ -221,7 +221,7 @@ describe('people are told', () => {
   });
 
   it.each(['is-busy', 'hangs-up'] as const)(
-    'later when the mail server %s; the log says it by code alone',
+    'later if the mail server %s, and the log has only the code',
     async (mood) => {
       await subscribe(maria, ADDRESS);
       smtp.mood = mood;
@@ -308,16 +308,16 @@ describe('a refused mail', () => {
   });
 });
 
-describe('an address goes', () => {
+describe('an address is deleted', () => {
   const isKept = (): boolean => stored().includes(Buffer.from(maria.id).toString('latin1'));
 
-  it('with the account, in the block that says so', async () => {
+  it('in the block that closes its account', async () => {
     await subscribe(maria, ADDRESS);
     commit({ kind: 'gone', people: [maria.id] });
     expect(isKept()).toBe(false);
   });
 
-  it('when an old disk comes back after its owner went elsewhere', async () => {
+  it('when an old disk is restored after its owner has moved', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     services.addAccount(maria, 'active', { home: idOf('East Clinic') });
@@ -325,7 +325,7 @@ describe('an address goes', () => {
     expect(isKept()).toBe(false);
   });
 
-  it('with the key of the node', async () => {
+  it("when the node's key changes", async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     const other = createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('new node'))) });
@@ -335,7 +335,7 @@ describe('an address goes', () => {
     expect(isKept()).toBe(false);
   });
 
-  it('with the mail server', async () => {
+  it('when the mail server is removed from the configuration', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     await start(false);

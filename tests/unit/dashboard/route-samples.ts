@@ -67,7 +67,7 @@ export function holdSampleBlock(services: FakeServices): void {
   services.blocks.set(SAMPLE_CID, SAMPLE_BLOCK);
 }
 
-/** Routes that answer at once; a live view has no end and is tested by itself. */
+/** The routes that respond at once. An event stream never ends, and is tested separately. */
 export const FINITE_ROUTES = ROUTES.filter(({ path }) => path !== '/events');
 
 /** Answers 404 without a mail server or an OpenID provider. Their own tests start one. */

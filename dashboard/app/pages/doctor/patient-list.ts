@@ -64,7 +64,7 @@ export function isInFilter(row: ListedPatient, filter: PatientFilter): boolean {
   return row.teams.some(({ team }) => team === filter);
 }
 
-/** Finds by any parts of the name, date of birth and number. */
+/** Matches any parts of the name, date of birth and number. */
 export const matchesPatient = ({ person }: ListedPatient, query: string): boolean =>
   matchesName(`${person.name} ${person.born} ${person.number ?? ''}`, query);
 

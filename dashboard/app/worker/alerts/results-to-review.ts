@@ -6,7 +6,7 @@ import { requireReadAccess, type ChartRef } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** As many as somebody can read before she marks them together. */
+/** The most results that somebody can read before marking them all at once. */
 export const RESULTS_SHOWN_MAX = 20;
 
 export interface ResultsToReview {

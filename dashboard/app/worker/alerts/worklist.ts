@@ -23,7 +23,10 @@ const SCANS_CONCURRENT = 24;
 const BATCH_CHARTS = 192;
 /** A scan that failed is tried again after this long. */
 const RETRY_MS = 20_000;
-/** Searches that start further back are prefetched apart, so that one old booking does not lengthen everybody's log. */
+/**
+ * Searches that start further back are prefetched separately, so that one old booking does not lengthen
+ * everybody's log.
+ */
 const RECENT_MS = 21 * 86_400_000;
 
 export interface Worklist {

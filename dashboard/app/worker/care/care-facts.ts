@@ -87,7 +87,10 @@ export interface CareFacts extends ChartFacts {
   periods: TeamPeriod[];
   /** Who named this doctor as cover. The cover counts only while that person is active. */
   coverBy?: string[];
-  /** The cover that this doctor named for her. `hasKeys`: it stands, and the colleague was given the keys. */
+  /**
+   * The cover that this doctor named for her. `hasKeys`: it is in force, and the colleague was given the
+   * keys.
+   */
   namedCovers?: { doctor: string; untilMs: number; height: number; hasKeys: boolean }[];
   /** How many records the patient's side (she and her guardians) and this doctor have written. */
   written?: [byHerSide: number, byDoctor: number];

@@ -17,7 +17,10 @@ export interface TeamCare extends Pick<TeamPeriod, 'team' | 'scope' | 'untilMs' 
 export interface PatientRow {
   id: string;
   person: PatientIdentityView;
-  /** A doctor's own tie to her, if any. `waiting`: the patient has accepted, and her keys are still on the way. */
+  /**
+   * The doctor's own relationship to the patient, if any. `waiting`: the patient has accepted, and her keys
+   * have not arrived yet.
+   */
   state: 'in-charge' | 'waiting' | 'proposed' | 'ended' | null;
   isCovering: boolean;
   /** The patient's account was recovered, and waits for a doctor to give the keys to whoever holds it now. */

@@ -22,11 +22,11 @@ import { splitStudyMessage } from '../sharing/study-request.ts';
 import { namesOfPatients, rememberRequestedPatient } from './known-patients.ts';
 import { findOpenRequests, readRequestMessage } from '../sharing/incoming-requests.ts';
 
-/** A request to see something, as either side sees it. Ids are hex. */
+/** An access request, as either side sees it. Ids are hex. */
 export interface DoctorRequest {
   id: string;
   direction: 'to-me' | 'from-me';
-  /** Who is on the other side. */
+  /** The other party. */
   other: string;
   otherName: string;
   otherRole: string;
@@ -41,11 +41,11 @@ export interface DoctorRequest {
   /** There is a message, and the reader cannot open it. */
   isSealed: boolean;
   study: Study | null;
-  /** Why it was refused, when it was one of ours. */
+  /** The reason for a refusal, if this doctor sent the request. */
   reason: string;
 }
 
-/** The newest requests to this doctor and of hers, answered ones too. */
+/** This doctor's newest incoming and outgoing requests, including answered ones. */
 export async function listDoctorRequests(
   context: WorkerContext,
   { limit }: { limit: number },

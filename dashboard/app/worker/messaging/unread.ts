@@ -101,7 +101,7 @@ export async function summarizeConversation(
     const isMine = ({ writer }: Hit): boolean => equalBytes(writer, me);
     const isFromOtherSide = ({ writer }: Hit): boolean =>
       equalBytes(writer, pair.doctor) !== equalBytes(me, pair.doctor);
-    // Who has answered has read what was there.
+    // A reply implies that the earlier messages were read.
     const seen = hits.filter(isMine).reduce((newest, { height }) => Math.max(newest, height), readHeight);
     return {
       unread: hits.filter((hit) => isFromOtherSide(hit) && hit.height > seen).length,
@@ -114,7 +114,10 @@ export async function summarizeConversation(
   }
 }
 
-/** What the two, and the patient's guardians, wrote to each other, the newest first; proven, and not opened. */
+/**
+ * Finds the messages between the two and the patient's guardians, newest first. The result is proven, and
+ * nothing is opened.
+ */
 export async function findMessages(
   client: PhrClient,
   { patient, doctor }: Pick<ConversationPair, 'patient' | 'doctor'>,

@@ -44,7 +44,7 @@ export const refuseRequest = transaction(
   },
 );
 
-/** What is still open behind so many newer requests is on their page, and not in its count. */
+/** Only this many of the newest requests are counted. Older open ones still appear on their page. */
 const REQUESTS_LOOKED_AT = 128;
 
 /** Whether a request is for the patient's side to answer, as opposed to one of her doctors or another guardian. */

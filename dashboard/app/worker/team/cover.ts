@@ -187,7 +187,7 @@ async function nameEach(
   if (unnamed.length > 0) index.save(unnamed.length);
 }
 
-/** One patient's failure stops no other. Returns the failures by patient. */
+/** A failure for one patient does not stop the others. Returns the failures by patient. */
 async function forEachPatient(
   context: WorkerContext,
   patients: readonly CarePatient[],

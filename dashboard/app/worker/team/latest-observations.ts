@@ -28,7 +28,7 @@ interface Found {
   isComplete: boolean;
 }
 
-/** What was read in this sign-in, by patient. It holds until her chart changes. */
+/** Results read during this sign-in, by patient. They stay valid until her chart changes. */
 const remembered = mapPerClient<{ version: string; latest: LatestObservations }>();
 
 /** By patient (hex). It is a call of its own, so that the allergies do not wait for it. */

@@ -38,7 +38,7 @@ export interface ReferralRow extends Referral {
 
 /** What the care index keeps of one team's referral. */
 export interface ReferralCheck {
-  /** The period and the state of the chart for which it holds. */
+  /** The care period and the state of the chart for which it is valid. */
   mark: string;
   retryAtMs?: number;
   found: (Referral & { teamName: string }) | null;

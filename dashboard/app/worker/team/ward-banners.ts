@@ -38,7 +38,7 @@ type Reading = Partial<Pick<WardRow, 'person'>> & { banner: BannerView };
 const SLOW_CHARTS_TOGETHER = 3;
 
 /**
- * Reads each patient's row. One record that cannot be read says so, and holds up no other.
+ * Reads each patient's row. A record that cannot be read is marked as such, and does not block the others.
  * @param onRows gets all rows while some are still loading; `person` names those meanwhile
  */
 export async function readWardRows(

@@ -2,21 +2,21 @@ import type { Page } from 'playwright-core';
 import type { ClinicFixture } from './clinic-fixture.ts';
 import { navigateAndWait } from './journey-steps.ts';
 
-/** How a route is visited in the scenario `clinic`: by whom, and what stands for its parameters. */
+/** How a route is visited in the `clinic` scenario: by whom, and with which parameters. */
 export interface RouteVisit {
-  /** Account name; null for who has not signed in. */
+  /** Account name; null for a signed-out visitor. */
   who: string | null;
   path: string;
 }
 
-/** Ids of things that only the pages know, found as a person finds them. */
+/** Ids that only the pages know, found by browsing as a user would. */
 export interface RouteParameters {
   record: string;
   access: string;
   request: string;
   grant: string;
   sharedRecord: string;
-  /** Of whom a guardian opens it. */
+  /** A record that a guardian opens. */
   wardRecord: string;
   team: string;
 }
@@ -24,7 +24,7 @@ export interface RouteParameters {
 const PATIENT = 'ove-lindqvist';
 /** She has a request to answer, and a guardian has been proposed for her. */
 const ASKED = 'amal-haddad';
-/** She acts for somebody else, and wishes to move to north. */
+/** She is a guardian, and has asked to move to north. */
 const GUARDIAN = 'grace-okafor';
 const WARD = 'carlos-ferreira';
 const DOCTOR = 'alice-berg';
@@ -36,9 +36,9 @@ const TEAM_ADMINISTRATOR = 'south-admin-1';
 const AUDITOR = 'ada-nilsen';
 const RESEARCHER = 'henrik-solberg';
 
-/** Of a share of vital signs: only there are its single records. */
+/** The timeline tab of a share of vital signs, which is the only place that lists its records. */
 const TIMELINE_TAB = 1;
-/** Behind the laboratory, which the share leaves out. */
+/** It follows the laboratory tab, which the share omits. */
 const OWN_TIMELINE_TAB = 2;
 
 /** Everybody who visits a route. */
@@ -163,7 +163,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
   ]);
 }
 
-/** Looks on lists for what stands for parameters; `windowOf` gives the window of a person. */
+/** Finds route parameters on the list pages; `windowOf` gives a person's window. */
 export async function findParameters(windowOf: (who: string) => Promise<Page>): Promise<RouteParameters> {
   const [patient, asked, delegate, guardian] = await Promise.all(
     [PATIENT, ASKED, DELEGATE, GUARDIAN].map(windowOf),

@@ -15,29 +15,31 @@ import { holdSampleBlock, sampleOf, titleOf } from '../route-samples.ts';
 
 const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor', 'device'] as const;
 const STATES = ['active', 'pending'] as const;
-/** Whose thing a request names: somebody's at another institution, at the same one, or one's own. */
+/**
+ * Whose resource a request names: a person's at another institution, at the same one, or the caller's own.
+ */
 const OWNERS = ['elsewhere', 'neighbour', 'own'] as const;
 type Role = (typeof ROLES)[number];
 type Owner = (typeof OWNERS)[number];
 
-/** What somebody has at a node, by the ids that a request can name. */
+/** A person's resources at a node, by the ids that a request can name. */
 interface Belongings {
   readonly person: Person;
   readonly name: string;
   readonly lookup: string;
-  /** A session, its id, and the token of a second one which asks. */
+  /** A session's id, and the token of a second session that makes the requests. */
   session: string;
   token: string;
 }
 
 interface Row {
-  /** A request that names something of this person's. */
+  /** A request that names one of this person's resources. */
   readonly ask: (named: Belongings, asker: Belongings) => TestRequest | Promise<TestRequest>;
-  /** Status for an active asker, by whose it is; one who waits gets 403 where only active accounts may. */
+  /** The status for an active caller, by owner. A pending caller gets 403 on routes for active accounts. */
   readonly status: (owner: Owner, role: Role) => number;
-  /** Whether the things of the one who is named may change by it; nobody else's ever do. */
+  /** Whether it may change the named person's resources. It never changes anybody else's. */
   readonly changes?: (owner: Owner, role: Role) => boolean;
-  /** The service decides by who asks: it is told the asker, whatever the request says. */
+  /** The service authorises by caller, and is given the caller whatever the request says. */
   readonly isByAsker?: true;
 }
 
@@ -54,16 +56,18 @@ const forOwn =
   (own: number, other: number) =>
   (owner: Owner): number =>
     owner === 'own' ? own : other;
-/** Names nothing that is anybody's: what it gives is the asker's own, or what every member has. */
+/** A route that names no one's resource: it returns the caller's own data, or data that every member has. */
 const nobodys = (title: string, status = 200): Row => ({
   ask: () => sampleOf(ROUTES.find((route) => titleOf(route) === title)!),
   status: () => status,
 });
-/** Oneself, and the administrators of one's own institution. */
+/** The person herself, and the administrators of her institution. */
 const mayEndSessions = (owner: Owner, role: Role): boolean =>
   owner === 'own' || (owner === 'neighbour' && role === 'administrator');
 
-/** Every route with the things that it can name, and what naming another's is answered with, written by hand. */
+/**
+ * A hand-written table of every route, the resources that it can name, and its response to somebody else's.
+ */
 const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /status': nobodys('GET /status'),
   'GET /status/details': nobodys('GET /status/details'),
@@ -74,7 +78,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /changes': nobodys('GET /changes'),
   'GET /institutions': nobodys('GET /institutions'),
   'GET /openapi.json': nobodys('GET /openapi.json'),
-  // For anybody: who can not sign it has nothing of it, and learns not even whether there is such a person.
+  // Public: a challenge is useless without the key, and does not reveal whether the person exists.
   'POST /session/challenge': {
     ask: ({ person }) => to('POST', '/session/challenge', { person: idText(person) }),
     status: () => 200,
@@ -97,7 +101,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'DELETE /sessions': nobodys('DELETE /sessions', 204),
   'DELETE /sessions/:session': {
     ask: ({ session }) => to('DELETE', `/sessions/${session}`),
-    // The same answer for another's and for none: it does not say what there is.
+    // The same response for another person's and for a missing one, so that existence is not revealed.
     status: () => 204,
     changes: isOwn,
   },
@@ -117,7 +121,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
     status: () => 204,
     changes: isOwn,
   },
-  // Whose it is is said by the session: there is no way to name another's.
+  // The owner comes from the session, so another person's cannot be named.
   'GET /views/:view': nobodys('GET /views/:view'),
   'POST /views': nobodys('POST /views', 204),
   'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },
@@ -132,7 +136,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'POST /mail': nobodys('POST /mail', 404),
   'POST /mail/confirmation': nobodys('POST /mail/confirmation', 404),
   'DELETE /mail': nobodys('DELETE /mail', 204),
-  // For anybody: the id comes out of the secret that opens the box, and nobody else can name it.
+  // Public: the id is derived from the secret that opens the box, so nobody else can name it.
   'POST /unlock/evaluations': {
     ask: () => to('POST', '/unlock/evaluations', { blinded: '11'.repeat(32), isNew: false }),
     status: () => 200,
@@ -160,7 +164,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /store/:cid': nobodys('GET /store/:cid'),
   'POST /backups/blocks': nobodys('POST /backups/blocks'),
   'POST /store/read': nobodys('POST /store/read'),
-  // Says which nodes hold sealed headers: every member of the network may know.
+  // Reports which nodes hold encrypted headers, which every member of the network may know.
   'POST /receipts': {
     ask: ({ person }) => {
       const headers = [String(linkOf('raw', utf8('header')))];
@@ -221,7 +225,7 @@ beforeAll(async () => {
 });
 afterAll(async () => served.dashboard.stop());
 
-/** Somebody with two fresh sessions and one way into the account, whatever happened before. */
+/** Resets a person to two fresh sessions and one credential. */
 async function settle(
   name: string,
   about: { role: Role; state: (typeof STATES)[number]; home: string },
@@ -242,7 +246,7 @@ async function settle(
   return { person, name, lookup, session, token };
 }
 
-/** Sessions and ways in, as their owner sees them. */
+/** The sessions and credentials, as their owner sees them. */
 async function seenBy({ token }: Belongings): Promise<string> {
   const sessions = await served.ask({ ...to('GET', '/sessions'), token });
   const wraps = await served.ask({ ...to('GET', '/wraps'), token });
@@ -254,14 +258,14 @@ function expectAnswer(reply: TestResponse, others: readonly Belongings[], row: R
   for (const { session, token, lookup } of others)
     for (const secret of [session, token, lookup]) expect(text).not.toContain(secret);
   if (row.isByAsker !== true || reply.status >= 300) return;
-  // What the service was told: the one whose session it is.
+  // The service must have been given the session's owner.
   const [told] = served.services.calls.map(({ args }) =>
     args instanceof Uint8Array ? args : (args as { requester: Uint8Array }).requester,
   );
   expect(told).toEqual(asker.person.id);
 }
 
-it('names every route, so that a new one has to say whose things it can name', () => {
+it('covers every route, so that a new one must declare whose resources it can name', () => {
   const named = [...Object.keys(TABLE), 'GET /events'];
   expect(named.toSorted()).toEqual(ROUTES.map(routeKey).toSorted());
 });
@@ -290,7 +294,7 @@ describe.each(ASKERS)('$role, $state', ({ role, state }) => {
   beforeAll(() => settled.clear());
 
   it.each(routes.map((route) => ({ route, title: titleOf(route) })))(
-    'reaches nothing of others by $title',
+    "cannot reach other people's resources through $title",
     async ({ route }) => {
       const row = TABLE[titleOf(route) as keyof typeof TABLE];
       const isShut = route.access === 'active' && state === 'pending';
