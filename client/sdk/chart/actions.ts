@@ -1,4 +1,5 @@
 /** The clinical actions of a chart. Each writes new versions, so the history and every reader's view follow. Loaded on demand. */
+import { HOUR_MS, MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import {
   authorshipOf,
@@ -44,8 +45,8 @@ export interface ChangeRequest extends ChangeInit {
 
 const TEXT_LENGTH_MAX = 1_000;
 /** A day has begun somewhere this long before it begins in UTC. */
-const ZONES_AHEAD_MS = 14 * 3_600_000;
-const CLOCK_SKEW_MS = 5 * 60_000;
+const ZONES_AHEAD_MS = 14 * HOUR_MS;
+const CLOCK_SKEW_MS = 5 * MINUTE_MS;
 const MEDICINE_TYPES = ['MedicationStatement', 'MedicationRequest'];
 const PROBLEM_TYPES = ['Condition', 'AllergyIntolerance'];
 

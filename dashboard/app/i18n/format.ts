@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { language, t } from './translate.ts';
 import { currentLocale } from './locale.ts';
 import { isPrinting, today } from './relative-time.ts';
@@ -105,7 +106,7 @@ export function recentTimeText(timeMs: number): string {
   // Reading `today` makes a component render again at midnight.
   void today.value;
   const midnightOf = (atMs: number): number => new Date(atMs).setHours(0, 0, 0, 0);
-  const daysAgo = Math.round((midnightOf(Date.now()) - midnightOf(timeMs)) / 86_400_000);
+  const daysAgo = Math.round((midnightOf(Date.now()) - midnightOf(timeMs)) / DAY_MS);
   if (isPrinting.value || daysAgo < 0 || daysAgo > 1) return minuteText(timeMs);
   return t(daysAgo === 0 ? 'design.today' : 'design.yesterday', { time: partsOf(timeMs, undefined).clock });
 }

@@ -1,9 +1,10 @@
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import type { GuardianshipAt } from '#consensus/ledger';
 import type { ListedGuardianship } from '#client/sdk';
 
 /** How long before the end of a guardianship the pages suggest renewing it. */
-const RENEWAL_REMINDER_MS = 30 * 86_400_000;
+const RENEWAL_REMINDER_MS = 30 * DAY_MS;
 
 /** `over` means that it expired without anybody ending it. */
 export type GuardianshipState = GuardianshipAt['status'] | 'over';

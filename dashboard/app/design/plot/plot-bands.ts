@@ -1,6 +1,6 @@
+import { DAY_MS } from '#base';
 import type { PlotLine, PlotSeries, Span } from './plot-series.ts';
 
-const DAY_MS = 86_400_000;
 /** More points than this merge into a solid block. */
 const POINTS_MAX = 400;
 /** Over this few days, every point is shown. */

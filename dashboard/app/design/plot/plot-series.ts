@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 
@@ -47,7 +48,7 @@ export interface PlotSeries {
 /** Formats a time of the plot. A date without a time of day is represented as midnight UTC. */
 export function plotTimeText({ isByDay }: Pick<PlotSeries, 'isByDay'>, timeMs: number): string {
   if (isByDay !== true) return minuteText(timeMs);
-  return timeMs % 86_400_000 === 0 ? dateText(timeMs, 'UTC') : dateText(timeMs);
+  return timeMs % DAY_MS === 0 ? dateText(timeMs, 'UTC') : dateText(timeMs);
 }
 
 /** The columns of a line, in the order in which they are drawn. */
@@ -94,7 +95,7 @@ function usualDistanceMs(timesMs: ArrayLike<number>): number {
 }
 
 /** A single value is shown on an axis of one day. */
-const SPAN_MIN_MS = 86_400_000;
+const SPAN_MIN_MS = DAY_MS;
 
 /** The shared time axis of several plots, covering all requested periods and every value. */
 export function sharedSpan(all: readonly Pick<PlotSeries, 'timesMs' | 'spanMs'>[]): Span {

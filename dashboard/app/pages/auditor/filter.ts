@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import type { EventFilter, EventGroup } from '../../worker/auditor/events.ts';
 
 export const FILTER_GROUPS = [
@@ -9,7 +10,6 @@ export const FILTER_GROUPS = [
   'emergency',
   'evidence',
 ] as const;
-const DAY_MS = 24 * 3_600_000;
 
 /** The filter as typed: dates are `YYYY-MM-DD`, and blank fields are empty strings. */
 export interface FilterForm {

@@ -1,3 +1,5 @@
+import { MINUTE_MS } from '#base';
+
 /** Parses a typed number with a decimal point or comma, in Latin or Arabic-Indic digits. */
 export function parseTypedNumber(text: string): number {
   const latin = text
@@ -16,5 +18,5 @@ export function withLocalOffset(local: string): string {
 
 /** The current time as a `datetime-local` value. */
 export function localNow(nowMs: number): string {
-  return new Date(nowMs - new Date(nowMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+  return new Date(nowMs - new Date(nowMs).getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 16);
 }

@@ -1,3 +1,4 @@
+import { MINUTE_MS, SerialQueue } from '#base';
 import { emptyRegistration, registrationSteps, type RegistrationValues } from './register-steps.tsx';
 import type { RegistrationKind } from './register.tsx';
 
@@ -9,7 +10,7 @@ const BOX = 'phr-application';
  */
 const KEY = 'phr-application-key';
 /** The same as a session's idle timeout, so that the next user does not find the previous one's answers. */
-const AGE_MAX_MS = 15 * 60_000;
+const AGE_MAX_MS = 15 * MINUTE_MS;
 const IV_BYTES = 12;
 
 /** Where the form begins. */
@@ -24,10 +25,10 @@ interface StoredDraft {
   savedAtMs: number;
 }
 
-let last: Promise<unknown> = Promise.resolve();
+const queue = new SerialQueue();
 /** Runs writes in order, so that an older answer cannot overwrite a newer one or reappear after clearing. */
 function serialized(work: () => unknown): void {
-  last = last.then(work).catch(() => undefined);
+  queue.run(work).catch(() => undefined);
 }
 
 /** Keeps the answers for a reload of this tab; the account name and the passphrase never leave the page. */

@@ -1,4 +1,5 @@
 /** The values of the share form, its presets, and the call that they become. */
+import { DAY_MS } from '#base';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 
 export interface ShareValues {
@@ -57,8 +58,6 @@ const PRESETS: Record<PresetName | 'research', { categories: string[]; months?: 
   // Nothing is preselected for a study.
   research: { categories: [], months: 2, days: 30 },
 };
-
-const DAY_MS = 86_400_000;
 
 export const dayAfter = (nowMs: number, days: number): string =>
   new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);

@@ -1,10 +1,11 @@
+import { MINUTE_MS } from '#base';
 import { fromBase64Url } from '#crypto';
 import { parseLocalCodes, type LocalCodes } from '#client/clinical';
 import { localCodesSchema, parseAnswer, type CallOptions } from '#client/sdk';
 import { fetchFromNode } from './node-status.ts';
 
 /** A ward's page stays open for days, and must follow a change of the limits. */
-const KEPT_MS = 10 * 60_000;
+const KEPT_MS = 10 * MINUTE_MS;
 
 let known: { readonly local: LocalCodes | undefined; readonly untilMs: number } | undefined;
 

@@ -2,6 +2,7 @@
  * From when a chart's records are checked. A team's patient must be unlocked for that, so the check begins seven days before
  * the team's last one. The ledger keeps that time, for a member who is new, was away, or has lost her saved list.
  */
+import { DAY_MS, HOUR_MS } from '#base';
 import { fromHex } from '#crypto';
 import { RULES, rulesAt, STATE } from '#consensus/ledger';
 import { followState, type PhrClient } from '#client/sdk';
@@ -11,11 +12,10 @@ import type { CareIndex } from '../care/care-index.ts';
 import type { ChartScan } from './scan-chart.ts';
 import type { Candidate } from './watched-charts.ts';
 
-const DAY_MS = 24 * 3_600_000;
 const WEEK_MS = 7 * DAY_MS;
 /** Few appointments are booked further ahead than this. */
 const BOOKED_AHEAD_MS = 53 * WEEK_MS;
-const RESEND_MS = 3_600_000;
+const RESEND_MS = HOUR_MS;
 
 export interface CheckStart {
   /** For a chart that this clinician has not checked. */

@@ -1,4 +1,5 @@
 /** Looks through one patient's record for a doctor's worklist. Only urgent values and appointments are opened. */
+import { DAY_MS } from '#base';
 import { fromHex, toHex, utf8 } from '#crypto';
 import { buildDisplayContext, isReplaced, type OpenedRecord } from '#client/sdk';
 import { upcomingAppointments, type Phrase } from '#client/clinical';
@@ -6,7 +7,6 @@ import type { ChartAccess } from '../record/chart-access.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 
-const DAY_MS = 24 * 3_600_000;
 /** A scan overlaps the one before by this much, since the browser's clock is not the ledger's. */
 const OVERLAP_MS = 2 * DAY_MS;
 

@@ -1,11 +1,11 @@
 /** Brings a scan up to date without the patient's keys, so that an acknowledgement does not make every colleague unlock her. */
+import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
 import { readAcknowledgement, readRecord } from '#consensus/ledger';
 import { followState, type CallOptions, type PhrClient } from '#client/sdk';
 import type { ChartFacts } from '../care/care-facts.ts';
 import type { ChartScan } from './scan-chart.ts';
 
-const DAY_MS = 24 * 3_600_000;
 const REVIEW_MS = 7 * DAY_MS;
 
 /** Drops what was acknowledged, erased or has passed. If only a new scan can say what remains, `untilMs` is 0. */

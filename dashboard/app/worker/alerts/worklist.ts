@@ -2,6 +2,7 @@
  * A clinician's worklist: what needs her attention, for every patient in her care. It is refreshed after every block, and
  * searches only the charts that have new records. The care index remembers the charts in which nothing was found.
  */
+import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
 import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
@@ -27,7 +28,7 @@ const RETRY_MS = 20_000;
  * Searches that start further back are prefetched separately, so that one old booking does not lengthen
  * everybody's log.
  */
-const RECENT_MS = 21 * 86_400_000;
+const RECENT_MS = 21 * DAY_MS;
 
 export interface Worklist {
   /** Only the charts that have something to show. */

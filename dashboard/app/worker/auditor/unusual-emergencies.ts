@@ -1,10 +1,11 @@
+import { MINUTE_MS } from '#base';
 import type { PhrClient } from '#client/sdk';
 import { mapPerTerm } from '../cache/per-client.ts';
 import { institutionDisplayName, lookUpPeople } from '../directory.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** The check reads two months of every member's emergencies, and the auditor's first page asks for it on each visit. */
-const REPORT_LIFETIME_MS = 5 * 60_000;
+const REPORT_LIFETIME_MS = 5 * MINUTE_MS;
 
 type Report = Awaited<ReturnType<PhrClient['emergencies']['unusual']>>;
 const reports = mapPerTerm<Report & { atMs: number }, 'last'>();

@@ -1,10 +1,11 @@
+import { DAY_MS } from '#base';
 import { draftKeys, draftSlot, openDraft, toHex, type DraftKeys, type PersonKeys } from '#crypto';
 import type { KeyringCache } from '#client/sdk';
 import type { SealedRow } from '../browser-store/database.ts';
 import { getRow, putRow, removeRow, rowsOf, sealRow } from '../browser-store/sealed-rows.ts';
 
 /** Cached keyrings expire after this time, so that the keys of former patients are not kept. */
-const KEPT_MS = 30 * 86_400_000;
+const KEPT_MS = 30 * DAY_MS;
 
 /** A person's rows are all read at once. A larger one is listed with an empty box, and stored apart until it is needed. */
 const LISTED_BYTES_MAX = 16 * 1024;

@@ -1,9 +1,8 @@
 /** Lets the calls that follow every block skip their work while the few state entries that it depends on are unchanged. */
+import { HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import type { CallOptions, PhrClient } from '#client/sdk';
 import { mapPerTerm } from './per-client.ts';
-
-const HOUR_MS = 3_600_000;
 
 const results = mapPerTerm<{ mark: string; atMs: number; value: unknown }>();
 

@@ -2,6 +2,7 @@
  * Caches a page's last content, encrypted at the node for the user's other devices, and on this device where
  * that is worthwhile.
  */
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import type { PhrClient } from '#client/sdk';
 import { mapPerClient } from './per-client.ts';
 import {
@@ -15,10 +16,10 @@ import {
 } from './view-pages.ts';
 
 /** The node forgets a view after a month, so an unchanged one is saved again after this long. */
-const RESAVE_MS = 7 * 86_400_000;
+const RESAVE_MS = 7 * DAY_MS;
 /** A view that was not found is asked for again after this long, not after every block. */
-const REASK_MS = 15 * 60_000;
-const NODE_LAG_MS_MAX = 3_600_000;
+const REASK_MS = 15 * MINUTE_MS;
+const NODE_LAG_MS_MAX = HOUR_MS;
 
 export interface SaveOptions {
   /** Also keeps it on this device. An erasure cannot reach that copy, so use it only for views that quote no clinical content. */

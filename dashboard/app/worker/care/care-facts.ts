@@ -1,4 +1,5 @@
 /** What the ledger says about a clinician's patients. Reading it unlocks no keys and writes no audit line. Ids are hex. */
+import { DAY_MS } from '#base';
 import { equalBytes, fromHex, toHex, type Scope } from '#crypto';
 import {
   readAuditCount,
@@ -36,7 +37,7 @@ import {
 } from '#client/sdk';
 
 /** Whether a guardian still has keys can change without an act for the patient, so it is read again this often. */
-const GUARDIAN_CHECK_MS = 7 * 86_400_000;
+const GUARDIAN_CHECK_MS = 7 * DAY_MS;
 
 export interface ChartFacts {
   /** Block time of the newest record, or 0. Block times only grow, so it differs whenever a record was written. */

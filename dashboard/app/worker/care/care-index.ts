@@ -3,6 +3,7 @@
  * change lists, so a block that concerns none of them costs one small request. Before version 5 of the rules, every refresh
  * reads every patient.
  */
+import { SerialQueue } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { readCount, readItem, recoveredKeys, stateKeys, type Get, type ListName } from '#consensus/ledger';
 import {
@@ -80,7 +81,7 @@ export class CareIndex {
   readonly #stored: StoredIndex;
   readonly #byId: Map<string, CarePatient>;
   #teams: OwnTeams | undefined;
-  #running: Promise<unknown> = Promise.resolve();
+  readonly #refreshes = new SerialQueue();
   /** A refresh that has not sent its first request, so that later callers can share it. */
   #waiting: Promise<void> | undefined;
   #changesSinceUpload = 0;
@@ -167,12 +168,11 @@ export class CareIndex {
   /** Resolves once the index has every block that was committed before the call. No single caller can abort it. */
   refresh(isDoctor: boolean): Promise<void> {
     if (this.#waiting) return this.#waiting;
-    const refreshing = this.#running.then(() => {
+    const refreshing = this.#refreshes.run(() => {
       // The SDK sends a state read from a timer, which fires after this one.
       setTimeout(() => (this.#waiting = undefined));
       return this.#refresh(isDoctor);
     });
-    this.#running = refreshing.catch(() => undefined);
     return (this.#waiting = refreshing);
   }
 

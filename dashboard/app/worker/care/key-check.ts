@@ -2,11 +2,12 @@
  * Repairs the keys of a doctor's patients after she signs in. Every person repairs them before she writes, so the check is
  * urgent only for patients with devices, which cannot. Of the others it takes a few each time.
  */
+import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
 import { ClientError, type PhrClient } from '#client/sdk';
 import { isInCharge, savedCareIndex, type CarePatient } from './care-index.ts';
 
-const DEVICE_CHECK_INTERVAL_MS = 24 * 3_600_000;
+const DEVICE_CHECK_INTERVAL_MS = DAY_MS;
 const OTHERS_PER_SIGN_IN = 6;
 
 const checkedAtMs = ({ keysCheckedMs = 0 }: CarePatient): number => keysCheckedMs;

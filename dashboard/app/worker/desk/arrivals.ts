@@ -1,3 +1,4 @@
+import { sleep } from '#base';
 import { toHex } from '#crypto';
 import type { ArrivalList } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
@@ -27,7 +28,7 @@ export async function admitArrival(
   const before = await client.arrivals.list(team, options);
   await client.arrivals.confirm({ team, arrival: input.arrival, patient }, options);
   for (let poll = 0; poll < POLLS_MAX; poll += 1) {
-    await new Promise((resolve) => void setTimeout(resolve, POLL_MS));
+    await sleep(POLL_MS);
     const { arrivals, omitted, postedMs } = await client.arrivals.list(team, options);
     const listed = arrivals.find(({ id }) => id === input.arrival);
     if (listed === undefined && postedMs !== null && omitted === 0) return 'recorded';

@@ -1,4 +1,5 @@
 /** Enrolment at the desk. Each one is kept as a sealed draft in this browser until the patient has her card. */
+import { DAY_MS } from '#base';
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { TEAM_MEMBERS_MIN } from '#consensus/ledger';
 import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
@@ -10,7 +11,7 @@ import { teamRow } from '../team/teams.ts';
 
 const DRAFT = 'desk/enrolments';
 /** A kept enrolment is a copy of the card, so it expires. */
-const KEPT_MS = 7 * 86_400_000;
+const KEPT_MS = 7 * DAY_MS;
 
 /** Everything needed to finish an enrolment and print its card again. Ids and the root are hex. */
 export interface Enrolment {

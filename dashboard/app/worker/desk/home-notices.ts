@@ -1,4 +1,5 @@
 /** What a doctor is told about her teams' patients who have no account. Looking for it also activates approved cards. */
+import { HOUR_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { ClientError, mapConcurrently, type HomeTeamNotice } from '#client/sdk';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
@@ -14,7 +15,7 @@ import { lookUpTeams } from '../team/teams.ts';
 const READ_MARK = 'home team';
 /** A card's hold runs out without a transaction, and its patient may be waiting at the desk. */
 const CARD_CHECK_MS = 60_000;
-const RECOUNT_MS = 3_600_000;
+const RECOUNT_MS = HOUR_MS;
 /** Each name needs the patient's keys. */
 const NAMES_MAX = 50;
 

@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import type { EmergencyReason } from '#consensus/ledger';
 import { buildDisplayContext, parseRecordResource } from '#client/sdk';
@@ -130,7 +131,7 @@ export async function requestEmergency(
       patient: parseHexId(input.patient),
       reason: input.reason,
       text,
-      lifetimeMs: Math.round(input.hours * 3_600_000),
+      lifetimeMs: Math.round(input.hours * HOUR_MS),
     },
     { signal: context.signal },
   );

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { listCountKey, type Grant } from '#consensus/ledger';
 import { usableGrants, type PhrClient } from '#client/sdk';
@@ -7,7 +8,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 
 /** Only shares this recent count as new, so that old ones do not reappear if the read marks are lost. */
-const NEW_MS = 7 * 86_400_000;
+const NEW_MS = 7 * DAY_MS;
 
 /** The grants of one share have the same parties and the same end, so nothing is opened to count it once. */
 const markOf = ({ issuer, patient, expiresAtMs }: Grant): string =>

@@ -1,4 +1,5 @@
 /** The patients with the newest records, for a doctor's home. It is made of searches, so nothing but names is opened. */
+import { DAY_MS } from '#base';
 import { ClientError, isReplaced, mapConcurrently } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { isInCharge, type CareIndex, type CarePatient } from '../care/care-index.ts';
@@ -8,7 +9,6 @@ import { recentMonths } from '../record/find-and-open.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
-const DAY_MS = 24 * 3_600_000;
 const NEW_MS = 7 * DAY_MS;
 const LISTED_MS = 62 * DAY_MS;
 const ROWS_MAX = 20;

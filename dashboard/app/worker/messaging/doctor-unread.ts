@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
 import { mapConcurrently } from '#client/sdk';
 import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
@@ -15,7 +16,7 @@ import {
   type UnreadCount,
 } from './unread.ts';
 
-const FIRST_LOOK_MS = 7 * 86_400_000;
+const FIRST_LOOK_MS = 7 * DAY_MS;
 const SEARCHES_CONCURRENT = 48;
 
 /** A doctor's conversations of the last two months. */

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { readGuardianships, readNextSequence, readPerson, stateKeys } from '#consensus/ledger';
 import { ClientError, isReplaced, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
@@ -7,7 +8,7 @@ import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/re
 import { pairsOfPatient, type ConversationPair } from './pairs.ts';
 
 /** A doctor's count covers only this much of each record, because she has many patients. */
-export const UNREAD_WINDOW_MS = 62 * 86_400_000;
+export const UNREAD_WINDOW_MS = 62 * DAY_MS;
 
 export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
 

@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import { canBeInline, discardDocumentFile, type FileProgress } from '#client/sdk';
 import type { TextCoverage } from '#client/clinical';
@@ -11,7 +12,7 @@ import type { WriteResult } from '../record/write-records.ts';
  * How long an upload waits for the node. After that it stops, keeping its stored parts, and the user can
  * resume it.
  */
-const PATIENCE_MS = 15 * 60_000;
+const RETRY_TIMEOUT_MS = 15 * MINUTE_MS;
 
 export interface DocumentInput extends WriteTarget {
   /** Made by the page, for `setUploadPaused`. */
@@ -66,7 +67,7 @@ export async function uploadDocument(
       onProgress: (progress) => context.progress(stepOf(progress)),
       signal,
       // Only an upload in parts shows that it is waiting.
-      ...(!canBeInline(file.type, file.size) && { patienceMs: PATIENCE_MS }),
+      ...(!canBeInline(file.type, file.size) && { patienceMs: RETRY_TIMEOUT_MS }),
     });
     const { recordId, height, holders, text } = added;
     const institutions = added.upload?.institutions ?? currentInstitutions(access.client).length;

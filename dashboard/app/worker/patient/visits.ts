@@ -1,7 +1,8 @@
+import { MINUTE_MS } from '#base';
 import type { AuditEntryView } from './audit-entries.ts';
 
 /** The time within which one person's acts form one visit, since reading a record takes many steps. */
-const VISIT_MS = 30 * 60_000;
+const VISIT_MS = 30 * MINUTE_MS;
 const IN_STEPS = /^access\.(request|search|report(open|search))$/;
 
 /**

@@ -1,3 +1,4 @@
+import { HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import type { FoundRecords, Hit, OpenedRecord, RecordQuery } from '#client/sdk';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
@@ -14,7 +15,7 @@ export function recentMonths(count: number, nowMs: number): string[] {
   const now = new Date(nowMs);
   const first = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - count + 1, 1));
   // Look ahead by 14 hours, since the next month starts earlier in the east.
-  const last = new Date(nowMs + 14 * 3_600_000);
+  const last = new Date(nowMs + 14 * HOUR_MS);
   return [...monthsBetween(month(first), month(last)), PERIOD_ALL];
 }
 

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import {
@@ -71,7 +72,7 @@ const SHOWN_MIN = 200;
 const MONTHS = 3;
 
 /** At least two months, so no record of the current month was anchored earlier. */
-const SINCE_MS = 62 * 24 * 3_600_000;
+const SINCE_MS = 62 * DAY_MS;
 
 /**
  * Finds all matching records with proofs, then opens and reads those of the newest months.

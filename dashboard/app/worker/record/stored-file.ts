@@ -1,9 +1,10 @@
+import { MINUTE_MS } from '#base';
 import { at, numberOf, textOf, type JsonObject } from '#client/clinical';
 import { fromHex } from '#crypto';
 import { fileInUrl, type StoredFile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
-const PATIENCE_MS = 5 * 60_000;
+const RETRY_TIMEOUT_MS = 5 * MINUTE_MS;
 
 /** A file that a record refers to, and the patient or grant through which it is opened. */
 export interface FileView {
@@ -50,7 +51,7 @@ export interface SaveFileInput extends FileView {
  */
 export async function saveStoredFile(context: WorkerContext, input: SaveFileInput): Promise<Blob | null> {
   const { client } = context.signedIn();
-  const options = { signal: context.signal, patienceMs: PATIENCE_MS };
+  const options = { signal: context.signal, patienceMs: RETRY_TIMEOUT_MS };
   const { file, category, month, patient, grant, target } = input;
   const chart = client.chart(grant === '' ? { patient: fromHex(patient) } : { grant: fromHex(grant) });
   const stored = await chart.openFile({ file, category, month }, options);

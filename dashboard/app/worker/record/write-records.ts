@@ -14,9 +14,9 @@ export interface WriteResult {
   institutions: number;
 }
 
-/** The records of forms whose save was not acknowledged, kept while the user is signed in. */
-const openForms = mapPerClient<readonly UploadRecord[]>();
 const OPEN_FORMS_MAX = 8;
+/** The records of forms whose save was not acknowledged, kept while the user is signed in. */
+const openForms = mapPerClient<readonly UploadRecord[]>(OPEN_FORMS_MAX);
 
 /**
  * Saves a form's records. A retry after a lost response reuses the same bytes, so they are stored once;
@@ -34,8 +34,6 @@ export async function saveForm(
   const key = JSON.stringify([patient.join(), input]);
   const records = forms.get(key) ?? make();
   forms.set(key, records);
-  const [oldest] = forms.keys();
-  if (forms.size > OPEN_FORMS_MAX && oldest !== undefined) forms.delete(oldest);
   const [written] = await client.records.upload({ patient, records }, options);
   forms.delete(key);
   return toWriteResult(chart, written);

@@ -1,4 +1,5 @@
 /** One patient's care periods: who cares for her, admission and referral. */
+import { DAY_MS } from '#base';
 import { equalBytes, toHex, type Scope } from '#crypto';
 import { openEmergencyOf, type CarePeriod } from '#consensus/ledger';
 import { followState, writeOwnerOnce } from '#client/sdk';
@@ -7,7 +8,7 @@ import { requireInCharge } from '../record/chart-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { listOwnTeams, teamRow } from './teams.ts';
 
-const END_WARNING_MS = 7 * 24 * 3_600_000;
+const END_WARNING_MS = 7 * DAY_MS;
 
 export const isEndingSoon = ({ untilMs }: Pick<CarePeriod, 'untilMs'>): boolean =>
   untilMs !== null && untilMs - Date.now() < END_WARNING_MS;

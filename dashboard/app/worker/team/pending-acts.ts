@@ -1,4 +1,5 @@
 /** Joint acts that wait for a second person. The ledger decides who may approve; this only chooses whom to ask. */
+import { MINUTE_MS } from '#base';
 import { cardIdOf, equalBytes, teamIdOf, toHex } from '#crypto';
 import {
   CONSORTIUM,
@@ -29,7 +30,7 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { leadsOf, lookUpTeams } from './teams.ts';
 
 /** A person can become a party to an act that is already listed, for example by joining a team. */
-const RECOUNT_MS = 15 * 60_000;
+const RECOUNT_MS = 15 * MINUTE_MS;
 
 type ListedAct = PendingAct & { listedAt: Uint8Array };
 

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import {
   DIASTOLIC,
   signScale,
@@ -49,8 +50,6 @@ export interface SeriesPage {
 
 const PRESSURE = '85354-9';
 const PRESSURES: readonly string[] = [SYSTOLIC.code, DIASTOLIC.code];
-
-const DAY_MS = 86_400_000;
 
 /**
  * `code` is a vital sign's code (either pressure selects both), or `all`. `days` is how far back to look, or

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { isReplaced, MEASUREMENT_CATEGORIES, parseRecordResource, type OpenedRecord } from '#client/sdk';
 import {
@@ -48,7 +49,7 @@ export const latestVitals = (all: readonly Series[]): VitalView[] =>
     .toSorted((a, b) => vitalRank(a.code) - vitalRank(b.code));
 
 /** A record is filed under its local month, which may be a day behind UTC. */
-const ZONE_MARGIN_MS = 86_400_000;
+const ZONE_MARGIN_MS = DAY_MS;
 
 /** Every series in the months that the span touches; without `fromMs`, in a whole life. */
 export async function loadVitalSeries(
