@@ -107,7 +107,7 @@ export function Page() {
 
 /** A tile for each rarer kind of task, while there is one. */
 function peopleTiles(tasks: OutputOf<'administrator.home-tasks'>): StatTile[] {
-  return (['moves', 'guardians', 'recovery', 'reinstatements', 'assignments'] as const).flatMap((kind) => {
+  return (['moves', 'guardians', 'recovery', 'reinstatements'] as const).flatMap((kind) => {
     const { due, later, person } = tasks[kind];
     if (due + later === 0) return [];
     return {

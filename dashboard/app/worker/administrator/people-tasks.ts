@@ -26,15 +26,14 @@ function tally<T>(rows: readonly T[], isDue: (row: T) => boolean): PeopleTask {
 
 export async function countPeopleTasks(
   context: WorkerContext,
-): Promise<Record<'moves' | 'guardians' | 'recovery' | 'reinstatements' | 'assignments', PeopleTask>> {
+): Promise<Record<'moves' | 'guardians' | 'recovery' | 'reinstatements', PeopleTask>> {
   const { client, options } = callerOf(context);
   const { id: home } = await ownInstitution(client, options);
-  const [moves, guardianships, recoveries, { people }, assignments, head] = await Promise.all([
+  const [moves, guardianships, recoveries, { people }, head] = await Promise.all([
     listPendingMoves(context),
     listGuardianships(context),
     listRecoveries(context),
     peopleAt(client, [home], PERSON_ROLES, options),
-    client.care.assignmentRequests(home, options),
     client.head(options),
   ]);
   const proposed = guardianships.rows.filter(
@@ -45,10 +44,7 @@ export async function countPeopleTasks(
   );
   const lacksMyVote = ({ approvals }: (typeof people)[number]): boolean =>
     !approvals.some((id) => equalBytes(id, client.keys.id));
-  const [reinstated, requester] = [
-    (halfReinstated.find(lacksMyVote) ?? halfReinstated[0])?.id,
-    assignments[0]?.patient,
-  ];
+  const reinstated = (halfReinstated.find(lacksMyVote) ?? halfReinstated[0])?.id;
   return {
     moves: tally(moves.coming, ({ isDue }) => isDue),
     guardians: tally(proposed, ({ isProposedByMe, needsConsent }) => !isProposedByMe && !needsConsent),
@@ -57,6 +53,5 @@ export async function countPeopleTasks(
       (one) => !one.isStartedByMe && !one.isDisputed && !one.needsConsent && head.time >= one.finishFromMs,
     ),
     reinstatements: { ...tally(halfReinstated, lacksMyVote), person: reinstated && toHex(reinstated) },
-    assignments: { due: assignments.length, later: 0, person: requester && toHex(requester) },
   };
 }
