@@ -98,7 +98,6 @@ export {
   correctionChains,
   currentRecords,
   isReplaced,
-  findCorrections,
   parseRecordResource,
   recordAuthorship,
   successorOf,

@@ -69,6 +69,7 @@ export function CorrectionAnswers(props: {
           kind="primary"
           onDone={refreshChart}
         >
+          <p>{t(`entry.correction.${answer}.lead`)}</p>
           <p dir="auto">{text}</p>
           <p>{t(`entry.correction.${answer}.text`)}</p>
         </ConfirmDialog>

@@ -14,6 +14,7 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
+import { RemovedEntries } from './removed-entries.tsx';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
 const SHOWN_FIRST = 8;
@@ -74,13 +75,16 @@ export function ChartKeyInformation(props: {
   const writers = [...new Set(named.map(({ writer }) => writer))].toSorted();
   const names = useCall('record.list-author-names', { writers });
   return (
-    <KeyInformationSections
-      sections={sections}
-      gap={view.banner.gap}
-      base={chart.base}
-      scope={view.rights && { ...view.rights, chart }}
-      names={names.kind === 'ready' ? names.value : undefined}
-    />
+    <div class="stack">
+      {view.hasErasures ? <RemovedEntries chart={chart} /> : null}
+      <KeyInformationSections
+        sections={sections}
+        gap={view.banner.gap}
+        base={chart.base}
+        scope={view.rights && { ...view.rights, chart }}
+        names={names.kind === 'ready' ? names.value : undefined}
+      />
+    </div>
   );
 }
 

@@ -18,7 +18,6 @@ import { ChartKeyInformation } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { LabResults } from './measurements/lab-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
-import { RemovedEntries } from './removed-entries.tsx';
 import { RecordBanner } from './record-banner.tsx';
 import { RECORDS_PER_PAGE } from './record-rows.tsx';
 import type { ChartLocation } from './chart-location.ts';
@@ -141,10 +140,7 @@ function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformat
   const latest = useCall('record.latest', chartRef);
   return (
     <div class="chart-columns">
-      <div class="stack">
-        <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} />
-        {keyInformation.hasErasures ? <RemovedEntries chart={chart} /> : null}
-      </div>
+      <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} />
       <div class="stack">
         <RecordAccessGuard state={latest} chart={chart}>
           {({ vitals, observations, results, proof }) => {
