@@ -13,27 +13,28 @@ export type CallState<T> =
   | { kind: 'ready'; value: T; isPart?: true; isReloading: boolean; reload: () => void }
   | { kind: 'failed'; error: CallError; reload: () => void };
 
-/** `isPart`: the rest is on its way. */
+/** `isPart` means that the rest is still loading. */
 type Settled<T> = { kind: 'ready'; value: T; isPart?: true } | { kind: 'failed'; error: CallError };
 
-/** What is asked again when something new waits. */
+/** Calls that are repeated when the pending tasks change. */
 const NEWS = /home|requests|access-list|queue|emergenc|contact|conversations|shared$|\.patients|\.guardians/;
 
-/** What is asked again when something was written. */
+/** Calls that are repeated when records are written. */
 const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|\.alerts/;
 
 /** The calls that make up a chart; see `refreshChart`. */
 const CHART = /^record\.(holds|latest|list|open)$|^contact\.appointments$|^team\.care$/;
 
-/** What a call fails with while the window is locked, or when its session has just ended. */
+/** The error codes of a call made while the window is locked, or just after its session ended. */
 export const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);
 
-/** What was only read and took too long is asked again by itself. */
+/** A read that timed out is retried automatically after this delay. */
 const ASK_AGAIN_MS = 10_000;
 
 /**
- * Asks when the page is shown, again when the input differs or on `reload`, and stops asking when it is left.
- * What is shown stays while it is asked again. What a node that was away did not answer is asked again when it is back.
+ * Makes a call when the page is shown, repeats it when the input changes or on `reload`, and aborts it when
+ * the page is left. The previous result stays visible during a repeat. A call that failed because the node
+ * was down is repeated when it is back.
  */
 export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallState<OutputOf<N>> {
   const [settled, setSettled] = useState<Settled<OutputOf<N>>>();
@@ -44,7 +45,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const lastWhole = useRef<Settled<OutputOf<N>>>(undefined);
   const isMissed = useRef(false);
   const isUnreached = useRef(false);
-  // What is under way ends first: its own lines on the ledger would begin it anew for ever.
+  // Let a running call finish first. Otherwise its own audit lines would restart it for ever.
   const writes = useRef(0);
   if (!isReloading && LIVE.test(name)) writes.current = recordsRevision.value;
   const key = JSON.stringify([name, input]);
@@ -60,7 +61,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
     setReloading(true);
     const showPart = (value: OutputOf<N>): void => {
       if (controller.signal.aborted) return;
-      // What is whole stays until the next whole is there.
+      // Keep a complete result until the next complete one arrives.
       setSettled((now) =>
         now?.kind === 'ready' && now.isPart !== true ? now : { kind: 'ready', value, isPart: true },
       );
@@ -75,7 +76,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
       (failed: CallError) => {
         if (controller.signal.aborted) return;
         const isSlow = failed.code === 'timed-out';
-        // Nothing was written that could have taken effect.
+        // A read changes nothing, so report a timeout as an unreachable node.
         const error = isSlow ? new CallError({ code: 'unreachable', facts: failed.facts }) : failed;
         if (isSlow) timer = window.setTimeout(() => setRound((n) => n + 1), ASK_AGAIN_MS);
         setReloading(false);
@@ -83,7 +84,8 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
         isUnreached.current = error.code === 'unreachable';
         // What was refused must not come back during an outage.
         if (!isMissed.current && !isUnreached.current) lastWhole.current = undefined;
-        // The lock screen and the network banner already say why: what is shown stays, and it is asked again afterwards.
+        // The lock screen and the network banner already explain the failure, so keep the current result and
+        // retry later.
         const isExplained =
           session.value.kind === 'locked' ||
           (isUnreached.current && connectionState.value === 'lost' && lastWhole.current !== undefined);

@@ -5,19 +5,22 @@ import { alertKinds, ALERTS_PATH, countedTasks, NOTIFY_STORAGE_KEY, tasksRevisio
 import { showNotification } from './notifications.ts';
 import { refreshWorklist, urgentAlerts, worklist } from './worklist.ts';
 
-/** Blocks that come together are looked at together. */
+/** Blocks that arrive within this time trigger a single refresh. */
 const CALM_MS = 2_000;
-/** Whose things were counted last: what waited when she signed in is on the page that she sees. */
+/** The person whose tasks were counted last. Tasks that were pending at sign-in are already on her page. */
 let person = '';
-/** Counts that were begun, and the newest of them that was taken: a slow one must not bring back what has been read since. */
+/**
+ * Sequence numbers of the last count started and the last applied, so that a slow count cannot restore items
+ * that have been read since.
+ */
 let [begun, taken] = [0, 0];
 
-/** What waits now: at once, for who has just looked at it. */
+/** Counts the pending tasks immediately, for example after the user has read one. */
 export async function refreshTaskCounts(): Promise<void> {
   const now = session.peek();
   if (now.kind !== 'signed-in' || now.person.state !== 'active') return;
   const { role } = now.person;
-  // Nobody looks, and nobody wants to be told.
+  // Skip counting while the page is hidden and notifications are off.
   if (document.hidden && localStorage.getItem(NOTIFY_STORAGE_KEY) !== 'on') return;
   const turn = (begun += 1);
   // Each count can fail alone, and then keeps its last value: a record that does not open must not hide an alert.

@@ -23,7 +23,7 @@ type Choice = OutputOf<'mail.find'>;
 const TOPICS = ['emergency', 'request', 'news'] as const;
 const ADDRESS = /^[^\s@]+@[^\s@]+\.[^\s@]+$/;
 
-/** Whether the institution tells the person by e-mail; nothing where it has no mail server for that. */
+/** The user's e-mail notification settings. Renders nothing if the institution has no mail server. */
 export function EmailNotificationsPanel() {
   const found = useCall('mail.find', undefined);
   const [isOpen, setOpen] = useState(false);
@@ -126,7 +126,7 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
   );
 }
 
-/** The code that was mailed shows that the address is hers. */
+/** Asks for the mailed code, which proves that the user owns the address. */
 function Code(props: { address: string; onConfirmed: () => void; onBack: () => void }) {
   const [code, setCode] = useState('');
   const [isWrong, setWrong] = useState(false);

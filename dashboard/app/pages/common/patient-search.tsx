@@ -18,7 +18,7 @@ export function PatientSearch({
   isEmergency = false,
   typed = '',
 }: {
-  /** What was typed into the search box before. A single word starts off the family name. */
+  /** The text previously typed into the search box. A single word prefills the family name. */
   typed?: string;
   onFound: (patient: { id: string; name: string }) => void;
   isEmergency?: boolean | undefined;

@@ -29,7 +29,7 @@ import { MissingKeys } from './missing-keys.tsx';
 import { TaskPanels } from './task-panels.tsx';
 import { isStaff } from '../../state/session.ts';
 
-/** The software writes these by itself, so they are no news to a doctor. */
+/** The software writes these automatically, so they are not news to a doctor. */
 const UPKEEP_CATEGORIES: ReadonlySet<string> = new Set(['emergency', 'administrative']);
 
 /** The worklist, the most pressing first. */
@@ -94,7 +94,7 @@ function DoctorWorklist() {
   );
 }
 
-/** What doctors and nurses both see, after the urgent values. */
+/** The sections that both doctors and nurses see, after the urgent values. */
 function ClinicalPanels() {
   return (
     <div class="stack">
@@ -105,7 +105,7 @@ function ClinicalPanels() {
   );
 }
 
-/** A clinician without an address hears of nothing while she is signed out, and should know that. */
+/** Warns a clinician without an email address that she gets no notifications while she is signed out. */
 function EmailHint() {
   const mail = useCall('mail.find', undefined);
   if (mail.kind !== 'ready' || mail.value.address !== undefined) return null;

@@ -110,7 +110,7 @@ export function Page() {
   );
 }
 
-/** Only the filters that narrow something. A team is always offered, because its rows show more. */
+/** Only filters that would narrow the list. A team is always offered, because its rows show more detail. */
 function filterChoices(rows: readonly ListedPatient[], teams: readonly OwnTeamRow[]) {
   const some = (filter: 'own' | 'shared' | 'former') =>
     rows.some((row) => isInFilter(row, filter)) &&

@@ -15,9 +15,9 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { patientChartAccess, requireInCharge } from '../record/chart-access.ts';
 import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
 
-/** What a doctor does. */
+/** The worker calls for a doctor's pages. */
 export const doctorCalls = {
-  /** How much waits for the person, by the page where it is. */
+  /** The number of pending tasks, by page. */
   'doctor.waiting': countProfessionalTasks,
   'doctor.home': home.getDoctorHome,
   'doctor.open-results-to-review': openResultsToReview,

@@ -98,7 +98,7 @@ it('keeps a value whose notice was pushed out of the ledger’s full list', asyn
   await patient.expectListed(slow);
 });
 
-it('unlocks a team’s patient with nothing to show again only after a new record', async () => {
+it('unlocks a team’s patient who had nothing to show only after a new record arrives', async () => {
   const patient = await newPatient(atHomeTeam);
   await patient.setConsent(true);
   await patient.expectListed();
