@@ -8,7 +8,7 @@ export function KeepDraftsDialog() {
   const drafts = unsentDrafts.value;
   if (drafts === undefined) return null;
   const close = (): void => void (unsentDrafts.value = undefined);
-  const drop = (): void => void call('draft.drop-all', { owner: drafts.owner }).then(close, close);
+  const drop = (): void => void call('draft.dropAll', { owner: drafts.owner }).then(close, close);
   return (
     <Dialog
       title={t('shell.drafts.title', { count: drafts.count })}

@@ -110,7 +110,7 @@ function Entry({ id, content }: OutboxItem) {
 
 function EntryContent(content: Content) {
   const { patient, createdAtMs, isUrgent, refusal, texts } = content;
-  const identity = useCall('outbox.patient', { patient });
+  const identity = useCall('outbox.getPatient', { patient });
   const { name, born } = identity.kind === 'ready' ? identity.value : { name: '', born: '' };
   const reason = [`refusal.${refusal}`, `error.${refusal}.message`].find(hasTranslation);
   return (

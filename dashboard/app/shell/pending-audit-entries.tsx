@@ -18,7 +18,9 @@ export function PendingAuditNotice() {
     let timer: number | undefined;
     let isOver = false;
     const check = async (): Promise<void> => {
-      const now = await call('record.pending-lines', { isSending: isWorking }).catch(() => undefined);
+      const now = await call('record.countPendingAuditEntries', { isSending: isWorking }).catch(
+        () => undefined,
+      );
       if (isOver) return;
       if (now !== undefined)
         setPending((last) => (last.count === now.count && last.hasFailed === now.hasFailed ? last : now));

@@ -23,6 +23,6 @@ export function auditPrinting(): void {
   window.addEventListener('beforeprint', () => {
     const printed = session.value.kind === 'signed-in' ? printedRecord(location.pathname) : undefined;
     // If the network is stopped, the report is sent later. No failure may block printing.
-    if (printed !== undefined) void call('record.printed', printed).catch(() => undefined);
+    if (printed !== undefined) void call('record.reportPrinted', printed).catch(() => undefined);
   });
 }

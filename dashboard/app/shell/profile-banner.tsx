@@ -13,7 +13,7 @@ const refusal = signal<'not-guardian' | 'no-keys' | undefined>(undefined);
 
 /** Says on every page for whom a guardian is acting, with the way back to her own profile. */
 export function ProfileBanner({ ward }: { ward: string }) {
-  const state = useCall('patient.guardians', undefined);
+  const state = useCall('patient.listGuardians', undefined);
   const row = state.kind === 'ready' ? state.value.wards.find(({ patient }) => patient === ward) : undefined;
   const isGuardian = state.kind !== 'ready' || row?.state === 'active';
   const found = !isGuardian ? 'not-guardian' : row?.hasKeys === false ? 'no-keys' : undefined;

@@ -13,7 +13,7 @@ import { call } from '../worker/rpc/call.ts';
 const RETRY_MS = 30_000;
 const ROWS_SHOWN = 5;
 
-type Report = NonNullable<OutputOf<'restart.report'>>;
+type Report = NonNullable<OutputOf<'restart.getReport'>>;
 
 /** Says what a restart of the network has undone, on every page, until the person dismisses it. */
 export function RestartNotice() {
@@ -25,7 +25,7 @@ export function RestartNotice() {
     const ended = new AbortController();
     let timer: number | undefined;
     const check = (): void =>
-      void call('restart.report', { all: false }, { signal: ended.signal }).then(setReport, () => {
+      void call('restart.getReport', { all: false }, { signal: ended.signal }).then(setReport, () => {
         if (!ended.signal.aborted) timer = window.setTimeout(check, RETRY_MS);
       });
     if (isWorking) check();
@@ -38,7 +38,7 @@ export function RestartNotice() {
 }
 
 function ReportNotice({ report, onChange }: { report: Report; onChange: (next: Report | null) => void }) {
-  const [dismissal, scan] = [useAction('restart.dismiss'), useAction('restart.report')];
+  const [dismissal, scan] = [useAction('restart.dismiss'), useAction('restart.getReport')];
   const [isScanned, setScanned] = useState(false);
   const { term, restarts, lostRecords, toRedo, repeated, isTruncated } = report;
   const dismiss = async (): Promise<void> => {

@@ -42,7 +42,7 @@ function onSessionEnded(isClosed: boolean): void {
   if (now.kind !== 'signed-in' || accountErasure.value === 'running') return;
   const reason = isClosed ? 'closed' : 'ended';
   session.value = { kind: 'locked', name: now.person.name, reason };
-  void call('account.ended', { reason });
+  void call('account.lockBecause', { reason });
 }
 
 /** Increments when a different person signs in, so that none of the previous person's pages stay mounted. */

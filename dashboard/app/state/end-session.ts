@@ -57,7 +57,7 @@ async function endInThisTab(kind: SessionEnd['kind']): Promise<UnsentDrafts | un
   if (now.kind === 'signed-out') return undefined;
   if (kind === 'switch') {
     if (now.kind !== 'returning') session.value = { kind: 'locked', name: '', reason: 'switch' };
-    await call('account.ended', { reason: 'switch' }).catch(() => undefined);
+    await call('account.lockBecause', { reason: 'switch' }).catch(() => undefined);
     return undefined;
   }
   if (kind === 'lock') {
@@ -66,7 +66,7 @@ async function endInThisTab(kind: SessionEnd['kind']): Promise<UnsentDrafts | un
     await call('account.lock', undefined).catch(() => undefined);
     return undefined;
   }
-  const left = call('account.sign-out', undefined).catch(() => undefined);
+  const left = call('account.signOut', undefined).catch(() => undefined);
   session.value = { kind: 'signed-out' };
   navigate('/', 'replace');
   return await left;

@@ -29,7 +29,7 @@ async function resumeSession(): Promise<void> {
   if (Date.now() - lastActivityAcrossTabs(0) >= IDLE_MAX_MS) return endSession('lock');
   // A locked page stays as it is, behind the lock, until its keys are here.
   if (session.value.kind === 'signed-out') session.value = { kind: 'returning' };
-  await call('account.come-back', { box }, { signal: AbortSignal.timeout(RETURN_MS_MAX) }).catch(
+  await call('account.restoreSession', { box }, { signal: AbortSignal.timeout(RETURN_MS_MAX) }).catch(
     ({ code }: CallError) => {
       // A slow or absent node must not cost the other tabs their box. One that the node refuses is of no use to any.
       if (!TEMPORARY.has(code) && localStorage.getItem(WRAPPED_ACCOUNT) === box)
@@ -75,7 +75,7 @@ function persistSession(): void {
     // The node discards the key when no page has been open for a while, so save again after reconnecting.
     if (!isSignedIn || connectionState.value !== 'connected') return;
     const tried = attempt.value;
-    call('account.keep', undefined).then(
+    call('account.wrapSession', undefined).then(
       (box) => {
         if (session.peek() === now) localStorage.setItem(WRAPPED_ACCOUNT, box);
       },

@@ -101,7 +101,7 @@ async function send(
 ): Promise<void> {
   try {
     const written = await call(
-      'patient.add-document',
+      'patient.uploadDocument',
       { upload: id, ...input },
       { signal: stop, onProgress: (step) => advance(id, step) },
     );
@@ -142,7 +142,7 @@ function advance(id: string, step: ProgressStep): void {
 /** Parts already in transit still arrive, but no more are sent. */
 export function pauseUpload(id: string): void {
   change(id, { state: 'paused' });
-  void call('patient.pause-upload', { upload: id, isPaused: true });
+  void call('patient.setUploadPaused', { upload: id, isPaused: true });
 }
 
 /** Resumes a paused upload, or restarts a stopped one after the parts that the network has. */
@@ -152,7 +152,7 @@ export function resumeUpload(id: string): void {
     return;
   }
   change(id, { state: 'running' });
-  void call('patient.pause-upload', { upload: id, isPaused: false });
+  void call('patient.setUploadPaused', { upload: id, isPaused: false });
 }
 
 /** Stops it, erases what is stored of it in the person's own record, and forgets it. */
@@ -167,7 +167,7 @@ export async function discardUpload(id: string): Promise<void> {
   try {
     // If the file has not been identified, the upload is a single record or has not started.
     if (step?.file !== undefined && upload.patient === '')
-      ({ height } = await call('patient.discard-upload', { file: step.file, date }));
+      ({ height } = await call('patient.eraseUnfinishedUpload', { file: step.file, date }));
   } catch (error) {
     change(id, { state: upload.file === undefined ? 'left' : 'stopped', error: error as CallError });
     return;

@@ -16,14 +16,65 @@ export type CallState<T> =
 /** `isPart` means that the rest is still loading. */
 type Settled<T> = { kind: 'ready'; value: T; isPart?: true } | { kind: 'failed'; error: CallError };
 
-/** Calls that are repeated when the pending tasks change. */
-const NEWS = /home|requests|access-list|queue|emergenc|contact|conversations|shared$|\.patients|\.guardians/;
+/** Calls that are repeated when the user has a new task. */
+const NEWS = new Set<CallName>([
+  'administrator.getAdministratorHome',
+  'administrator.countPeopleTasks',
+  'administrator.listApplications',
+  'administrator.listEmergencies',
+  'administrator.listGuardianships',
+  'auditor.listEmergencies',
+  'auditor.listEmergencySearches',
+  'desk.listHomeNotices',
+  'doctor.getDoctorHome',
+  'doctor.listUnreadConversations',
+  'doctor.listOpenRequests',
+  'doctor.listPatients',
+  'doctor.listDoctorRequests',
+  'doctor.listSharedWithMe',
+  'doctor.listDoctorEmergencies',
+  'doctor.listRunningEmergencies',
+  'doctor.getEmergencyAvailability',
+  'contact.listContacts',
+  'contact.getConversation',
+  'contact.getConsult',
+  'contact.unreadByShare',
+  'contact.listUpcomingAppointments',
+  'patient.getPatientHome',
+  'patient.listPatientRequests',
+  'patient.getAccessList',
+  'patient.listGuardians',
+  'patient.getEmergencySummary',
+  'patient.getEmergencySettings',
+  'researcher.listSentRequests',
+  'team.getWardList',
+  'team.listPendingActs',
+]);
 
-/** Calls that are repeated when records are written. */
-const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|\.alerts/;
+/** Calls that are repeated when a record is written. */
+const LIVE = new Set<CallName>([
+  'account.listAlerts',
+  'chart.getPatientAlerts',
+  'ward.hasOpenAlerts',
+  'doctor.listDoctorRequests',
+  'doctor.getSharedGrant',
+  'doctor.watchOpenings',
+  'patient.getAuditLog',
+  'team.getNewCardUses',
+  'record.getKeyInformation',
+  'record.getLatestMeasurements',
+  'record.loadSeriesPlots',
+]);
 
 /** The calls that make up a chart; see `refreshChart`. */
-const CHART = /^record\.(holds|latest|list|open)$|^contact\.appointments$|^team\.care$/;
+const CHART = new Set<CallName>([
+  'contact.listUpcomingAppointments',
+  'record.getKeyInformation',
+  'record.getLatestMeasurements',
+  'record.buildRecordList',
+  'record.recordView',
+  'team.getCare',
+]);
 
 /** The error codes of a call made while the window is locked, or just after its session ended. */
 export const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);
@@ -47,7 +98,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const isUnreached = useRef(false);
   // Let a running call finish first. Otherwise its own audit lines would restart it for ever.
   const writes = useRef(0);
-  if (!isReloading && LIVE.test(name)) writes.current = recordsRevision.value;
+  if (!isReloading && LIVE.has(name)) writes.current = recordsRevision.value;
   const key = JSON.stringify([name, input]);
   useEffect(() => {
     const controller = new AbortController();
@@ -99,8 +150,8 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   }, [
     key,
     round,
-    NEWS.test(name) ? tasksRevision.value : 0,
-    CHART.test(name) ? chartRevision.value : 0,
+    NEWS.has(name) ? tasksRevision.value : 0,
+    CHART.has(name) ? chartRevision.value : 0,
     writes.current,
   ]);
   /** The cause of the failure is gone, so its message goes at once. */

@@ -27,8 +27,13 @@ export async function refreshTaskCounts(): Promise<void> {
   const [tasks, alerts] = await Promise.all([
     role === 'researcher'
       ? {}
-      : call(`${role === 'staff' ? 'doctor' : role}.waiting`, undefined).catch(() => undefined),
-    call('account.alert-kinds', undefined).catch(() => undefined),
+      : call(
+          role === 'patient'
+            ? 'patient.countPatientTasks'
+            : `${role === 'staff' ? 'doctor' : role}.countProfessionalTasks`,
+          undefined,
+        ).catch(() => undefined),
+    call('account.pendingAlertKinds', undefined).catch(() => undefined),
   ]);
   if ((tasks === undefined && !alerts?.length) || session.peek() !== now || turn < taken) return;
   const last = person === now.person.id ? countedTasks.peek() : {};

@@ -75,7 +75,7 @@ async function refreshOnce(): Promise<void> {
   const onPart = (part: Worklist): void =>
     show({ ...worklist.peek(), ...part, isWhole: worklist.peek()?.isWhole ?? false });
   try {
-    show(await call('alerts.worklist', undefined, { onPart }));
+    show(await call('alerts.getWorklist', undefined, { onPart }));
   } catch {
     show({ charts: [], isWhole: false, ...worklist.peek(), isStale: true });
   }

@@ -24,7 +24,7 @@ const commonCalls = {
   ...phoneCalls,
 };
 
-/** Every call that the page can make, by name. */
+/** Every call that the page can make. A call's name is its area and the name of its function. */
 export type Calls = typeof commonCalls & typeof staffCalls;
 export type CallName = keyof Calls;
 export type InputOf<N extends CallName> = Parameters<Calls[N]>[1];

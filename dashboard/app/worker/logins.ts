@@ -65,8 +65,8 @@ async function linkLogin(
 }
 
 export const loginCalls = {
-  'login.list': listLogins,
-  'login.link': linkLogin,
+  'login.listLogins': listLogins,
+  'login.linkLogin': linkLogin,
   'login.unlink': transaction(({ client, options }, { id }: { id: string }) =>
     client.logins.unlink(parseHexId(id), options),
   ),

@@ -59,10 +59,10 @@ async function getOwnPhone(context: WorkerContext): Promise<string> {
 }
 
 export const phoneCalls = {
-  'phone.own': getOwnPhone,
+  'phone.getOwnPhone': getOwnPhone,
   'phone.set': transaction(({ client, options }, { phone }: { phone: string }) =>
     client.emergencies.setPhone(phone, options),
   ),
-  'phone.of-doctors': listDoctorPhones,
-  'phone.of-approvers': listApproverPhones,
+  'phone.listDoctorPhones': listDoctorPhones,
+  'phone.listApproverPhones': listApproverPhones,
 };

@@ -2,7 +2,7 @@ import './jitless.ts';
 import { ClientError } from '#client/sdk';
 import { AccountState } from './account/state.ts';
 import { loadFastGroup } from './account/worker-backend.ts';
-import { COMMON_HANDLERS, loadStaffHandlers } from './calls.ts';
+import { COMMON_HANDLERS, loadStaffHandlers, type CallName } from './calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import type { FromWorker, ToWorker } from './rpc/protocol.ts';
 import { serializeError } from './rpc/serialize-error.ts';
@@ -16,13 +16,13 @@ const scope = globalThis as unknown as {
 };
 const running = new Map<number, AbortController>();
 /** Calls that a lock or a sign-out aborts: those that would restore the keys, and those that use them for minutes. */
-const LONG_WORK = new Set([
-  'account.come-back',
+const LONG_WORK: ReadonlySet<string> = new Set<CallName>([
+  'account.restoreSession',
   'account.refresh',
-  'patient.add-document',
-  'patient.import',
-  'record.save-file',
-  'doctor.shared-opened',
+  'patient.uploadDocument',
+  'patient.importFile',
+  'record.saveStoredFile',
+  'doctor.watchOpenings',
 ]);
 const working = new Set<AbortController>();
 const account = new AccountState(

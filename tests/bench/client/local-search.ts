@@ -146,7 +146,10 @@ async function ofAge(network: FakeNetwork): Promise<void> {
   // The pages read the date from the system clock.
   Date.now = () => network.timeMs;
   const first = await timed(() =>
-    recordCalls['record.newest'](benchWorkerContext(client, 'patient'), { patient: '', count: LISTED }),
+    recordCalls['record.newestRecordRows'](benchWorkerContext(client, 'patient'), {
+      patient: '',
+      count: LISTED,
+    }),
   );
   const bytes = spent.bytes;
   const all = await timed(() => client.records.search({ ...init, keywords: '*' }));

@@ -8,21 +8,21 @@ const everything = { groups: [], concerning: '', institution: '', fromMs: null, 
 
 /** The worker calls of the home pages: title, signed-in user and call. */
 export const HOME_PAGE_CALLS: [string, string, (context: WorkerContext) => Promise<unknown>][] = [
-  ['doctor: home', 'alice', (context) => doctorCalls['doctor.home'](context)],
-  ['patient: share', 'maria', (context) => patientCalls['patient.recipients'](context)],
+  ['doctor: home', 'alice', (context) => doctorCalls['doctor.getDoctorHome'](context)],
+  ['patient: share', 'maria', (context) => patientCalls['patient.listShareRecipients'](context)],
   [
     'administrator: home',
     'administrator 0 0',
-    (context) => administratorCalls['administrator.home'](context),
+    (context) => administratorCalls['administrator.getAdministratorHome'](context),
   ],
   [
     'administrator: people',
     'administrator 0 0',
-    (context) => administratorCalls['administrator.people'](context, { role: '', limit: 50 }),
+    (context) => administratorCalls['administrator.listPeople'](context, { role: '', limit: 50 }),
   ],
   [
     'auditor: events',
     'ada',
-    (context) => auditorCalls['auditor.events'](context, { filter: everything, shown: 50 }),
+    (context) => auditorCalls['auditor.getEventPage'](context, { filter: everything, shown: 50 }),
   ],
 ];

@@ -81,8 +81,8 @@ export class OpenPage {
     this.#timer = undefined;
     await Promise.all([
       this.#refreshWorklist(),
-      this.#role === 'doctor' && this.#call('doctor.waiting'),
-      this.#call('account.alert-kinds'),
+      this.#role === 'doctor' && this.#call('doctor.countProfessionalTasks'),
+      this.#call('account.pendingAlertKinds'),
     ]);
     totals.refreshes += 1;
   }
@@ -97,7 +97,7 @@ export class OpenPage {
     return (this.#worklist ??= (async () => {
       while (this.#isAskedAgain) {
         this.#isAskedAgain = false;
-        show(await this.#call('alerts.worklist', show));
+        show(await this.#call('alerts.getWorklist', show));
       }
       this.#worklist = undefined;
     })());

@@ -7,7 +7,7 @@ import { ConfirmButton } from '../team/confirm-button.tsx';
 
 /** What a patient's account has set up. New keys change none of it, so she checks it after a replacement. */
 export function AccessReviewPanel() {
-  const access = useCall('account.access', undefined);
+  const access = useCall('account.getAccessReview', undefined);
   return (
     <Panel title={t('keys.access.title')}>
       <p>{t('keys.access.text')}</p>
@@ -36,7 +36,7 @@ export function AccessReviewPanel() {
                     key={team.id}
                     action="bar"
                     subject={team}
-                    call="team.bar"
+                    call="team.barTeam"
                     input={{ team: team.id }}
                     onDone={access.reload}
                   />
@@ -49,7 +49,7 @@ export function AccessReviewPanel() {
                       value: (
                         <ConfirmButton
                           action="cancel-card"
-                          call="team.block-card"
+                          call="team.blockCard"
                           input={{}}
                           onDone={access.reload}
                         />

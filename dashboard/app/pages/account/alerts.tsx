@@ -21,7 +21,7 @@ interface Props<Kind extends Alert['kind'] = Alert['kind']> {
 
 /** What the user can object to or must decide. This is the only page that a suspended account sees. */
 export function Page() {
-  const state = useCall('account.alerts', undefined);
+  const state = useCall('account.listAlerts', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Proposal>(() => {
     state.reload();
     void refreshTaskCounts();
@@ -180,7 +180,7 @@ function Erasure({ alert, isOwn, nameOf, onAsk }: Props<'erasure'>) {
 
 /** What erasing an account does to the duplicate records that were merged into it. */
 function Duplicates({ person, name, onAsk }: { person: string; name: string; onAsk: Props['onAsk'] }) {
-  const state = useCall('account.duplicates', { person });
+  const state = useCall('account.listDuplicates', { person });
   return (
     <CallResult state={state}>
       {(duplicates) => {

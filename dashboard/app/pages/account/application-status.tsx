@@ -20,7 +20,7 @@ import { homePath } from '../../state/session.ts';
 
 /** The status of the user's application, refreshed with every block. */
 export function Page() {
-  const application = useCall('account.application', undefined);
+  const application = useCall('account.getApplicationStatus', undefined);
   const refresh = useAction('account.refresh');
   const newest = recentBlocks.value[0]?.height ?? 0;
   const { reload } = application;

@@ -18,14 +18,14 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { language, t } from '../../i18n/translate.ts';
 
-type Choice = OutputOf<'mail.find'>;
+type Choice = OutputOf<'mail.getSettings'>;
 
 const TOPICS = ['emergency', 'request', 'news'] as const;
 const ADDRESS = /^[^\s@]+@[^\s@]+\.[^\s@]+$/;
 
 /** The user's e-mail notification settings. Renders nothing if the institution has no mail server. */
 export function EmailNotificationsPanel() {
-  const found = useCall('mail.find', undefined);
+  const found = useCall('mail.getSettings', undefined);
   const [isOpen, setOpen] = useState(false);
   if (found.kind !== 'ready' || !found.value.isOffered) return null;
   const { address } = found.value;
@@ -64,7 +64,7 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
   const [topics, setTopics] = useState<Choice['topics']>(known === undefined ? [...TOPICS] : choice.topics);
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [state, setState] = useState<'saved' | 'asked'>();
-  const choose = useAction('mail.choose');
+  const choose = useAction('mail.saveSettings');
   const stop = useAction('mail.stop');
   const submit = async (): Promise<void> => {
     const isAddress = ADDRESS.test(address.trim());

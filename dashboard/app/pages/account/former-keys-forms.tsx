@@ -11,7 +11,7 @@ type Done = (height: number | null) => void;
 /** Gets the former keys back with the recovery code from before a recovery. */
 export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [code, setCode] = useState('');
-  const unseal = useAction('account.restore-with-code');
+  const unseal = useAction('account.restoreWithCode');
   const submit = async (): Promise<void> => {
     const done = await unseal.run({ code });
     if (done !== undefined) onDone(done.height);
@@ -31,11 +31,7 @@ export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
         <SubmitRow label={t('sealed.code.action')} kind="secondary" isBusy={unseal.isRunning} />
       </Form>
       {canStartAnew && unseal.error?.reason === 'keys-outdated' ? (
-        <KeepOlderRecords
-          call="account.restore-with-code"
-          input={{ code, startAnew: true }}
-          onDone={onDone}
-        />
+        <KeepOlderRecords call="account.restoreWithCode" input={{ code, startAnew: true }} onDone={onDone} />
       ) : null}
     </Panel>
   );
@@ -44,7 +40,7 @@ export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
 /** Gets the former keys back from the institutions. */
 export function DepositForm({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [passphrase, setPassphrase] = useState('');
-  const unseal = useAction('account.restore-with-deposit');
+  const unseal = useAction('account.restoreWithDeposit');
   const submit = async (): Promise<void> => {
     const done = await unseal.run({ passphrase });
     if (done !== undefined) onDone(done.height);
@@ -67,7 +63,7 @@ export function DepositForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
       </Form>
       {canStartAnew && unseal.error?.reason === 'keys-outdated' ? (
         <KeepOlderRecords
-          call="account.restore-with-deposit"
+          call="account.restoreWithDeposit"
           input={{ passphrase, startAnew: true }}
           onDone={onDone}
         />
@@ -76,7 +72,7 @@ export function DepositForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
   );
 }
 
-type UnsealCall = 'account.restore-with-code' | 'account.restore-with-deposit';
+type UnsealCall = 'account.restoreWithCode' | 'account.restoreWithDeposit';
 
 /** Starts a new record with what an outdated code or deposit opens, after a warning. */
 function KeepOlderRecords(props: { call: UnsealCall; input: InputOf<UnsealCall>; onDone: Done }) {

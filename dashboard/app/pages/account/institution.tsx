@@ -19,7 +19,7 @@ import { MoveForm } from './move-form.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
-type View = OutputOf<'patient.institution'>;
+type View = OutputOf<'patient.getInstitution'>;
 
 /** The user's institution and, for a patient, the option to move to another. */
 export function Page() {
@@ -34,7 +34,7 @@ export function Page() {
 }
 
 function Others({ isStaff }: { isStaff: boolean }) {
-  const own = useCall('account.application', undefined);
+  const own = useCall('account.getApplicationStatus', undefined);
   const key = isStaff ? 'ties.moving.staff' : 'ties.moving.inactive';
   return (
     <CallResult state={own}>
@@ -51,7 +51,7 @@ function Others({ isStaff }: { isStaff: boolean }) {
 }
 
 function Patient() {
-  const state = useCall('patient.institution', undefined);
+  const state = useCall('patient.getInstitution', undefined);
   const { height, onDone } = useCommit(state.reload);
   return (
     <>
@@ -145,7 +145,7 @@ function PendingMove(props: {
       {isOpen ? (
         <ConfirmDialog
           title={t('ties.moving.stay.title')}
-          call="patient.stay"
+          call="patient.cancelMove"
           input={undefined}
           action={t('ties.moving.stay.action')}
           kind="primary"

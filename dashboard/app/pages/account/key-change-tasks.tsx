@@ -13,7 +13,7 @@ const RESTORABLE: ReadonlySet<Kind> = new Set(['record', 'team', 'profile', 'app
 
 /** What is left to do after a change of keys. It shows nothing when nothing is left. `hasForms` offers the former keys. */
 export function KeyChangeTasks({ hasForms = false }: { hasForms?: boolean }) {
-  const state = useCall('account.key-tasks', undefined);
+  const state = useCall('account.getKeyChangeTasks', undefined);
   const [isRestored, setRestored] = useState(false);
   if (state.kind !== 'ready') return null;
   const { tasks, hasDeposit } = state.value;

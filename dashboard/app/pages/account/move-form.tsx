@@ -18,7 +18,7 @@ import {
 import { ActionStatus } from '../common/action-status.tsx';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 
-type View = OutputOf<'patient.institution'>;
+type View = OutputOf<'patient.getInstitution'>;
 type MoveRequest = RegistrationValues & { home: string };
 
 /**
@@ -34,7 +34,7 @@ export function MoveForm({
   onCancel: () => void;
   onDone: OnCommitted;
 }) {
-  const move = useAction('patient.move');
+  const move = useAction('patient.requestMove');
   const submit = async (values: MoveRequest): Promise<void> => {
     const done = await move.run({ home: values.home, profile: registrationProfile(values) });
     if (done !== undefined) onDone(done);

@@ -27,7 +27,7 @@ import { createPasskey, supportsPasskeys } from './webauthn.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { PasskeyTrouble } from '../public/passkey-trouble.tsx';
 
-type Wrap = OutputOf<'account.wraps'>[number];
+type Wrap = OutputOf<'account.listCredentials'>[number];
 
 /** The account's passkeys. There is one for each device, and each can open the account on its own. */
 export function Page() {
@@ -136,14 +136,14 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
   const [trouble, setTrouble] = useState<'cancelled' | 'unsupported'>();
   const [isAdded, setAdded] = useState(false);
   const [isMissing, setMissing] = useState(false);
-  const add = useAction('account.add-passkey');
+  const add = useAction('account.addPasskey');
   const now = session.value;
   const submit = async (): Promise<void> => {
     setMissing(label.trim() === '');
     setTrouble(undefined);
     setAdded(false);
     if (label.trim() === '') return;
-    const salt = await call('account.passkey-salt', undefined);
+    const salt = await call('account.nodePasskeySalt', undefined);
     const shown = accountName === '' && now.kind === 'signed-in' ? now.person.name : accountName;
     const outcome = await createPasskey(salt, shown);
     if (outcome.kind !== 'done') return setTrouble(outcome.kind);
@@ -178,7 +178,7 @@ function RemoveDialog(props: {
   accountName: string;
   onClose: (isRemoved: boolean) => void;
 }) {
-  const remove = useAction('account.remove-wrap');
+  const remove = useAction('account.removeCredential');
   const { wrap } = props;
   const run = async (): Promise<void> => {
     if (wrap === undefined) return;

@@ -54,7 +54,7 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
   const [values, setValues] = useState<NewAccountValues>({ name: props.name, passphrase: '', again: '' });
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [isChanged, setChanged] = useState(false);
-  const change = useAction('account.change-passphrase');
+  const change = useAction('account.changePassphrase');
   const submit = async (): Promise<void> => {
     const found = await newAccountProblems(values);
     setProblems(found);
@@ -91,8 +91,8 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
 
 /** Anybody who knew the old passphrase may still be signed in. */
 function OtherSessions() {
-  const sessions = useCall('account.sessions', undefined);
-  const end = useAction('account.end-other-sessions');
+  const sessions = useCall('account.listSessions', undefined);
+  const end = useAction('account.endOtherSessions');
   const [isEnded, setEnded] = useState(false);
   if (isEnded) return <p role="status">{t('account.sessions.only')}</p>;
   if (sessions.kind !== 'ready' || sessions.value.length < 2) return null;

@@ -20,7 +20,7 @@ export function openReplaceKeysPage(replacement: PendingReplacement): void {
   window.setTimeout(takePendingReplacement, HANDOVER_MS);
   navigate('/replace-keys');
   // The keys are forgotten even when the node does not answer.
-  if (session.value.kind !== 'signed-out') call('account.sign-out', undefined).catch(() => undefined);
+  if (session.value.kind !== 'signed-out') call('account.signOut', undefined).catch(() => undefined);
 }
 
 /** Returns it once: the codes are in memory only while that page is shown. */

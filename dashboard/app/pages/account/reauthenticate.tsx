@@ -31,7 +31,7 @@ export function Reauthenticate(props: ReauthenticateProps) {
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const passkey = usePasskey();
-  const confirm = useAction('account.confirm');
+  const confirm = useAction('account.reauthenticate');
   const settle = (isSelf: boolean | undefined): void => {
     setPassphrase('');
     if (isSelf === true) props.onConfirmed();

@@ -20,8 +20,8 @@ import { RecoverySheet } from './recovery-sheet.tsx';
 /** Prints the recovery code, and lets the user test that the printed code works. */
 export function Page() {
   const { name } = useCredentials();
-  const [shown, setShown] = useState<OutputOf<'account.recovery-code'>>();
-  const show = useAction('account.recovery-code');
+  const [shown, setShown] = useState<OutputOf<'account.createRecoveryCode'>>();
+  const show = useAction('account.createRecoveryCode');
   const reveal = async (): Promise<void> => setShown(await show.run(undefined));
   return (
     <PageLayout title={t('account.recovery.title')} lead={t('account.recovery.lead')}>
@@ -54,7 +54,7 @@ export function Page() {
 function Practice() {
   const [code, setCode] = useState('');
   const [outcome, setOutcome] = useState<boolean>();
-  const practise = useAction('account.practise');
+  const practise = useAction('account.checkRecoveryCode');
   const submit = async (): Promise<void> => {
     setOutcome(await practise.run({ code }));
     setCode('');

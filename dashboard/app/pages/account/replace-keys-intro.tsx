@@ -12,7 +12,7 @@ import { openReplaceKeysPage } from './pending-replacement.ts';
 /** What a replacement of keys changes, and the confirmation that starts it. */
 export function Page() {
   const now = session.value;
-  const status = useCall('account.replacement-status', undefined);
+  const status = useCall('account.replacementStatus', undefined);
   if (now.kind !== 'signed-in') return null;
   const { role, state } = now.person;
   return (
@@ -47,7 +47,7 @@ export function Page() {
 
 function Start() {
   const { name } = useCredentials();
-  const begin = useAction('account.begin-replacement');
+  const begin = useAction('account.beginReplacement');
   const start = async (): Promise<void> => {
     const replacement = await begin.run(undefined);
     if (replacement !== undefined) openReplaceKeysPage({ ...replacement, isByCode: false });

@@ -25,7 +25,7 @@ import { takePendingReplacement, type PendingReplacement } from './pending-repla
 /** The page can take over the account and has no lock, so it discards the codes when it is left idle. */
 const ABANDONED_MS = 15 * 60_000;
 
-type Replaced = OutputOf<'account.replace-keys'>;
+type Replaced = OutputOf<'account.replaceKeysAndSignIn'>;
 
 /** The new recovery code, then a new passphrase, then the change. Nothing changes before the person has stored the code. */
 export function Page() {
@@ -90,7 +90,7 @@ function PassphraseForm(props: {
     again: '',
   });
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const replace = useAction('account.replace-keys');
+  const replace = useAction('account.replaceKeysAndSignIn');
   const submit = async (): Promise<void> => {
     const found = await newAccountProblems(values);
     setProblems(found);

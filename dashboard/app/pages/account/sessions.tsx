@@ -5,16 +5,16 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 
-type Session = OutputOf<'account.sessions'>[number];
+type Session = OutputOf<'account.listSessions'>[number];
 
 const BROWSERS = ['chrome', 'firefox', 'safari', 'edge', 'opera', 'program'] as const;
 const SYSTEMS = ['windows', 'macos', 'linux', 'android', 'ios'] as const;
 
 /** Lists the account's sessions and lets the user end them. */
 export function Page() {
-  const sessions = useCall('account.sessions', undefined);
-  const end = useAction('account.end-session');
-  const endOthers = useAction('account.end-other-sessions');
+  const sessions = useCall('account.listSessions', undefined);
+  const end = useAction('account.endSession');
+  const endOthers = useAction('account.endOtherSessions');
   return (
     <PageLayout isWide title={t('account.sessions.title')} lead={t('account.sessions.lead')}>
       <ErrorMessage error={end.error ?? endOthers.error} />

@@ -59,7 +59,7 @@ export async function createPasskey(salt: Uint8Array, name: string): Promise<Pas
 /** Prompts for a passkey in order to sign in or to reauthenticate. */
 export function usePasskey(): PasskeyPrompt {
   const [trouble, setTrouble] = useState<PasskeyPrompt['trouble']>();
-  const salt = useAction('account.passkey-salt');
+  const salt = useAction('account.nodePasskeySalt');
   const ask: PasskeyPrompt['ask'] = async (use) => {
     const saltBytes = await salt.run(undefined);
     if (saltBytes === undefined) return;

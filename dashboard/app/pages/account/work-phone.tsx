@@ -16,7 +16,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 /** The number that the emergency page shows for this doctor or administrator. */
 export function WorkPhonePanel() {
-  const state = useCall('phone.own', undefined);
+  const state = useCall('phone.getOwnPhone', undefined);
   return (
     <Panel title={t('phone.own')}>
       <CallResult state={state}>{(saved) => <PhoneForm saved={saved} />}</CallResult>

@@ -6,11 +6,11 @@ import { CallResult } from '../common/call-result.tsx';
 import { roleText } from './status-tag.tsx';
 import { ActorName } from './actor-name.tsx';
 
-type Applicant = OutputOf<'administrator.queue'>['people'][number];
+type Applicant = OutputOf<'administrator.listApplications'>['people'][number];
 
 /** The pending applications at the administrator's institution. */
 export function Page() {
-  const queue = useCall('administrator.queue', undefined);
+  const queue = useCall('administrator.listApplications', undefined);
   return (
     <PageLayout isWide title={t('administrator.approvals.title')} lead={t('administrator.approvals.lead')}>
       <CallResult state={queue} what={t('administrator.reading')}>

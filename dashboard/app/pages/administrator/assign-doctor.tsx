@@ -25,8 +25,8 @@ import { AssignmentsTable } from './assignments-table.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
 import { matchesName } from '../../i18n/name-match.ts';
 
-type Doctor = OutputOf<'administrator.doctors'>[number];
-type Detail = OutputOf<'administrator.person'>;
+type Doctor = OutputOf<'administrator.listAssignableDoctors'>[number];
+type Detail = OutputOf<'administrator.getPerson'>;
 
 /** Maximum doctors listed at once; the others are found by typing. */
 const SHOWN_MAX = 12;
@@ -34,8 +34,8 @@ const SHOWN_MAX = 12;
 /** Proposes a doctor for a patient; the patient decides, and only then are keys handed over. */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
-  const person = useCall('administrator.person', { id });
-  const doctors = useCall('administrator.doctors', undefined);
+  const person = useCall('administrator.getPerson', { id });
+  const doctors = useCall('administrator.listAssignableDoctors', undefined);
   return (
     <PageLayout title={t('administrator.assign.title')} lead={t('administrator.assign.lead')}>
       <CallResult state={person} what={t('administrator.reading')}>
@@ -79,7 +79,7 @@ function Choice({
   const [doctor, setDoctor] = useState<string>();
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [height, setHeight] = useState<number>();
-  const act = useAction('administrator.assign');
+  const act = useAction('administrator.proposeDoctor');
   const busy = new Set(detail.care.filter(({ state }) => state !== 'ended').map((row) => row.doctor.id));
   const away = ({ home }: Doctor): number => Number(home !== detail.home);
   const free = doctors

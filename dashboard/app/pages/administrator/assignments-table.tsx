@@ -8,7 +8,7 @@ import { StatusTag } from './status-tag.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 
-type Row = OutputOf<'administrator.person'>['care'][number];
+type Row = OutputOf<'administrator.getPerson'>['care'][number];
 
 /** Current and past assignments, most recently changed first. */
 export function AssignmentsTable(props: {
@@ -47,7 +47,7 @@ export function AssignmentsTable(props: {
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('administrator.care.end.title', { name: actorLabel(asked.doctor) })}
-          call="administrator.end-assignment"
+          call="administrator.endAssignment"
           input={{ patient: asked.patient.id, doctor: asked.doctor.id }}
           action={t('administrator.care.end')}
           onClose={() => ask(undefined)}

@@ -15,14 +15,14 @@ import { fileSizeText, numberText, relativeTimeText } from '../../i18n/format.ts
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 
-type Backup = OutputOf<'administrator.backups'>['backups'][number];
+type Backup = OutputOf<'administrator.getBackups'>['backups'][number];
 
 /** A backup older than this gets a warning. */
 const OLD_MS = 7 * 86_400_000;
 
 /** This node's backups and their verification status, and the declared release of its pages. */
 export function Page() {
-  const state = useCall('administrator.backups', undefined);
+  const state = useCall('administrator.getBackups', undefined);
   return (
     <PageLayout isWide title={t('administrator.backups.title')} lead={t('administrator.backups.lead')}>
       <CallResult state={state} what={t('administrator.reading')}>

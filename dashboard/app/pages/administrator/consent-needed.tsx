@@ -3,7 +3,7 @@ import { useCall } from '../../state/use-call.ts';
 
 /** Says who can consent to a claim or a guardian for an unclaimed patient. An administrator never scans her card. */
 export function ConsentNeeded() {
-  const features = useCall('desk.features', undefined);
+  const features = useCall('desk.getFeatures', undefined);
   const isOutsideOnly = features.kind === 'ready' && !features.value.hasCardRules;
   return <>{t(isOutsideOnly ? 'desk.consent.needed.outside' : 'desk.consent.needed')}</>;
 }

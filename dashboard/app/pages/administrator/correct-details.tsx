@@ -20,7 +20,7 @@ import { FailedLimitText } from '../common/identity-limit.tsx';
 import { DuplicateMatches, IDENTITY_LABELS, useDuplicateCheck } from './duplicate-check.tsx';
 
 interface Props {
-  detail: OutputOf<'administrator.person'>;
+  detail: OutputOf<'administrator.getPerson'>;
   onDone: OnCommitted;
 }
 
@@ -50,7 +50,7 @@ export function CorrectDetails({ detail, onDone }: Props) {
 }
 
 function OwnNameForm({ detail: { id, profile }, onDone }: Props) {
-  const save = useAction('administrator.correct');
+  const save = useAction('administrator.correctDetails');
   const [name, setName] = useState({ given: profile?.given ?? '', family: profile?.family ?? '' });
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const fields = ['given', 'family'] as const;
@@ -84,7 +84,7 @@ function OwnNameForm({ detail: { id, profile }, onDone }: Props) {
 
 function PatientForm({ detail, onDone }: Props) {
   const { id, profile } = detail;
-  const save = useAction('administrator.correct');
+  const save = useAction('administrator.correctDetails');
   const check = useDuplicateCheck(detail);
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [more, setMore] = useState({

@@ -19,8 +19,8 @@ import { IdentityFields, missingIdentityErrors, type IdentityValues } from '../c
 import { FailedLimitText } from '../common/identity-limit.tsx';
 import { ActorName } from './actor-name.tsx';
 
-type Detail = Pick<OutputOf<'administrator.move'>, 'id' | 'profile'>;
-type Found = OutputOf<'administrator.look-for'>;
+type Detail = Pick<OutputOf<'administrator.getMove'>, 'id' | 'profile'>;
+type Found = OutputOf<'administrator.findIdentityMatches'>;
 
 export const IDENTITY_LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
 
@@ -28,7 +28,7 @@ export const IDENTITY_LABELS = { family: 'family', given: 'given', birthDate: 'b
 export interface DuplicateCheckState {
   readonly values: IdentityValues;
   readonly found: Found | undefined;
-  readonly action: ReturnType<typeof useAction<'administrator.look-for'>>;
+  readonly action: ReturnType<typeof useAction<'administrator.findIdentityMatches'>>;
   /** Whether the check failed for the current values. */
   readonly hasFailed: boolean;
   readonly problems: readonly FieldError[];
@@ -41,7 +41,7 @@ export interface DuplicateCheckState {
  * the patient can be found later.
  */
 export function useDuplicateCheck({ id, profile }: Detail): DuplicateCheckState {
-  const action = useAction('administrator.look-for');
+  const action = useAction('administrator.findIdentityMatches');
   const [values, setValues] = useState<IdentityValues>({
     family: profile?.family ?? '',
     given: profile?.given ?? '',

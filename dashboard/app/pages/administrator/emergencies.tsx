@@ -16,8 +16,8 @@ import { CallResult } from '../common/call-result.tsx';
 export function Page() {
   const role = currentPath.value.startsWith('/auditor') ? 'auditor' : 'administrator';
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
-  const emergencies = useCall(`${role}.emergencies`, { limit });
-  const action = role === 'auditor' ? 'auditor.review' : 'administrator.emergency-act';
+  const emergencies = useCall(`${role}.listEmergencies`, { limit });
+  const action = role === 'auditor' ? 'auditor.applyEmergencyAction' : 'administrator.applyEmergencyAction';
   return (
     <PageLayout isWide title={t(`${role}.emergencies.title`)} lead={t(`${role}.emergencies.lead`)}>
       {role === 'auditor' ? <UnusualEmergencies /> : null}

@@ -41,8 +41,8 @@ function Found({
   onDone: OnCommitted;
   onAsk: (proposal: Proposal) => void;
 }) {
-  const state = useCall('administrator.disputed-recovery', { person });
-  const awaited = useCall('desk.awaited', { patient: person });
+  const state = useCall('administrator.disputedRecovery', { person });
+  const awaited = useCall('desk.listAwaitedConsents', { patient: person });
   const isOutsider = awaited.kind === 'ready' && !awaited.value.isOurs;
   const guardians = isOutsider ? awaited.value.rows.filter(({ kind }) => kind === 'guardian') : [];
   return (

@@ -13,7 +13,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
 
-type Row = OutputOf<'administrator.guardianships'>['rows'][number];
+type Row = OutputOf<'administrator.listGuardianships'>['rows'][number];
 interface PendingAction {
   act: 'confirm' | 'renew' | 'end';
   row: Row;
@@ -21,7 +21,7 @@ interface PendingAction {
 
 /** Guardians of the institution's patients. One administrator proposes a guardian and another confirms. */
 export function Page() {
-  const view = useCall('administrator.guardianships', undefined);
+  const view = useCall('administrator.listGuardianships', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<PendingAction>(view.reload);
   return (
     <PageLayout isWide title={t('ties.guardian.office.title')} lead={t('ties.guardian.office.lead')}>
@@ -154,7 +154,7 @@ function Confirm({
   return (
     <ConfirmDialog
       title={t(`ties.guardian.office.${words}.title`)}
-      call="administrator.guardian-act"
+      call="administrator.actOnGuardian"
       input={
         act === 'renew' ? { act: 'propose', ...pair, untilMs: Date.parse(until) || 0 } : { act, ...pair }
       }

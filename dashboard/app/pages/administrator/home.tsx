@@ -22,8 +22,8 @@ interface StatTile {
 
 /** The administrator's pending tasks, and the institution's people. */
 export function Page() {
-  const home = useCall('administrator.home', undefined);
-  const tasks = useCall('administrator.home-tasks', undefined);
+  const home = useCall('administrator.getAdministratorHome', undefined);
+  const tasks = useCall('administrator.countPeopleTasks', undefined);
   const tiles = tasks.kind === 'ready' ? peopleTiles(tasks.value) : undefined;
   return (
     <PageLayout isWide title={t('administrator.home.title')} lead={t('administrator.home.lead')}>
@@ -106,7 +106,7 @@ export function Page() {
 }
 
 /** A tile for each rarer kind of task, while there is one. */
-function peopleTiles(tasks: OutputOf<'administrator.home-tasks'>): StatTile[] {
+function peopleTiles(tasks: OutputOf<'administrator.countPeopleTasks'>): StatTile[] {
   return (['moves', 'guardians', 'recovery', 'reinstatements'] as const).flatMap((kind) => {
     const { due, later, person } = tasks[kind];
     if (due + later === 0) return [];
@@ -121,7 +121,7 @@ function peopleTiles(tasks: OutputOf<'administrator.home-tasks'>): StatTile[] {
 }
 
 /** Counts of the institution's people. */
-function People({ now }: { now: OutputOf<'administrator.home'> }) {
+function People({ now }: { now: OutputOf<'administrator.getAdministratorHome'> }) {
   return (
     <Panel title={t('administrator.home.people')}>
       <p class="soft">

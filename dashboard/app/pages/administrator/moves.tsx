@@ -8,7 +8,7 @@ import { MovePage } from './review-move.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { ActorName } from './actor-name.tsx';
 
-type Row = OutputOf<'administrator.moves'>['coming'][number];
+type Row = OutputOf<'administrator.listPendingMoves'>['coming'][number];
 
 /** The list of moves, or a single move. */
 export function Page({ parameters }: PageProps) {
@@ -18,7 +18,7 @@ export function Page({ parameters }: PageProps) {
 
 /** Patients who are moving to or from the administrator's institution. */
 function MovesPage() {
-  const moves = useCall('administrator.moves', undefined);
+  const moves = useCall('administrator.listPendingMoves', undefined);
   return (
     <PageLayout isWide title={t('administrator.moves.title')} lead={t('administrator.moves.lead')}>
       <CallResult state={moves} what={t('administrator.reading')}>

@@ -20,7 +20,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 /** The administrator's own node, and what the members agreed on in the genesis. */
 export function Page() {
-  const settings = useCall('administrator.settings', undefined);
+  const settings = useCall('administrator.getSettings', undefined);
   const now = networkStatus.value;
   return (
     <PageLayout
@@ -90,7 +90,7 @@ function copiesOf({ copies }: NodeStatus): string {
     : t('administrator.node.copies.all', { records });
 }
 
-function Agreement({ agreed }: { agreed: OutputOf<'administrator.settings'> }) {
+function Agreement({ agreed }: { agreed: OutputOf<'administrator.getSettings'> }) {
   const { grantThresholdMin, accessWindowHeights, receiptsNeeded, institutions } = agreed;
   return (
     <>

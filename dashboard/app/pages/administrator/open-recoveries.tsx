@@ -6,11 +6,11 @@ import { ActorName } from './actor-name.tsx';
 import { ConsentNeeded } from './consent-needed.tsx';
 import { useCommit } from '../../state/use-confirmation.ts';
 
-type Row = OutputOf<'administrator.recoveries'>[number];
+type Row = OutputOf<'administrator.listRecoveries'>[number];
 
 /** The recoveries in progress at the institution. */
 export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone: () => void }) {
-  const act = useAction('administrator.recovery-act');
+  const act = useAction('administrator.actOnRecovery');
   const { height, onDone: onCommitted } = useCommit(onDone);
   const notice = <CommitNotice height={height} />;
   if (rows.length === 0) {

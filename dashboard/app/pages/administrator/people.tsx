@@ -12,7 +12,7 @@ import { actorLabel, ActorName } from './actor-name.tsx';
 import { currentQuery } from '../../router/location.ts';
 import { dateText } from '../../i18n/format.ts';
 
-type Row = OutputOf<'administrator.people'>['people'][number];
+type Row = OutputOf<'administrator.listPeople'>['people'][number];
 
 const ROLES = ['', 'patient', 'doctor', 'staff', 'researcher', 'auditor', 'administrator'] as const;
 const STATES = ['', 'pending', 'active', 'suspended', 'refused'] as const;
@@ -25,7 +25,7 @@ export function Page() {
   const [text, setText] = useState('');
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   // Filtering by name or state needs the full list.
-  const people = useCall('administrator.people', {
+  const people = useCall('administrator.listPeople', {
     role,
     limit: `${text.trim()}${state}` === '' ? limit : null,
   });

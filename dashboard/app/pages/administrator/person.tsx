@@ -29,13 +29,13 @@ import '../common/link-cards.css';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
-type Detail = OutputOf<'administrator.person'>;
+type Detail = OutputOf<'administrator.getPerson'>;
 type HistoryEntry = Detail['history'][number];
 
 /** One person of the institution: her details, assignments, past decisions and available actions. */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
-  const person = useCall('administrator.person', { id });
+  const person = useCall('administrator.getPerson', { id });
   const { height, onDone } = useCommit(person.reload);
   return (
     <PageLayout
@@ -79,7 +79,7 @@ export function Page({ parameters }: PageProps) {
 /** Suspends or reinstates a person, or ends her sessions, with a reason that only she can decrypt. */
 function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
   const [asked, setAsked] = useState<'suspend' | 'reinstate'>();
-  const end = useAction('administrator.end-sessions');
+  const end = useAction('administrator.endSessions');
   const [ended, setEnded] = useState(false);
   const { id, state, isSelf, needed, approvals, recovery } = detail;
   if (isSelf) {
@@ -211,7 +211,7 @@ function RecoveryLink({ id }: { id: string }) {
 
 /** Suspending takes effect within a block; reinstating a doctor takes two votes. */
 function SuspensionDialog(props: {
-  detail: OutputOf<'administrator.person'>;
+  detail: OutputOf<'administrator.getPerson'>;
   asked: 'suspend' | 'reinstate' | undefined;
   onClose: () => void;
   onDone: OnCommitted;
@@ -222,7 +222,7 @@ function SuspensionDialog(props: {
   return (
     <ConfirmDialog
       title={t(`administrator.standing.${asked}.title`)}
-      call="administrator.decide"
+      call="administrator.voteOnAccount"
       input={{ id: detail.id, decision: asked, reason: '' }}
       action={t(`administrator.standing.${asked}`)}
       kind={isSuspending ? 'danger' : 'primary'}

@@ -7,7 +7,7 @@ import { t } from '../../i18n/translate.ts';
 import { roleText, StatusTag } from './status-tag.tsx';
 import { actorLabel } from './actor-name.tsx';
 
-type Detail = OutputOf<'administrator.queue'>['people'][number];
+type Detail = OutputOf<'administrator.listApplications'>['people'][number];
 
 /** The name of the page's person, once it has loaded. */
 export function personPageName(state: CallState<Detail>): string {

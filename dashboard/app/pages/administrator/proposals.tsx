@@ -27,7 +27,7 @@ import { useConfirmation, type OnCommitted } from '../../state/use-confirmation.
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 
-type Proposal = OutputOf<'administrator.proposals'>[number];
+type Proposal = OutputOf<'administrator.listProposals'>[number];
 
 interface Question {
   proposal: Proposal;
@@ -39,7 +39,7 @@ const titleOf = ({ kind, name, rules }: Proposal): string =>
 
 /** The network's open proposals about members and rules. */
 export function Page() {
-  const state = useCall('administrator.proposals', undefined);
+  const state = useCall('administrator.listProposals', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Question>(state.reload);
   return (
     <PageLayout isWide title={t('proposals.title')} lead={t('proposals.lead')}>
@@ -151,7 +151,7 @@ function Confirmation({
   onClose,
   onDone,
 }: Question & { onClose: () => void; onDone: OnCommitted }) {
-  const act = useAction('administrator.proposal-act');
+  const act = useAction('administrator.actOnProposal');
   const [typed, setTyped] = useState('');
   const [isWrong, setWrong] = useState(false);
   const expected = action === 'vote' ? proposal.fingerprint : null;

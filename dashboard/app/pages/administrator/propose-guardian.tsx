@@ -18,7 +18,7 @@ import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number
 import { actorLabel } from './actor-name.tsx';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 
-type Patients = OutputOf<'administrator.guardianships'>['patients'];
+type Patients = OutputOf<'administrator.listGuardianships'>['patients'];
 
 const DAY_MS = 24 * 3_600_000;
 /** The ledger's limit. */
@@ -61,7 +61,7 @@ function problemsOf(values: Proposal): FieldError[] {
 
 /** The form in which an administrator proposes a guardian for a patient, with an end date. */
 export function ProposeGuardian({ patients, onDone }: { patients: Patients; onDone: OnCommitted }) {
-  const act = useAction('administrator.guardian-act');
+  const act = useAction('administrator.actOnGuardian');
   const [values, setValues] = useState<Proposal>({
     patient: '',
     chosen: '',

@@ -27,7 +27,7 @@ const FILE_BYTES_MAX = 64 * 1024;
  * New keys for somebody who lost everything. It takes two administrators, and can be stopped for seven days.
  */
 export function Page() {
-  const open = useCall('administrator.recoveries', undefined);
+  const open = useCall('administrator.listRecoveries', undefined);
   return (
     <PageLayout isWide title={t('administrator.recovery.title')} lead={t('administrator.recovery.lead')}>
       <Start onStarted={open.reload} />
@@ -46,9 +46,9 @@ function Start({ onStarted }: { onStarted: () => void }) {
   const [text, setText] = useState('');
   const [isTooLarge, setTooLarge] = useState(false);
   const [height, setHeight] = useState<number>();
-  const read = useAction('administrator.read-recovery');
-  const act = useAction('administrator.recovery-act');
-  const [file, setFile] = useState<OutputOf<'administrator.read-recovery'>>();
+  const read = useAction('administrator.readRecoveryFile');
+  const act = useAction('administrator.actOnRecovery');
+  const [file, setFile] = useState<OutputOf<'administrator.readRecoveryFile'>>();
   const choose = async ([chosen]: File[]): Promise<void> => {
     setFile(undefined);
     setHeight(undefined);

@@ -25,8 +25,8 @@ import { CallResult } from '../common/call-result.tsx';
 import { DuplicateCheck, useDuplicateCheck, type DuplicateCheckState } from './duplicate-check.tsx';
 import { personPageName, profileRows } from './profile-rows.tsx';
 
-type Detail = OutputOf<'administrator.person'>;
-type Decided = OutputOf<'administrator.decide'>;
+type Detail = OutputOf<'administrator.getPerson'>;
+type Decided = OutputOf<'administrator.voteOnAccount'>;
 type Choice = 'approve' | 'refuse';
 
 const REASON_LENGTH_MAX = 1000;
@@ -34,7 +34,7 @@ const REASON_LENGTH_MAX = 1000;
 /** One application: the applicant's details and the administrator's vote. */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
-  const person = useCall('administrator.person', { id });
+  const person = useCall('administrator.getPerson', { id });
   const [decided, setDecided] = useState<Decided & { choice: Choice }>();
   return (
     <PageLayout
@@ -150,7 +150,7 @@ function VoteForm({
   const [choice, setChoice] = useState<Choice>();
   const [reason, setReason] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const act = useAction('administrator.decide');
+  const act = useAction('administrator.voteOnAccount');
   if (detail.state !== 'pending') {
     return <Notice title={t('administrator.decide.over')}>{t('administrator.decide.over.text')}</Notice>;
   }

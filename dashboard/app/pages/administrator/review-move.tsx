@@ -20,7 +20,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { DuplicateCheck, useDuplicateCheck } from './duplicate-check.tsx';
 import { profileRows } from './profile-rows.tsx';
 
-type Detail = OutputOf<'administrator.move'>;
+type Detail = OutputOf<'administrator.getMove'>;
 
 /** One patient's request to move here: her details, the duplicate check and the approval. */
 export function MovePage({ id }: { id: string }) {
@@ -55,7 +55,7 @@ function Received({ id, height }: { id: string; height: number }) {
 }
 
 function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height: number) => void }) {
-  const pendingMove = useCall('administrator.move', { id });
+  const pendingMove = useCall('administrator.getMove', { id });
   return (
     <CallResult state={pendingMove} what={t('administrator.reading')}>
       {(detail) => (
@@ -71,7 +71,7 @@ function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height:
 
 /** The duplicate check, and the approval once it is due. */
 function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height: number) => void }) {
-  const act = useAction('administrator.receive');
+  const act = useAction('administrator.acceptMove');
   const duplicateCheck = useDuplicateCheck(detail);
   const [isBlind, setBlind] = useState(false);
   /** The identifiers from the check; none if it failed and the administrator continues without it. */

@@ -15,7 +15,7 @@ type Outcome = Exclude<CheckOutcome, { kind: 'limit' }>;
 
 /** Patients whose duplicate check failed at the desk, and one button that finishes those checks. */
 export function Page() {
-  const state = useCall('administrator.untagged', undefined);
+  const state = useCall('administrator.listUntagged', undefined);
   return (
     <PageLayout title={t('administrator.untagged.title')} lead={t('administrator.untagged.lead')}>
       <CallResult state={state} what={t('administrator.reading')}>
@@ -31,8 +31,8 @@ export function Page() {
   );
 }
 
-function Checks({ rows, more, onMore }: OutputOf<'administrator.untagged'> & { onMore: () => void }) {
-  const check = useAction('administrator.finish-check');
+function Checks({ rows, more, onMore }: OutputOf<'administrator.listUntagged'> & { onMore: () => void }) {
+  const check = useAction('administrator.finishCheck');
   const [outcomes, setOutcomes] = useState<Record<string, Outcome>>({});
   const [refusal, setRefusal] = useState<Extract<CheckOutcome, { kind: 'limit' }>>();
   const isShown = useRef(true);

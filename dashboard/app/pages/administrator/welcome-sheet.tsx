@@ -18,7 +18,7 @@ const STEPS = ['open', 'sign-in', 'check', 'recovery'] as const;
  */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
-  const person = useCall('administrator.person', { id });
+  const person = useCall('administrator.getPerson', { id });
   return (
     <PageLayout
       title={t('administrator.slip.title')}
@@ -38,7 +38,7 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function WelcomeSheet({ detail }: { detail: OutputOf<'administrator.person'> }) {
+function WelcomeSheet({ detail }: { detail: OutputOf<'administrator.getPerson'> }) {
   const { role, home, id } = detail;
   const address = location.origin;
   const network = networkStatus.value?.network;

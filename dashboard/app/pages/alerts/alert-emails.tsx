@@ -9,7 +9,7 @@ import { textFor } from '../patient/ward-text.ts';
 
 /** The patient's switch for e-mails about urgent values. `patient` is empty for her own record. */
 export function AlertEmailsPanel({ patient = '' }: { patient?: string }) {
-  const state = useCall('alerts.emails', { patient });
+  const state = useCall('alerts.getAlertEmails', { patient });
   return (
     <CallResult state={state}>
       {(view) => <AlertEmailsSwitch patient={patient} view={view} onChanged={state.reload} />}
@@ -24,7 +24,7 @@ export function AlertEmailsSwitch(props: {
   onChanged: () => void;
 }) {
   const { patient, view, onChanged, title = textFor(patient, 'urgent.emails.title') } = props;
-  const action = useAction('alerts.set-emails');
+  const action = useAction('alerts.setEmails');
   const set = async (isOn: boolean): Promise<void> => {
     if (await action.run({ patient, isOn })) onChanged();
   };

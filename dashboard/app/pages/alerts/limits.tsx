@@ -78,7 +78,7 @@ function parseLimits(
 
 /** A doctor adjusts the values at which one patient's readings raise an alert. */
 export function LimitsForm(props: ChartFormProps) {
-  const limits = useCall('alerts.limits', { patient: props.chart.chartRef.patient });
+  const limits = useCall('alerts.getLimits', { patient: props.chart.chartRef.patient });
   return <CallResult state={limits}>{(view) => <Limits {...props} view={view} />}</CallResult>;
 }
 
@@ -125,7 +125,7 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
   return (
     <DraftForm
       form={form}
-      call="alerts.set-limits"
+      call="alerts.setLimits"
       check={() => [
         ...problems,
         ...fieldErrorIf(
@@ -172,7 +172,7 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
 
 /** Warns when a device has not received the limits that were just saved. */
 function UnreachedNotice({ patient }: { patient: string }) {
-  const state = useCall('alerts.limits', { patient });
+  const state = useCall('alerts.getLimits', { patient });
   return state.kind === 'ready' && state.value.unreached > 0 ? (
     <Notice tone="halt" text={t('urgent.limits.unreached')} />
   ) : null;

@@ -24,7 +24,7 @@ interface PatientAlertsProps {
  * until she has decided. It renders nothing when there is nothing to say.
  */
 export function PatientAlerts({ patient = '', name, records }: PatientAlertsProps) {
-  const state = useCall('chart.alerts', { patient });
+  const state = useCall('chart.getPatientAlerts', { patient });
   if (state.kind === 'loading') return null;
   // Her own home page explains this once, with the remedy.
   if (isLockedOut(state) && patient === '' && records === undefined) return null;

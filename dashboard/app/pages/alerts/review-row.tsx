@@ -52,7 +52,7 @@ export function ReviewRow({ chart, review }: { chart: ChartScan; review: NonNull
 function Results(props: { chart: ChartScan; name: string; records: string[]; onDone: () => void }) {
   const { chart, name, records, onDone } = props;
   const { patient, grant } = chart;
-  const state = useCall('doctor.open-results-to-review', {
+  const state = useCall('doctor.openResultsToReview', {
     patient,
     records,
     ...(grant !== null && { grant }),

@@ -17,13 +17,13 @@ import { shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { actorLabel, ActorName } from '../administrator/actor-name.tsx';
 
-type Activity = OutputOf<'auditor.activity'>['people'][number];
+type Activity = OutputOf<'auditor.getReaderActivity'>['people'][number];
 
 /**
  * Recent reading activity by person, with outliers marked, which a list of thousands of events would hide.
  */
 export function Page() {
-  const state = useCall('auditor.activity', undefined);
+  const state = useCall('auditor.getReaderActivity', undefined);
   return (
     <PageLayout isWide title={t('auditor.activity.title')} lead={t('auditor.activity.lead')}>
       <CallResult state={state} what={t('administrator.reading')}>

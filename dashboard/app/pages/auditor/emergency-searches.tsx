@@ -8,7 +8,7 @@ import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 
 /** Each doctor's emergency searches by day, beside the emergencies that followed them. */
 export function EmergencySearches() {
-  const state = useCall('auditor.emergency-searches', undefined);
+  const state = useCall('auditor.listEmergencySearches', undefined);
   const [shown, setShown] = useState(SHOW_MORE_COUNT);
   return (
     <Panel title={t('auditor.searches')}>

@@ -2,7 +2,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { minuteText, numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 
-type EventPage = OutputOf<'auditor.events'>;
+type EventPage = OutputOf<'auditor.getEventPage'>;
 
 /** How many events match, and how many were not searched. `older` is where this batch begins, unless it is the newest. */
 export function EventCount({ page, older }: { page: EventPage; older: EventPage['next'] }) {

@@ -21,7 +21,7 @@ import { EventCount } from './event-count.tsx';
 import { ActorName } from '../administrator/actor-name.tsx';
 import { currentQuery, navigate } from '../../router/location.ts';
 
-type EventPage = OutputOf<'auditor.events'>;
+type EventPage = OutputOf<'auditor.getEventPage'>;
 type Older = EventPage['next'];
 type Row = EventPage['rows'][number];
 
@@ -30,7 +30,7 @@ export function Page() {
   const [form, setForm] = useState(() => filterFormFromQuery(currentQuery.value));
   const [shown, setShown] = useState(SHOW_MORE_COUNT);
   const [older, setOlder] = useState<Older>(null);
-  const events = useCall('auditor.events', {
+  const events = useCall('auditor.getEventPage', {
     filter: toEventFilter(form),
     shown,
     ...(older && { before: older.before }),

@@ -10,8 +10,8 @@ import { FilterFields } from './filter-fields.tsx';
 import { EventCount } from './event-count.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 
-type Made = OutputOf<'auditor.export'>;
-type Wanted = InputOf<'auditor.export'>;
+type Made = OutputOf<'auditor.exportAuditorFile'>;
+type Wanted = InputOf<'auditor.exportAuditorFile'>;
 
 /** Exports for an auditor: tables of events, FHIR AuditEvents and self-verifying files. */
 export function Page() {
@@ -19,8 +19,8 @@ export function Page() {
   // Defaults to the person in the event filter.
   const [patient, setPatient] = useState<string>();
   // The newest event gives the total count.
-  const events = useCall('auditor.events', { filter: toEventFilter(form), shown: 1 });
-  const make = useAction('auditor.export');
+  const events = useCall('auditor.getEventPage', { filter: toEventFilter(form), shown: 1 });
+  const make = useAction('auditor.exportAuditorFile');
   const [made, setMade] = useState<Made>();
   const file = async (input: Wanted): Promise<Made | undefined> => {
     setMade(undefined);

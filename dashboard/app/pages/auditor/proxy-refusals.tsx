@@ -20,7 +20,7 @@ const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | '
 
 /** The requests that this node's proxy has refused since it started. */
 export function Page() {
-  const refusals = useCall('auditor.refusals', undefined);
+  const refusals = useCall('auditor.listRefusals', undefined);
   return (
     <PageLayout isWide title={t('auditor.refusals.title')} lead={t('auditor.refusals.lead')}>
       <CallResult state={refusals} what={t('auditor.refusals.reading')}>

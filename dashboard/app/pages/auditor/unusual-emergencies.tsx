@@ -7,7 +7,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 /** A warning for the auditor's first page. */
 export function UnusualEmergenciesNotice() {
-  const state = useCall('auditor.unusual', undefined);
+  const state = useCall('auditor.listUnusualEmergencies', undefined);
   if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;
   if (state.kind === 'loading' || state.value.rows.length === 0) return null;
   const names = listText([...new Set(state.value.rows.map(({ institution }) => institution))]);
@@ -21,7 +21,7 @@ export function UnusualEmergenciesNotice() {
 }
 
 export function UnusualEmergencies() {
-  const state = useCall('auditor.unusual', undefined);
+  const state = useCall('auditor.listUnusualEmergencies', undefined);
   return (
     <Panel title={t('auditor.unusual')}>
       <CallResult state={state}>

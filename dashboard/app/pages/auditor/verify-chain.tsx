@@ -20,11 +20,11 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 
-type Report = OutputOf<'auditor.verify'>;
+type Report = OutputOf<'auditor.replayAndReport'>;
 
 /** Replays the ledger from the genesis, and compares the result with what the institutions signed. */
 export function Page() {
-  const verify = useAction('auditor.verify');
+  const verify = useAction('auditor.replayAndReport');
   const [report, setReport] = useState<Report>();
   const start = (): void => {
     setReport(undefined);

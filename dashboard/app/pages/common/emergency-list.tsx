@@ -20,7 +20,7 @@ import { ConfirmDialog } from './confirm-dialog.tsx';
 import { dateText } from '../../i18n/format.ts';
 import { BlockTime } from './block-time.tsx';
 
-type Row = OutputOf<'administrator.emergencies'>['rows'][number];
+type Row = OutputOf<'administrator.listEmergencies'>['rows'][number];
 type Action = (typeof ACTIONS)[number];
 
 const ACTIONS = ['countersign', 'end', 'justified', 'not-justified'] as const;
@@ -41,7 +41,7 @@ const isUrgent = ({ phase }: Row): boolean => phase === 'waiting' || phase === '
  */
 export function EmergencyList(props: {
   rows: readonly Row[];
-  action: 'administrator.emergency-act' | 'auditor.review';
+  action: 'administrator.applyEmergencyAction' | 'auditor.applyEmergencyAction';
   onDone: () => void;
 }) {
   const { rows, onDone } = props;

@@ -25,8 +25,8 @@ export function PatientSearch({
 }) {
   const [values, setValues] = useState<IdentityValues>();
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
-  const findPatient = useAction('doctor.find-patient');
+  const [answer, setAnswer] = useState<OutputOf<'doctor.findPatient'>>();
+  const findPatient = useAction('doctor.findPatient');
   // The enclosing form may change while the search runs, so always call the latest `onFound`.
   const newest = useRef(onFound);
   newest.current = onFound;
@@ -94,7 +94,7 @@ export function PatientSearch({
 }
 
 function Answer(props: {
-  answer: OutputOf<'doctor.find-patient'>;
+  answer: OutputOf<'doctor.findPatient'>;
   /** The name as it was searched for. */
   name: string;
   onFound: (patient: { id: string; name: string }) => void;

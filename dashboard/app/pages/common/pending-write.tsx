@@ -30,6 +30,6 @@ export function PendingWriteNotice({ id, pending }: PendingWrite) {
 
 /** An entry also leaves the outbox when it is deleted, so the ledger is asked. */
 function Outcome({ record }: { record: string }) {
-  const state = useCall('outbox.is-stored', { record });
+  const state = useCall('outbox.isStored', { record });
   return state.kind === 'ready' && state.value ? <Notice tone="good" title={t('outbox.stored')} /> : null;
 }

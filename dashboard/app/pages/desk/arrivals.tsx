@@ -95,7 +95,7 @@ function Desk({ team }: { team: TeamRow }) {
         <CardForm
           hint={t('desk.arrivals.scan.hint')}
           action={t('team.admit.only')}
-          call="desk.admit-arrival"
+          call="desk.admitArrival"
           input={(card) => ({ team: team.id, arrival: arrival.id, card })}
           onDone={(outcome) => setStep({ kind: 'list', outcome, name: nameOf(arrival) })}
         />
@@ -122,7 +122,7 @@ function Desk({ team }: { team: TeamRow }) {
 }
 
 function ArrivalList({ team, onChoose }: { team: string; onChoose: (step: Step) => void }) {
-  const state = useCall('desk.arrivals', { team });
+  const state = useCall('desk.listArrivals', { team });
   const [query, setQuery] = useState('');
   const isSettled = state.kind === 'failed' || (state.kind === 'ready' && !state.isReloading);
   useEffect(() => {

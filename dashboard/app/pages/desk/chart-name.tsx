@@ -12,7 +12,7 @@ export function ChartName({ patient, onDone }: { patient: string; onDone: OnComm
   const [isOpen, setOpen] = useState(false);
   const [values, setValues] = useState({ family: '', given: '', birthDate: '' });
   const [problems, setProblems] = useState<FieldError[]>([]);
-  const save = useAction('desk.set-name');
+  const save = useAction('desk.setChartName');
   const submit = async (): Promise<void> => {
     const found = identityErrors(values);
     setProblems(found);

@@ -14,7 +14,7 @@ function claimInput(text: string) {
 
 /** A patient who was enrolled at a desk makes the keys with which she claims her account. */
 export function Page() {
-  const [made, setMade] = useState<OutputOf<'desk.request-claim'>>();
+  const [made, setMade] = useState<OutputOf<'desk.requestClaim'>>();
   return (
     <PageLayout title={t('desk.claim.title')} lead={t('desk.claim.lead')}>
       <ol class="numbered">
@@ -29,7 +29,7 @@ export function Page() {
         <>
           <CardForm
             action={t('desk.claim.action')}
-            call="desk.request-claim"
+            call="desk.requestClaim"
             input={claimInput}
             onDone={setMade}
           />

@@ -10,7 +10,7 @@ import { CardForm } from './card-form.tsx';
 import { DeskAction } from './desk-action.tsx';
 
 export interface RegistrationProps {
-  view: OutputOf<'desk.registration'>;
+  view: OutputOf<'desk.getRegistration'>;
   name: string;
   onDone: OnCommitted;
 }
@@ -33,13 +33,23 @@ export function CloseRecord({ view, ...action }: RegistrationProps) {
         <div class="actions">
           {closure === null ? (
             <>
-              <DeskAction action="death" call="desk.close" input={{ patient, reason: 'death' }} {...action} />
+              <DeskAction
+                action="death"
+                call="desk.closeRecord"
+                input={{ patient, reason: 'death' }}
+                {...action}
+              />
               <Button kind="secondary" onClick={() => setComparing(!isComparing)}>
                 {t('desk.compare')}
               </Button>
             </>
           ) : (
-            <DeskAction action="reopen" call="desk.close" input={{ patient, reason: null }} {...action} />
+            <DeskAction
+              action="reopen"
+              call="desk.closeRecord"
+              input={{ patient, reason: null }}
+              {...action}
+            />
           )}
         </div>
         {isComparing ? (
@@ -53,14 +63,14 @@ export function CloseRecord({ view, ...action }: RegistrationProps) {
 }
 
 function ChooseSurvivor({ view: { patient }, ...action }: RegistrationProps) {
-  const [pair, setPair] = useState<OutputOf<'desk.compare'>>();
+  const [pair, setPair] = useState<OutputOf<'desk.compareRecords'>>();
   if (pair === undefined)
     return (
       <CardForm
         label={t('desk.compare.survivor')}
         hint={t('desk.compare.hint')}
         action={t('desk.compare.action')}
-        call="desk.compare"
+        call="desk.compareRecords"
         input={(text) => ({ patient, survivor: parseAccountNumber(text) || text })}
         onDone={setPair}
       />
@@ -81,7 +91,7 @@ function ChooseSurvivor({ view: { patient }, ...action }: RegistrationProps) {
       <div class="actions">
         <DeskAction
           action="duplicate"
-          call="desk.close"
+          call="desk.closeRecord"
           input={{ patient, reason: 'duplicate', survivor: survivor.id }}
           {...action}
         />
@@ -91,7 +101,7 @@ function ChooseSurvivor({ view: { patient }, ...action }: RegistrationProps) {
 }
 
 function CopyEntries({ view: { patient }, name }: RegistrationProps) {
-  const [result, setResult] = useState<OutputOf<'desk.copy'>>();
+  const [result, setResult] = useState<OutputOf<'desk.copyDuplicate'>>();
   return (
     <>
       <div role="status">
@@ -106,7 +116,13 @@ function CopyEntries({ view: { patient }, name }: RegistrationProps) {
         )}
       </div>
       <div class="actions">
-        <DeskAction action="copy" name={name} call="desk.copy" input={{ patient }} onDone={setResult} />
+        <DeskAction
+          action="copy"
+          name={name}
+          call="desk.copyDuplicate"
+          input={{ patient }}
+          onDone={setResult}
+        />
       </div>
     </>
   );

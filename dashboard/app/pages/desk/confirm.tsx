@@ -19,11 +19,11 @@ import { CallResult } from '../common/call-result.tsx';
 import { CardForm } from './card-form.tsx';
 import { DeskAction } from './desk-action.tsx';
 
-type Awaited = OutputOf<'desk.awaited'>['rows'][number];
+type Awaited = OutputOf<'desk.listAwaitedConsents'>['rows'][number];
 
 /** The desk scans a patient's card to confirm her claim or her guardian. */
 export function Page() {
-  const features = useCall('desk.features', undefined);
+  const features = useCall('desk.getFeatures', undefined);
   const [card, setCard] = useState<string>();
   return (
     <PageLayout title={t('desk.confirm.title')} lead={t('desk.confirm.lead')}>
@@ -34,7 +34,7 @@ export function Page() {
           ) : card === undefined ? (
             <CardForm
               action={t('desk.confirm.find')}
-              call="desk.card-holder"
+              call="desk.getCardHolder"
               input={(text) => ({ card: text })}
               onDone={(_, text) => setCard(text)}
             />
@@ -57,7 +57,7 @@ export function Page() {
 }
 
 function Consents({ card }: { card: string }) {
-  const state = useCall('desk.awaited', { card });
+  const state = useCall('desk.listAwaitedConsents', { card });
   const { height, onDone } = useCommit(state.reload);
   return (
     <>

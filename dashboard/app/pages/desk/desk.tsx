@@ -14,7 +14,7 @@ const JOBS = [
 
 /** The reception desk's jobs. It is a receptionist's home page, and doctors and nurses have it in their menu. */
 export function Page() {
-  const teams = useCall('team.mine', undefined);
+  const teams = useCall('team.listOwnTeams', undefined);
   const hasNoJobs = teams.kind === 'ready' && teams.value.some(({ hasRoster }) => !hasRoster);
   return (
     <PageLayout title={t('desk.title')}>

@@ -52,7 +52,7 @@ export function EnrolForm({
   const [stay, setStay] = useState(initial && initial.stay === true);
   const [problems, setProblems] = useState<FieldError[]>([]);
   const [warning, setWarning] = useState<DuplicateFindings>();
-  const check = useAction('desk.duplicates');
+  const check = useAction('desk.findDuplicates');
   const values = JSON.stringify([profile, teamId, stay, emergency]);
   const latest = useRef(values);
   latest.current = values;
@@ -140,7 +140,7 @@ function PurposeField({
   isStay: boolean | undefined;
   onChange: (isStay: boolean) => void;
 }) {
-  const features = useCall('desk.features', undefined);
+  const features = useCall('desk.getFeatures', undefined);
   const isUnavailable = features.kind === 'ready' && !features.value.hasStays;
   return (
     <RadiosField

@@ -26,7 +26,7 @@ const nameOf = ({ profile }: Enrolment): string => `${profile.given} ${profile.f
 
 /** Enrols a patient who has no account, and prints her card. */
 export function Page() {
-  const teams = useCall('desk.teams', undefined);
+  const teams = useCall('desk.listHomeTeams', undefined);
   const [current, setCurrent] = useState<Enrolment>();
   const [failed, setFailed] = useState<Enrolment>();
   const leave = (hasFailed: boolean): void => {
@@ -66,7 +66,7 @@ export function HandOver({
   onLeave: (hasFailed: boolean) => void;
 }) {
   const enrol = useAction('desk.enrol');
-  const forget = useAction('desk.forget');
+  const forget = useAction('desk.forgetEnrolment');
   const [done, setDone] = useState<OutputOf<'desk.enrol'>>();
   const send = (): void => void enrol.run(enrolment).then(setDone);
   useEffect(send, []);
@@ -116,7 +116,7 @@ export function HandOver({
 }
 
 export function KeptEnrolments({ onOpen }: { onOpen: (enrolment: Enrolment) => void }) {
-  const kept = useCall('desk.kept', undefined);
+  const kept = useCall('desk.listKeptEnrolments', undefined);
   if (kept.kind !== 'ready' || kept.value.length === 0) return null;
   return (
     <Panel title={t('desk.kept')}>
@@ -129,7 +129,7 @@ export function KeptEnrolments({ onOpen }: { onOpen: (enrolment: Enrolment) => v
           <DeskAction
             action="forget"
             name={nameOf(one)}
-            call="desk.forget"
+            call="desk.forgetEnrolment"
             input={one}
             onDone={kept.reload}
           />

@@ -13,7 +13,7 @@ import { patientNameText } from '../common/name-text.ts';
 import { teamText } from '../team/team-fields.tsx';
 import { DeskAction } from './desk-action.tsx';
 
-type Row = OutputOf<'desk.home-notices'>[number];
+type Row = OutputOf<'desk.listHomeNotices'>[number];
 
 interface Props<Kind extends Row['kind']> {
   row: Extract<Row, { kind: Kind }>;
@@ -23,8 +23,8 @@ interface Props<Kind extends Row['kind']> {
 
 /** Admissions, emergencies and cards of the home patients who cannot check their own access history. */
 export function HomeNotices() {
-  const state = useCall('desk.home-notices', undefined);
-  const seen = useAction('desk.mark-seen');
+  const state = useCall('desk.listHomeNotices', undefined);
+  const seen = useAction('desk.markHomeNoticesSeen');
   const reload = (): void => {
     state.reload();
     void refreshTaskCounts();
@@ -92,7 +92,7 @@ function Card({ row: { patient, state, heldUntilMs }, ...action }: Props<'card'>
       {state === 'unsealed' ? <p>{t('desk.card.unsealed')}</p> : null}
       {heldUntilMs === null ? null : <p>{t('desk.card.held', { date: dateText(heldUntilMs) })}</p>}
       <div class="actions">
-        <DeskAction action="cancel" call="desk.block-card" input={{ patient: patient.id }} {...action} />
+        <DeskAction action="cancel" call="desk.blockCard" input={{ patient: patient.id }} {...action} />
       </div>
     </>
   );
@@ -112,7 +112,7 @@ function Admission({ row: { patient, team, isByCard, access, timeMs }, name, onD
       {access === 'barred' ? null : (
         <div class="actions">
           {access === 'running' ? <DeskAction action="end" call="team.discharge" {...action} /> : null}
-          <DeskAction action="bar" call="desk.bar" {...action} />
+          <DeskAction action="bar" call="desk.barTeam" {...action} />
         </div>
       )}
     </>
@@ -136,7 +136,7 @@ function Emergency({ row: { emergency, doctor, phase, text, timeMs }, ...action 
       </p>
       {phase === 'open' || phase === 'waiting' ? (
         <div class="actions">
-          <DeskAction action="end-emergency" call="desk.end-emergency" input={{ emergency }} {...action} />
+          <DeskAction action="end-emergency" call="desk.endEmergency" input={{ emergency }} {...action} />
         </div>
       ) : null}
     </>

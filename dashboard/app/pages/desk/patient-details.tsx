@@ -25,8 +25,8 @@ export function Page({ parameters: { patient = '' } }: PageProps) {
 }
 
 export function PatientDetails({ patient }: { patient: string }) {
-  const state = useCall('desk.patient-details', { patient });
-  const teams = valueOf(useCall('team.mine', undefined)) ?? [];
+  const state = useCall('desk.getPatientDetails', { patient });
+  const teams = valueOf(useCall('team.listOwnTeams', undefined)) ?? [];
   return (
     <CallResult state={state}>
       {({ person, teams: periods }) => {

@@ -15,7 +15,7 @@ import { DeskAction } from './desk-action.tsx';
 import { PrintableCard } from './printable-card.tsx';
 import { Stay } from './stay.tsx';
 
-type IssuedCard = OutputOf<'desk.issue-card'>;
+type IssuedCard = OutputOf<'desk.issueCard'>;
 
 interface IssuedCardProps {
   issued: IssuedCard | undefined;
@@ -34,7 +34,7 @@ export function Registration({
   canClose?: boolean;
   onChange?: () => void;
 }) {
-  const state = useCall('desk.registration', { patient });
+  const state = useCall('desk.getRegistration', { patient });
   const { height, onDone } = useCommit(() => {
     state.reload();
     onChange?.();
@@ -100,7 +100,7 @@ function Card({ view, name, onDone, issued, onIssued }: RegistrationProps & Issu
             <DeskAction
               action="cancel"
               name={name}
-              call="desk.block-card"
+              call="desk.blockCard"
               input={{ patient }}
               onDone={(done) => {
                 onIssued(undefined);
@@ -114,7 +114,7 @@ function Card({ view, name, onDone, issued, onIssued }: RegistrationProps & Issu
             <DeskAction
               action="issue"
               name={name}
-              call="desk.issue-card"
+              call="desk.issueCard"
               input={{ patient }}
               onDone={onIssued}
             />
@@ -160,7 +160,7 @@ function Admissions({ view: { patient, admissions }, onDone }: RegistrationProps
             <DeskAction
               action="bar"
               name={name}
-              call="desk.bar"
+              call="desk.barTeam"
               input={{ patient, team: id }}
               onDone={onDone}
             />
@@ -181,11 +181,11 @@ function Account({ view: { patient, account, hasEmergencyAccess }, ...action }: 
         </p>
         <div class="actions">
           {account === 'locked' ? (
-            <DeskAction action="give" call="doctor.give-keys" input={{ patient }} {...action} />
+            <DeskAction action="give" call="doctor.giveKeys" input={{ patient }} {...action} />
           ) : (
             <DeskAction
               action={hasEmergencyAccess ? 'emergency-off' : 'emergency-on'}
-              call="desk.set-emergency"
+              call="desk.setEmergency"
               input={{ patient, isOn: !hasEmergencyAccess }}
               {...action}
             />

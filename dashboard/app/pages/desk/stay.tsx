@@ -19,7 +19,13 @@ export function Stay({ view, name, onDone, onWake }: RegistrationProps & { onWak
         {stay.isWakePending ? <Notice tone="wait" {...titleAndText('desk.wake.pending')} /> : null}
         {stay.canWake ? (
           <div class="actions">
-            <DeskAction action="wake" name={name} call="desk.wake" input={{ patient }} onDone={onWake} />
+            <DeskAction
+              action="wake"
+              name={name}
+              call="desk.wakeDormantTeam"
+              input={{ patient }}
+              onDone={onWake}
+            />
           </div>
         ) : null}
         {stay.homeTeams.length > 0 ? <HomeTeamForm view={view} name={name} onDone={onDone} /> : null}

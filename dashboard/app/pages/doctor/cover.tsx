@@ -39,8 +39,8 @@ type Terms = Pick<Arrangement, 'doctor' | 'untilMs'>;
 
 /** One sheet on which a doctor arranges, resumes and ends cover for all her patients. */
 export function Page() {
-  const state = useCall('team.cover-overview', undefined);
-  const [arrange, end] = [useAction('team.arrange-cover'), useAction('team.end-all-cover')];
+  const state = useCall('team.getCoverOverview', undefined);
+  const [arrange, end] = [useAction('team.arrangeCover'), useAction('team.endAllCover')];
   /** The last run knows why it left a patient out; the ledger only knows that it did. */
   const [result, setResult] = useState<Arrangement>();
   const [ended, setEnded] = useState<{ doctor: string; leftOut: LeftOut[] }>();
@@ -115,7 +115,7 @@ function CoverForm(props: {
   isAnother: boolean;
   onStart: (terms: Terms) => Promise<void>;
 }) {
-  const recipients = useCall('doctor.recipients', undefined);
+  const recipients = useCall('doctor.listShareRecipients', undefined);
   const form = useDraft('cover', { doctor: '', until: dayAfter(Date.now(), DEFAULT_DAYS) });
   const { doctor, until } = form.values;
   const [today, last] = [dayAfter(Date.now(), 0), dayAfter(Date.now(), DAYS_MAX)];

@@ -21,7 +21,7 @@ import { ShareForm } from '../sharing/share-form.tsx';
 import { PatientPicker } from './patient-picker.tsx';
 
 export function Page() {
-  const recipients = useCall('doctor.recipients', undefined);
+  const recipients = useCall('doctor.listShareRecipients', undefined);
   const patient = new URLSearchParams(currentQuery.value).get('patient');
   return (
     <PageLayout title={t('doctor.delegate.title')} isWide>
@@ -39,7 +39,7 @@ interface FormProps {
 }
 
 function NamedPatient({ recipients, id }: FormProps & { id: string }) {
-  const state = useCall('doctor.whose', { patient: id });
+  const state = useCall('doctor.getPatientBanner', { patient: id });
   return (
     <CallResult state={state}>
       {({ name, acts }) =>
@@ -61,7 +61,7 @@ function ChoosePatient() {
 }
 
 function DelegateForm({ recipients, named }: FormProps & { named: { id: string; name: string } }) {
-  const delegate = useAction('doctor.delegate');
+  const delegate = useAction('doctor.share');
   const [done, setDone] = useState<SharedProps>();
   const patient = named.id;
   if (done !== undefined) return <Shared {...done} />;

@@ -25,7 +25,7 @@ import { backToChart, chartLocation } from '../record/chart-location.ts';
 
 /** The shares that this doctor gave or, below a chart, all shares of that patient. She can stop each. */
 export function Page({ parameters: { patient } }: PageProps) {
-  const state = useCall('doctor.delegations', patient === undefined ? undefined : { patient });
+  const state = useCall('doctor.listDelegations', patient === undefined ? undefined : { patient });
   const words = patient === undefined ? 'doctor.delegations' : 'doctor.shares';
   const unread = useUnreadConsults();
   const { asked, ask, height, changed, ...answer } = useConfirmation<Delegation>(state.reload);
@@ -67,7 +67,7 @@ export function Page({ parameters: { patient } }: PageProps) {
       {asked === undefined ? null : (
         <RevokeDialog
           name={personNameText(asked.delegateName, asked.delegate)}
-          call="doctor.revoke"
+          call="doctor.revokeShare"
           input={{ patient: asked.patient, grant: asked.id }}
           {...answer}
         />

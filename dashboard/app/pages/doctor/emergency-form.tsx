@@ -60,7 +60,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
   /** The patient's description, set once the answers are valid. */
   const [about, setAbout] = useState<string>();
   const account = useCredentials();
-  const ask = useAction('doctor.request-emergency');
+  const ask = useAction('doctor.requestEmergency');
   const { reason, hours } = values;
   const run = async (): Promise<void> => {
     if (reason === null) return;
@@ -112,7 +112,7 @@ interface Asked {
 
 function Questions({ values, onChange, onChecked }: Asked) {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const checkAvailability = useAction('doctor.emergency-place');
+  const checkAvailability = useAction('doctor.getEmergencyAvailability');
   const hint = t('doctor.emergency.name.hint');
   const set = (part: Partial<Values>): void => {
     setProblems((now) => now.filter(({ field }) => !(field in part)));
@@ -170,7 +170,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
 
 /** Checked as soon as the patient is chosen, so that nobody fills in the form in vain. */
 function NoSummaryNotice({ patient }: { patient: string }) {
-  const state = useCall('doctor.emergency-place', { patient });
+  const state = useCall('doctor.getEmergencyAvailability', { patient });
   if (state.kind !== 'ready' || state.value.isShared) return null;
   return (
     <Notice tone="halt" {...titleAndText('doctor.emergency.absent')}>

@@ -41,7 +41,7 @@ import { ActionStatus } from '../common/action-status.tsx';
  */
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
-  const state = useCall('doctor.emergencies', { limit });
+  const state = useCall('doctor.listDoctorEmergencies', { limit });
   const [height, setHeight] = useState<number>();
   const [endedHeight, setEndedHeight] = useState<number>();
   const rows = state.kind === 'ready' ? state.value.rows : [];
@@ -154,8 +154,8 @@ interface EmergencyItemProps {
 }
 
 function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyItemProps) {
-  const end = useAction('doctor.end-emergency');
-  const open = useAction('doctor.open-emergency');
+  const end = useAction('doctor.endEmergencyAsDoctor');
+  const open = useAction('doctor.openEmergencyAsDoctor');
   const show = async (): Promise<void> => onOpened(await open.run({ id: row.id }));
   const phase = PHASES.find((each) => each === row.phase);
   const stop = async (): Promise<void> => {

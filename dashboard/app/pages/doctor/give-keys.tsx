@@ -21,7 +21,7 @@ export function GiveKeys({ row, onDone }: { row: PatientRow; onDone: OnCommitted
       {isAsked ? (
         <ConfirmDialog
           title={t('doctor.seal.action')}
-          call="doctor.give-keys"
+          call="doctor.giveKeys"
           input={{ patient: row.id }}
           action={t('doctor.seal.confirm')}
           kind="primary"

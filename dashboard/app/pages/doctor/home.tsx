@@ -67,7 +67,7 @@ function StaffWorklist() {
 
 /** Empty until they are loaded, so that they never hold up the urgent values. */
 function useOwnTeams(): readonly OwnTeamRow[] {
-  const teams = useCall('team.mine', undefined);
+  const teams = useCall('team.listOwnTeams', undefined);
   return teams.kind === 'ready' ? teams.value : [];
 }
 
@@ -75,7 +75,7 @@ const jobsToChoose = (teams: readonly OwnTeamRow[]): number =>
   teams.reduce((sum, team) => sum + team.jobsToChoose, 0);
 
 function DoctorWorklist() {
-  const home = useCall('doctor.home', undefined);
+  const home = useCall('doctor.getDoctorHome', undefined);
   const jobs = jobsToChoose(useOwnTeams());
   return (
     <PageLayout title={t('doctor.home.hello')} isWide>
@@ -107,7 +107,7 @@ function ClinicalPanels() {
 
 /** Warns a clinician without an email address that she gets no notifications while she is signed out. */
 function EmailHint() {
-  const mail = useCall('mail.find', undefined);
+  const mail = useCall('mail.getSettings', undefined);
   if (mail.kind !== 'ready' || mail.value.address !== undefined) return null;
   if (!mail.value.isOffered) return <Notice text={t('urgent.doctor.no-server')} />;
   return (

@@ -26,7 +26,7 @@ export function MissingKeys({ work }: { work: readonly ActivityRow[] | null }) {
 }
 
 function MissingKeysOf({ row: { id, person } }: { row: Pick<ActivityRow, 'id' | 'person'> }) {
-  const state = useCall('record.key-helpers', { patient: id });
+  const state = useCall('record.getKeyHelpers', { patient: id });
   if (state.kind !== 'ready' || state.value === null) return null;
   return (
     <Notice tone="wait" title={t('doctor.home.keys-missing', { name: patientNameText(person, id) })}>

@@ -65,7 +65,7 @@ interface About {
 
 /** The people who can be asked to share the patient's record. */
 function Asked(about: About) {
-  const state = useCall('doctor.who-to-ask', { patient: about.patient });
+  const state = useCall('doctor.listRequestRecipients', { patient: about.patient });
   return <CallResult state={state}>{(asked) => <AskForm {...about} asked={asked} />}</CallResult>;
 }
 
@@ -80,7 +80,7 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
   ];
   return (
     <DraftForm
-      call="doctor.request-access"
+      call="doctor.requestAccess"
       form={form}
       check={check}
       input={() => ({ patient: props.patient, name: props.name, to: to ?? '', message })}

@@ -104,7 +104,7 @@ export function PatientPicker(props: {
 
 /** Looks up whose card was scanned. This gives no access. */
 export function CardHolder({ card, onFound }: { card: string; onFound: (patient: string) => void }) {
-  const state = useCall('desk.card-holder', { card });
+  const state = useCall('desk.getCardHolder', { card });
   useEffect(() => {
     if (state.kind === 'ready') onFound(state.value);
   }, [state.kind]);

@@ -17,9 +17,9 @@ export function Page({ parameters }: PageProps) {
   const { patient } = chart.chartRef;
   // Load the identity separately, so that it appears at once however long the record is. The chart reports
   // any error.
-  const banner = useCall('doctor.whose', { patient });
+  const banner = useCall('doctor.getPatientBanner', { patient });
   const may = (act: Act): boolean => banner.kind === 'ready' && banner.value.acts.includes(act);
-  const care = useCall('team.care', { patient });
+  const care = useCall('team.getCare', { patient });
   const isSummary = banner.kind === 'ready' && banner.value.isSummary;
   const isFullDoctor = !isStaff() && may('read');
   const limits = {

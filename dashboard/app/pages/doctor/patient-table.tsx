@@ -136,13 +136,13 @@ export function PatientTable({ rows, teams, filter, mayOpenRecords, isSearching 
 /** Reads these patients' rows. What was read stays on the page while another order or page is being read. */
 function useWardRows(rows: readonly ListedPatient[], withObservations: boolean) {
   const patients = rows.map(({ id }) => id).toSorted();
-  const banners = useCall('team.patients', { patients });
+  const banners = useCall('team.getWardList', { patients });
   const { current: read } = useRef(new Map<string, WardRow>());
   for (const row of valueOf(banners) ?? [])
     if (row.banner.gap !== 'coming' || !read.has(row.id)) read.set(row.id, row);
   // The allergies come first, and their call unlocks the patients.
   const unlocked = patients.every((id) => read.has(id) && read.get(id)?.banner.gap !== 'coming');
-  const latest = useCall('team.latest-observations', {
+  const latest = useCall('team.getLatestObservations', {
     patients: withObservations && unlocked ? patients : [],
   });
   const { current: observed } = useRef(new Map<string, LatestObservations>());

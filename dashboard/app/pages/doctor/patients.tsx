@@ -41,7 +41,7 @@ const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
 export function Page() {
   const patients = usePatients();
   const { rows, sources, isWhole } = patients;
-  const teams = valueOf(useCall('team.mine', undefined)) ?? [];
+  const teams = valueOf(useCall('team.listOwnTeams', undefined)) ?? [];
   const { height, onDone } = useCommit(patients.reload);
   useRefresh(patients.reload);
   const [query, setQuery] = useState('');

@@ -6,11 +6,11 @@ import type { PhoneRow } from '../../worker/phones.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 export function PatientDoctors({ patient }: { patient: string }) {
-  return <PhoneList state={useCall('phone.of-doctors', { patient })} none={t('phone.doctors.none')} />;
+  return <PhoneList state={useCall('phone.listDoctorPhones', { patient })} none={t('phone.doctors.none')} />;
 }
 
 export function ApproversPanel() {
-  const state = useCall('phone.of-approvers', undefined);
+  const state = useCall('phone.listApproverPhones', undefined);
   return (
     <Panel title={t('phone.approvers')} icon="people">
       <PhoneList state={state} none={t('phone.approvers.none')} />

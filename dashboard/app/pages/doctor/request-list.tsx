@@ -31,7 +31,7 @@ export function RequestList({
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('doctor.requests.refuse.title')}
-          call="doctor.refuse-request"
+          call="doctor.refuseRequest"
           input={{ id: asked.id, reason: '' }}
           action={t('sharing.request.refuse')}
           reason={{

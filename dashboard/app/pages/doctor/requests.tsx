@@ -10,7 +10,7 @@ import { RequestList } from './request-list.tsx';
 /** The history of a doctor's requests, in both directions. The open ones to her are on her worklist too. */
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
-  const state = useCall('doctor.requests', { limit });
+  const state = useCall('doctor.listDoctorRequests', { limit });
   const { height, onDone } = useCommit(state.reload);
   return (
     <PageLayout

@@ -19,7 +19,7 @@ import { ShareEndedNotice } from '../record/access-guard.tsx';
  * receipt.
  */
 export function Page({ parameters }: PageProps) {
-  const state = useCall('doctor.shared-grant', { grant: parameters['grant'] ?? '' });
+  const state = useCall('doctor.getSharedGrant', { grant: parameters['grant'] ?? '' });
   const share = state.kind === 'ready' ? state.value : undefined;
   return (
     <div class="page is-wide">

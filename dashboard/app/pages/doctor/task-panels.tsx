@@ -77,7 +77,7 @@ function Tasks({ view, jobs }: { view: DoctorHome; jobs: number }) {
 
 /** One row for each patient. Until they are named, one row leads to all conversations. */
 function UnreadRows({ count }: { count: number }) {
-  const state = useCall('doctor.list-unread-conversations', undefined);
+  const state = useCall('doctor.listUnreadConversations', undefined);
   if (state.kind !== 'ready')
     return <ListRow to="/doctor/messages" icon="message" title={t('clinical.unread', { count })} />;
   return (
@@ -98,7 +98,7 @@ function UnreadRows({ count }: { count: number }) {
 }
 
 function OpenRequests() {
-  const state = useCall('doctor.list-open-requests', undefined);
+  const state = useCall('doctor.listOpenRequests', undefined);
   const { height, onDone } = useCommit(state.reload);
   return (
     <Panel title={t('doctor.home.requests')} icon="share">

@@ -13,9 +13,9 @@ export interface Patients {
 
 /** Loads the one list of patients, for its page and for every form that asks for a patient. */
 export function usePatients({ isHurried = false } = {}): Patients {
-  const inCare = useCall('doctor.patients', { isHurried });
-  const shares = useCall('doctor.shared', undefined);
-  const emergencies = useCall('doctor.running-emergencies', undefined);
+  const inCare = useCall('doctor.listPatients', { isHurried });
+  const shares = useCall('doctor.listSharedWithMe', undefined);
+  const emergencies = useCall('doctor.listRunningEmergencies', undefined);
   const parts = [valueOf(inCare), valueOf(shares), valueOf(emergencies)] as const;
   const rows = useMemo(() => mergePatients(parts[0] ?? [], parts[1] ?? [], parts[2] ?? []), [...parts]);
   const sources = [inCare, shares, emergencies];

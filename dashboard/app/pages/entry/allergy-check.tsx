@@ -19,7 +19,7 @@ export function useAllergyCheck(
   medicine: string,
   confirmed: { value: string; onChange: (value: string) => void },
 ): AllergyCheck {
-  const state = useCall('entry.allergens', { patient });
+  const state = useCall('entry.listAllergens', { patient });
   if (medicine.trim() === '') return { problems: [], warning: null };
   if (state.kind === 'loading')
     return { problems: [{ field: 'name', text: t('entry.check.loading') }], warning: null };

@@ -10,7 +10,7 @@ import { CallResult } from '../common/call-result.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
 import { SavedNotice } from './saved-notice.tsx';
 
-type Entry = OutputOf<'entry.appointment'>;
+type Entry = OutputOf<'entry.readAppointment'>;
 
 /** The values as typed; the start is in local time, without a zone. */
 type Typed = Record<keyof Entry, string>;
@@ -29,7 +29,10 @@ export function AppointmentForm(props: ChartFormProps) {
 }
 
 function Change(props: ChartFormProps) {
-  const state = useCall('entry.appointment', { patient: props.chart.chartRef.patient, record: props.record });
+  const state = useCall('entry.readAppointment', {
+    patient: props.chart.chartRef.patient,
+    record: props.record,
+  });
   return (
     <CallResult state={state}>
       {(entry) => <Form {...props} initial={typedOf(entry)} stored={entry.start} />}
@@ -75,7 +78,7 @@ function Form({
   };
   return (
     <DraftForm
-      call="entry.save-appointment"
+      call="entry.saveAppointment"
       form={form}
       check={() => problemsOf(typed, initial.start)}
       input={input}

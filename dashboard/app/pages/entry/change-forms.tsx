@@ -27,7 +27,7 @@ export const ResolveForm = formOf('resolve');
 export const RefuteForm = formOf('refute');
 
 function EntryChange(props: Props) {
-  const state = useCall('record.open', { ...props.chart.chartRef, record: props.record });
+  const state = useCall('record.recordView', { ...props.chart.chartRef, record: props.record });
   return <CallResult state={state}>{(entry) => <ChangeForm {...props} entry={entry} />}</CallResult>;
 }
 
@@ -48,7 +48,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
   return (
     <DraftForm
       form={form}
-      call="entry.change-entry"
+      call="entry.changeEntry"
       check={() => [
         ...fieldErrorIf(entry === undefined && name.trim() === '', 'name', t('entry.name.missing')),
         ...fieldErrorIf(action === 'dose' && dose.trim() === '', 'dose', t('entry.change.dose.missing')),

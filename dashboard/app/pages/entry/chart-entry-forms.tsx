@@ -27,7 +27,7 @@ function EntryForm<V>(
   return (
     <DraftForm
       form={props.form}
-      call="entry.add"
+      call="entry.addChartEntry"
       check={props.check}
       input={(submission, nowMs) => ({ patient, entry: props.entry(nowMs), submission })}
       onSent={(written) => props.onSaved(<SavedNotice written={written} {...summary} />)}

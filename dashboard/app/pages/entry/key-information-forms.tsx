@@ -19,7 +19,7 @@ import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
 import { SavedNotice } from './saved-notice.tsx';
 
-type Entry = OutputOf<'entry.read'>;
+type Entry = OutputOf<'entry.readEntry'>;
 /** `confirmedWarning`: the allergy warning that the writer has read. */
 type EntryState = FormState<Entry & { confirmedWarning: string }>;
 
@@ -43,7 +43,7 @@ export const MedicineForm = formOf('drug');
 
 /** Nobody may state that there are no allergies while one is, or may be, on record. */
 export function NoAllergiesForm(props: ChartFormProps) {
-  const has = useCall('entry.has', { patient: props.chart.chartRef.patient, kind: 'allergy' });
+  const has = useCall('entry.hasEntries', { patient: props.chart.chartRef.patient, kind: 'allergy' });
   return (
     <CallResult state={has}>
       {(hasAllergies) =>
@@ -58,7 +58,7 @@ export function NoAllergiesForm(props: ChartFormProps) {
 }
 
 function Correction(props: ChartFormProps) {
-  const state = useCall('entry.read', { patient: props.chart.chartRef.patient, record: props.record });
+  const state = useCall('entry.readEntry', { patient: props.chart.chartRef.patient, record: props.record });
   return <CallResult state={state}>{(entry) => <EntryForm {...props} initial={entry} />}</CallResult>;
 }
 
@@ -104,7 +104,7 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
   return (
     <DraftForm
       form={form}
-      call="entry.save"
+      call="entry.saveEntry"
       check={() => [...problemsOf(values), ...(allergyCheck?.problems ?? [])]}
       input={(submission) => ({ patient, record, entry, submission })}
       onSent={(written) => props.onSaved(<SavedNotice written={written} summaryOf={patient} />)}
@@ -124,7 +124,7 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
 /** Offers "none known" while the record has no entry of this kind. */
 function NoneKnown({ patient, form: { values, set } }: { patient: string; form: EntryState }) {
   const { kind, isNone } = values;
-  const has = useCall('entry.has', { patient, kind });
+  const has = useCall('entry.hasEntries', { patient, kind });
   const hasEntries = has.kind === 'ready' && has.value;
   useEffect(() => {
     // An entry may have been added since this draft was ticked.

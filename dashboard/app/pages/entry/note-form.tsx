@@ -13,7 +13,7 @@ export function NoteForm({ chart, onSaved }: ChartFormProps) {
   return (
     <DraftForm
       form={form}
-      call="doctor.add-note"
+      call="doctor.addNote"
       check={() => [
         ...fieldErrorIf(title.trim() === '', 'note-title', t('doctor.note.name.missing')),
         ...fieldErrorIf(text.trim() === '', 'note-text', t('doctor.note.text.missing')),

@@ -48,7 +48,7 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
   return (
     <DraftForm
       form={form}
-      call="patient.add-reading"
+      call="patient.addObservations"
       check={() => [
         ...validateObservations(form.values),
         ...fieldErrorIf(!isNowOrPast(when), 'when', t('patient.reading.wrong.when')),
@@ -93,7 +93,7 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
 
 function Confirmation(props: {
   chart: ChartLocation;
-  written: OutputOf<'patient.add-reading'>;
+  written: OutputOf<'patient.addObservations'>;
   input: ObservationsInput;
 }) {
   const { chart, written, input } = props;
@@ -123,7 +123,7 @@ const valueText = ({ code, value }: ObservationValue): string =>
 
 /** Repeats the values to a clinician, and names those that are outside the patient's alert limits. */
 function Assessment({ input }: { input: ObservationsInput }) {
-  const state = useCall('record.assess-observations', input);
+  const state = useCall('record.assessObservations', input);
   return (
     <CallResult state={state} what={t('patient.reading.checking')}>
       {(values) => {

@@ -29,7 +29,7 @@ export function SavedNotice(props: {
 
 /** Warns when a doctor in an emergency would not yet see the new entry. */
 function OutdatedSummaryNotice({ patient }: { patient: string }) {
-  const state = useCall('entry.misses-summary', { patient });
+  const state = useCall('entry.isSummaryOutdated', { patient });
   return state.kind === 'ready' && state.value ? (
     <Notice tone="wait" {...titleAndText('entry.missed')} />
   ) : null;

@@ -20,7 +20,7 @@ export function UpcomingAppointments(props: {
   isAlone?: boolean;
 }) {
   const { patient = '', base, isComplete, isAlone = false } = props;
-  const state = useCall('contact.appointments', { patient });
+  const state = useCall('contact.listUpcomingAppointments', { patient });
   if (state.kind === 'failed' && isAlone) return <CallResult state={state}>{() => null}</CallResult>;
   if (state.kind === 'loading') return <Loading />;
   if (state.kind !== 'ready') return null;

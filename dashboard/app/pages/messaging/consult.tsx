@@ -27,7 +27,7 @@ interface ConsultProps {
 export type UnreadByShare = Readonly<Record<string, number>>;
 
 export function useUnreadConsults(): UnreadByShare {
-  const state = useCall('contact.unread-advice', undefined);
+  const state = useCall('contact.unreadByShare', undefined);
   return state.kind === 'ready' ? state.value : {};
 }
 
@@ -53,7 +53,7 @@ export const UnreadTag = ({ unread = 0 }: { unread: number | undefined }) =>
 
 /** The notes between a share's issuer and its recipient, for either of them. */
 export function ConsultPanel({ grant, name, isRunning, record }: ConsultProps) {
-  const state = useCall('contact.advice', { grant });
+  const state = useCall('contact.getConsult', { grant });
   const newest = state.kind === 'ready' ? (state.value.notes.at(-1)?.id ?? '') : undefined;
   useEffect(() => {
     // Fetching the notes marks them as read, so update the menu's count at once.
@@ -86,7 +86,7 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
   const field = `advice-${grant.slice(0, 16)}`;
   return (
     <DraftForm
-      call="contact.send-advice"
+      call="contact.sendConsultNote"
       form={form}
       check={() => fieldErrorIf(text.trim() === '', field, t('contact.text.missing'))}
       input={() => ({ grant, text, after })}
@@ -112,7 +112,7 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
 
 /** Saves a reply as a note by the doctor in charge, attributed to its author. */
 function SaveToRecord({ patient, name, message }: { patient: string; name: string; message: ThreadMessage }) {
-  const add = useAction('doctor.add-note');
+  const add = useAction('doctor.addNote');
   const [isAdded, setAdded] = useState(false);
   const run = async (): Promise<void> => {
     const title = t('doctor.advice.title', { name, time: minuteText(message.timeMs) });

@@ -8,14 +8,14 @@ import { personNameText } from '../common/name-text.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 
-type Row = OutputOf<'contact.people'>[number];
+type Row = OutputOf<'contact.listContacts'>[number];
 
 /** The people with whom the user can exchange messages. */
 export function ContactsPage({ chart }: { chart: ChartLocation }) {
   const now = session.value;
   const role = now.kind === 'signed-in' && now.person.role === 'doctor' ? 'doctor' : 'patient';
   const base = role === 'doctor' ? '/doctor' : chart.base;
-  const state = useCall('contact.people', chart.chartRef);
+  const state = useCall('contact.listContacts', chart.chartRef);
   return (
     <PageLayout
       title={t('contact.title')}

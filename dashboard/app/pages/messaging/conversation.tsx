@@ -13,7 +13,7 @@ import { MessageForm } from './message-form.tsx';
 import { MessageThread } from './message-thread.tsx';
 import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 
-type Conversation = OutputOf<'contact.conversation'>;
+type Conversation = OutputOf<'contact.getConversation'>;
 
 /** The number of messages opened initially, and added with each request for more. */
 const SHOWN = 50;
@@ -24,7 +24,7 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
   const [count, setCount] = useState(SHOWN);
   const now = session.value;
   const isDoctor = now.kind === 'signed-in' && now.person.role === 'doctor';
-  const state = useCall('contact.conversation', { person, count, patient });
+  const state = useCall('contact.getConversation', { person, count, patient });
   useMarkRead(person, patient, state);
   const conversation = state.kind === 'ready' ? state.value : undefined;
   const name = personNameText(conversation?.name ?? '', person);
@@ -79,7 +79,7 @@ function useMarkRead(person: string, patient: string, state: CallState<Conversat
     if (height === undefined) return;
     const mark = (): void => {
       if (document.hidden) return;
-      void call('contact.mark-read', { person, height, patient })
+      void call('contact.markRead', { person, height, patient })
         .then(refreshTaskCounts)
         .catch(() => undefined);
     };

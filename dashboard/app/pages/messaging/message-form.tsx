@@ -28,7 +28,7 @@ export function MessageForm(props: {
   return (
     <>
       <DraftForm
-        call="contact.send"
+        call="contact.sendChatMessage"
         form={form}
         check={() => fieldErrorIf(text.trim() === '', 'message', t('contact.text.missing'))}
         input={() => ({ person, patient, text, answers })}

@@ -14,7 +14,7 @@ export function LinkDialog({ account }: { account: string }) {
   return (
     <ConfirmDialog
       title={t('openid.link.title', { name })}
-      call="login.link"
+      call="login.linkLogin"
       input={{ login: loginToLink }}
       action={t('openid.link.action')}
       kind="primary"

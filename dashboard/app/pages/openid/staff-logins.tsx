@@ -22,7 +22,7 @@ const TONES = { refused: 'halt', unlinked: 'wait', linked: 'good' } as const;
 
 /** Shows administrators which accounts the provider controls, and which it has refused. */
 export function Page() {
-  const logins = useCall('login.list', undefined);
+  const logins = useCall('login.listLogins', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<LoginRow>(logins.reload);
   return (
     <PageLayout isWide title={t('openid.title')} lead={t('openid.staff.lead')}>

@@ -46,7 +46,7 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
   const remedies = [...remedyFor(row), 'message' as const].filter(
     (remedy) => ward === '' || remedy !== 'account' || row.isOwn,
   );
-  const grants = useCall('patient.grants', { patient: ward });
+  const grants = useCall('patient.listGrants', { patient: ward });
   const { asked, ask, height, changed, ...answer } = useConfirmation<GrantRow>(grants.reload);
   const [running] = splitActiveAndPast(grants.kind === 'ready' ? grants.value : [], changed);
   const involved = running.filter(({ delegate }) => delegate === row.actor || delegate === row.subject);
@@ -82,7 +82,7 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
       {asked === undefined ? null : (
         <RevokeDialog
           name={nameOf(asked)}
-          call="patient.revoke"
+          call="patient.revokeShare"
           input={{ grant: asked.id, patient: ward }}
           {...answer}
         />

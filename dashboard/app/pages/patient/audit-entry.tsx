@@ -26,7 +26,7 @@ const RECORDS_SHOWN_MAX = 64;
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
-  const state = useCall('patient.line', { patient, position: Number(parameters['position']) });
+  const state = useCall('patient.getAuditEntryProof', { patient, position: Number(parameters['position']) });
   return (
     <PageLayout title={t('patient.line.title')}>
       <CallResult state={state}>{(view) => <AuditEntryDetails {...view} />}</CallResult>
@@ -84,7 +84,7 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
 
 /** Lists the records by description, since an id does not tell the patient what was read. */
 function Records({ patient, ids }: { patient: string; ids: readonly string[] }) {
-  const state = useCall('record.some', { patient, ids: ids.slice(0, RECORDS_SHOWN_MAX) });
+  const state = useCall('record.listRecordsById', { patient, ids: ids.slice(0, RECORDS_SHOWN_MAX) });
   return (
     <CallResult state={state}>
       {(rows) => (

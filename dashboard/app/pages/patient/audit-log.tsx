@@ -37,7 +37,7 @@ export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
   const [limit, setLimit] = useState(2 * SHOW_MORE_COUNT);
-  const state = useCall('patient.audit', { limit, patient });
+  const state = useCall('patient.getAuditLog', { limit, patient });
   const [filter, setFilter] = useState<Filter>('others');
   return (
     <PageLayout
@@ -87,7 +87,7 @@ export function Page({ parameters }: PageProps) {
 
 /** Unlike the other filters, these two cover the whole history at once. */
 function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' }) {
-  const state = useCall('team.key-history', { patient });
+  const state = useCall('team.getKeyHistory', { patient });
   return (
     <>
       <p class="soft">{t(`team.history.${list}.text`)}</p>
@@ -232,7 +232,7 @@ function Refused({ refusals }: { refusals: readonly RefusalRow[] }) {
 }
 
 function DownloadAuditLog({ patient }: { patient: string }) {
-  const file = useAction('patient.audit-file');
+  const file = useAction('patient.exportAuditLog');
   const save = async (format: 'proof' | 'csv' | 'fhir'): Promise<void> => {
     const made = await file.run({ format, patient });
     if (made !== undefined) saveFile(made);

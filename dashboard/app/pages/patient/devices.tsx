@@ -28,7 +28,7 @@ import { textFor } from './ward-text.ts';
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
-  const state = useCall('patient.devices', { patient });
+  const state = useCall('patient.listDevices', { patient });
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
   const isDoctor = chart.reader === 'doctor';
   return (
@@ -65,7 +65,7 @@ export function Page({ parameters }: PageProps) {
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('patient.devices.revoke.title')}
-          call="patient.revoke-device"
+          call="patient.revokeDevice"
           input={{ device: asked }}
           action={t('patient.devices.revoke')}
           {...answer}

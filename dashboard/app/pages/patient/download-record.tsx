@@ -16,7 +16,7 @@ import { textFor } from './ward-text.ts';
 
 export function Page({ parameters }: PageProps) {
   const { patient = '' } = parameters;
-  const download = useAction('patient.download');
+  const download = useAction('patient.downloadAll');
   const [made, setMade] = useState<RecordDownload>();
   const start = async (): Promise<void> => setMade(await download.run({ patient }));
   const { step } = download;

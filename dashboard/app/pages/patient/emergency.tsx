@@ -38,7 +38,7 @@ interface SectionProps {
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
-  const state = useCall('patient.emergency', { patient });
+  const state = useCall('patient.getEmergencySettings', { patient });
   return (
     <PageLayout
       title={t('patient.emergency.title')}
@@ -70,7 +70,7 @@ export function Page({ parameters }: PageProps) {
  * an access.
  */
 function Written({ patient }: { patient: string }) {
-  const state = useCall('patient.emergency-summary', { patient });
+  const state = useCall('patient.getEmergencySummary', { patient });
   if (state.kind === 'ready' && state.value === null) return null;
   return (
     <section aria-labelledby="summary-title" class="stack">
@@ -84,8 +84,8 @@ function Written({ patient }: { patient: string }) {
 }
 
 function Choice({ patient, view, reload }: SectionProps) {
-  const optIn = useAction('patient.emergency-in');
-  const optOut = useAction('patient.emergency-out');
+  const optIn = useAction('patient.enableEmergencyAccess');
+  const optOut = useAction('patient.disableEmergencyAccess');
   const { height, onDone } = useCommit(reload);
   const { kind, threshold, canBeLive } = view.setting;
   const isOn = kind !== 'off';
@@ -145,9 +145,9 @@ function Choice({ patient, view, reload }: SectionProps) {
 }
 
 function Accesses({ patient, view, reload }: SectionProps) {
-  const end = useAction('patient.emergency-end');
+  const end = useAction('patient.endEmergencyAsPatient');
   const { height, onDone } = useCommit(reload);
-  const review = useAction('patient.emergency-review');
+  const review = useAction('patient.reviewEmergency');
   const stop = async (id: string): Promise<void> => onDone(await end.run({ id, patient }));
   const judge = async (id: string, verdict: (typeof VERDICTS)[number]): Promise<void> =>
     onDone(await review.run({ id, verdict }));

@@ -28,7 +28,7 @@ const AHEAD = ['1', '3', '6', '12'] as const;
  * hand or by camera.
  */
 export function EnrolDevice({ patient, onDone }: { patient: string; onDone: () => void }) {
-  const invite = useAction('patient.invite');
+  const invite = useAction('patient.createDeviceInvitation');
   const [code, setCode] = useState<{ code: string; expiresAtMs: number }>();
   const [height, setHeight] = useState<number>();
   const ask = async (): Promise<void> => {
@@ -66,7 +66,7 @@ export function EnrolDevice({ patient, onDone }: { patient: string; onDone: () =
 }
 
 function Answer({ patient, onDone }: { patient: string; onDone: (height: number) => void }) {
-  const enrol = useAction('patient.enrol');
+  const enrol = useAction('patient.completeDeviceEnrolment');
   const [answer, setAnswer] = useState('');
   const [categories, setCategories] = useState(['vital-signs']);
   const [ahead, setAhead] = useState<(typeof AHEAD)[number]>('3');

@@ -25,8 +25,8 @@ function reloadRecord(): void {
 
 export function HomeCards({ ward, view }: { ward: string; view: PatientHome }) {
   const base = patientBase(ward);
-  const keyInformation = useCall('record.holds', { patient: ward });
-  const latest = useCall('record.latest', { patient: ward });
+  const keyInformation = useCall('record.getKeyInformation', { patient: ward });
+  const latest = useCall('record.getLatestMeasurements', { patient: ward });
   const facts = keyInformation.kind === 'ready' ? keyInformation.value : undefined;
   const hasNoReadings = latest.kind === 'ready' && !latest.isReloading && latest.value.vitals.length === 0;
   const cards =
@@ -83,9 +83,9 @@ export function HomeCards({ ward, view }: { ward: string; view: PatientHome }) {
 
 /** What a newcomer has not done yet. Somebody who turned emergency access off is not asked again. */
 function FirstSteps({ hasNoReadings, hasProposal }: { hasNoReadings: boolean; hasProposal: boolean }) {
-  const emergency = useCall('patient.emergency', undefined);
+  const emergency = useCall('patient.getEmergencySettings', undefined);
   // It has `hasDoctor` from the table of rights, so a team's doctors count.
-  const care = useCall('alerts.emails', { patient: '' });
+  const care = useCall('alerts.getAlertEmails', { patient: '' });
   const isUndecided = emergency.kind === 'ready' && emergency.value.setting.height === 0;
   const hasNoDoctor = care.kind === 'ready' && !care.value.hasDoctor && !hasProposal;
   const steps = (
@@ -114,7 +114,7 @@ function FirstSteps({ hasNoReadings, hasProposal }: { hasNoReadings: boolean; ha
 }
 
 function Dependants() {
-  const state = useCall('patient.guardians', undefined);
+  const state = useCall('patient.listGuardians', undefined);
   const wards = state.kind === 'ready' ? state.value.wards.filter((ward) => ward.state === 'active') : [];
   return wards.length === 0 ? null : (
     <>

@@ -20,7 +20,7 @@ export function Page({ parameters: { patient } }: PageProps) {
 }
 
 function OwnHome() {
-  const claim = useCall('desk.claim-step', undefined);
+  const claim = useCall('desk.getClaimStep', undefined);
   const step = claim.kind === 'ready' ? claim.value : null;
   const name = lastPerson.value?.name ?? '';
   const title = name === '' ? t('patient.home.hello.unnamed') : t('patient.home.hello', { name });
@@ -39,7 +39,7 @@ function OwnHome() {
 }
 
 function WardHome({ ward }: { ward: string }) {
-  const state = useCall('patient.guardians', undefined);
+  const state = useCall('patient.listGuardians', undefined);
   const row = state.kind === 'ready' ? state.value.wards.find(({ patient }) => patient === ward) : undefined;
   const title = t('patient.home.title');
   return (
@@ -51,7 +51,7 @@ function WardHome({ ward }: { ward: string }) {
 }
 
 function Home({ ward, title, children }: { ward: string; title: string; children?: ComponentChildren }) {
-  const home = useCall('patient.home', { patient: ward });
+  const home = useCall('patient.getPatientHome', { patient: ward });
   const base = patientBase(ward);
   const actions = (
     <>

@@ -14,7 +14,7 @@ export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
   const list = `${chart.base}/sharing`;
-  const recipients = useCall('patient.recipients', undefined);
+  const recipients = useCall('patient.listShareRecipients', undefined);
   const share = useAction('patient.share');
   const [done, setDone] = useState<{ height: number }>();
   return (

@@ -15,7 +15,7 @@ import { personNameText } from '../common/name-text.ts';
 
 /** The reader's own profile, and those of the people for whom she acts. */
 export function Page({ parameters: { patient: current = '' } }: PageProps) {
-  const state = useCall('patient.guardians', undefined);
+  const state = useCall('patient.listGuardians', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
   const ownName = lastPerson.value?.name ?? '';
   return (
@@ -50,7 +50,7 @@ export function Page({ parameters: { patient: current = '' } }: PageProps) {
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('ties.guardian.lay-down.title')}
-          call="patient.end-ward"
+          call="patient.resignAsGuardian"
           input={{ patient: asked }}
           action={t('ties.guardian.lay-down.action')}
           {...answer}

@@ -28,10 +28,10 @@ import { patientBase } from '../../router/profile-paths.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { textFor } from './ward-text.ts';
 
-type RequestView = OutputOf<'patient.request'>;
+type RequestView = OutputOf<'patient.getPatientRequest'>;
 
 export function Page({ parameters }: PageProps) {
-  const state = useCall('patient.request', { id: parameters['id'] ?? '' });
+  const state = useCall('patient.getPatientRequest', { id: parameters['id'] ?? '' });
   const { height, onDone } = useCommit(state.reload);
   const chart = chartLocation(parameters);
   const ward = chart.chartRef.patient;
@@ -115,7 +115,7 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: OnCom
       </div>
       <Panel title={t('sharing.request.refuse')}>
         <DraftForm
-          call="patient.refuse"
+          call="patient.refuseRequest"
           form={form}
           check={check}
           input={() => ({ id: request.id, reason })}

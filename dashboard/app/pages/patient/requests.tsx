@@ -18,7 +18,7 @@ export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
-  const state = useCall('patient.requests', { limit, patient });
+  const state = useCall('patient.listPatientRequests', { limit, patient });
   return (
     <PageLayout title={t('patient.requests.title')} lead={textFor(patient, 'patient.requests.lead')}>
       <CallResult state={state}>

@@ -17,7 +17,7 @@ type Done = (height: number | null) => void;
 
 /** After a recovery through the institution: explains what is still locked, why, and who can unlock it. */
 export function Page() {
-  const state = useCall('patient.sealed', undefined);
+  const state = useCall('patient.getSealedStatus', undefined);
   /** The block's height; null if there was nothing to re-encrypt. */
   const [height, setHeight] = useState<number | null>();
   const isDone = height !== undefined;
@@ -62,7 +62,7 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () =>
           <Panel title={t('desk.unlock')}>
             <CardForm
               action={t('sealed.code.action')}
-              call="desk.claim-keys"
+              call="desk.claimKeys"
               input={(card) => ({ card })}
               onDone={({ height }) => onDone(height)}
             />
@@ -131,7 +131,7 @@ function StartNewRecord({ onDone }: { onDone: Done }) {
       {isAsked ? (
         <ConfirmDialog
           title={t('sealed.anew.title')}
-          call="patient.start-anew"
+          call="patient.startNewRecord"
           input={undefined}
           action={t('sealed.anew.action')}
           onClose={() => setAsked(false)}

@@ -7,7 +7,7 @@ import { ProfileTasks } from './profile-tasks.tsx';
 
 /** The urgent values of a guardian's wards, about which she is mailed, and her pending tasks. */
 export function WardNews() {
-  const state = useCall('patient.guardians', undefined);
+  const state = useCall('patient.listGuardians', undefined);
   if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;
   const wards = state.kind === 'ready' ? state.value.wards.filter((ward) => ward.state === 'active') : [];
   return (
@@ -35,7 +35,7 @@ function OpenWard({ patient, name }: Ward) {
 }
 
 function LockedWard({ patient, name }: Ward) {
-  const state = useCall('ward.alerts-open', { patient });
+  const state = useCall('ward.hasOpenAlerts', { patient });
   return state.kind === 'ready' && state.value ? (
     <Notice tone="halt" title={t('urgent.hidden', { name })}>
       <p>

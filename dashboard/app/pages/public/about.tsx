@@ -8,8 +8,8 @@ const PROMISES = ['keys', 'stores', 'reads', 'code', 'habit'] as const;
 
 /** Explains what this node is, what it can do with its data, and what it cannot be trusted with. */
 export function Page() {
-  const node = useCall('account.place', undefined);
-  const agreed = useCall('account.agreed', undefined);
+  const node = useCall('account.describeNode', undefined);
+  const agreed = useCall('account.getGrantThreshold', undefined);
   return (
     <PageLayout title={t('public.about.title')} lead={t('public.about.lead')}>
       {PROMISES.map((each) => (

@@ -22,7 +22,7 @@ import { t } from '../../i18n/translate.ts';
 import { RecoverySheet } from '../account/recovery-sheet.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 
-type NewKeys = OutputOf<'account.request-recovery'>;
+type NewKeys = OutputOf<'account.requestRecovery'>;
 
 /**
  * New keys for somebody who lost everything. The institution checks her identity, two administrators approve,
@@ -64,7 +64,7 @@ function useLinkedNumber(): string {
 function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKeys) => void }) {
   const [person, setPerson] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const request = useAction('account.request-recovery');
+  const request = useAction('account.requestRecovery');
   const submit = async (): Promise<void> => {
     const number = linked || parseAccountNumber(person);
     const isWrong = number === '';

@@ -55,7 +55,7 @@ function CodeForm({
   const [code, setCode] = useState('');
   const [person, setPerson] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const unlock = useAction('account.enter-by-code');
+  const unlock = useAction('account.unlockWithRecoveryCode');
   const submit = async (): Promise<void> => {
     const number = parseAccountNumber(person);
     const found = [

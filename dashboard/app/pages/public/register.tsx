@@ -24,13 +24,13 @@ import { RecoverySheet } from '../account/recovery-sheet.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 
 export type RegistrationKind = 'patient' | 'professional';
-type NodeInfo = OutputOf<'account.place'>;
+type NodeInfo = OutputOf<'account.describeNode'>;
 
 const follow = (): void => navigate('/account/application', 'replace');
 
 /** Applies for an account. Keys are made in this browser; the institution decides about the application. */
 export function RegisterPage({ kind }: { kind: RegistrationKind }) {
-  const node = useCall('account.place', undefined);
+  const node = useCall('account.describeNode', undefined);
   const beginning = useRegistrationStart(kind);
   if (node.kind === 'failed') return <ErrorMessage error={node.error} onRetry={node.reload} />;
   if (node.kind === 'loading' || beginning === undefined) return <Loading />;
@@ -38,7 +38,7 @@ export function RegisterPage({ kind }: { kind: RegistrationKind }) {
 }
 
 /** Asks the applicant to save her recovery code before anything else. */
-export function Registered({ made }: { made: OutputOf<'account.register'> }) {
+export function Registered({ made }: { made: OutputOf<'account.submitRegistration'> }) {
   return (
     <FocusOnMount>
       <PageLayout title={t('public.registered.title')} lead={t('public.registered.lead')}>
@@ -75,7 +75,7 @@ function Questions({
   node: NodeInfo;
   beginning: RegistrationStart;
 }) {
-  const register = useAction('account.register');
+  const register = useAction('account.submitRegistration');
   const [done, setDone] = useState<ComponentChild>();
   const submit = async (values: RegistrationValues): Promise<void> => {
     const { name, passphrase } = values;

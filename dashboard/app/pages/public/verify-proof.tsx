@@ -15,12 +15,12 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
-type Proven = OutputOf<'account.verify-proof'>;
+type Proven = OutputOf<'account.checkUploadedProof'>;
 
 /** Verifies a receipt, an audit or evidence in this browser. The file is not uploaded. */
 export function Page() {
   const [proven, setProven] = useState<{ name: string; proven: Proven }>();
-  const verify = useAction('account.verify-proof');
+  const verify = useAction('account.checkUploadedProof');
   const choose = async ([file]: File[]): Promise<void> => {
     setProven(undefined);
     if (file === undefined) return;

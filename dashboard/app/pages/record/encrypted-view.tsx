@@ -13,7 +13,7 @@ import { RecordAccessGuard } from './access-guard.tsx';
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const id = parameters['id'] ?? '';
-  const state = useCall('record.node-view', { ...chart.chartRef, record: id });
+  const state = useCall('record.encryptedView', { ...chart.chartRef, record: id });
   return (
     <PageLayout title={t('record.node.title')} lead={t('record.node.lead')} isWide>
       <RecordAccessGuard state={state} chart={chart}>

@@ -62,7 +62,7 @@ export function CorrectionAnswers(props: {
       {answer === undefined ? null : (
         <ConfirmDialog
           title={t(`entry.correction.${answer}.title`)}
-          call="entry.answer-correction"
+          call="entry.answerCorrection"
           input={{ patient: scope.chart.chartRef.patient, record, isAccepted: answer === 'accept' }}
           action={t(`entry.correction.${answer}`)}
           onClose={() => setAnswer(undefined)}
@@ -89,7 +89,7 @@ export function ConfirmMedication({ scope, seen }: { scope: ActionScope; seen: s
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('entry.confirm-list.title')}
-          call="entry.confirm-medication"
+          call="entry.confirmMedication"
           input={{ patient: scope.chart.chartRef.patient, seen: asked }}
           action={t('entry.confirm-list')}
           onClose={() => setAsked(undefined)}

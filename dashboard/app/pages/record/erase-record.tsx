@@ -21,7 +21,7 @@ export function EraseRecord({
   onDone: (result: ErasureView) => void;
 }) {
   const { reader, chartRef } = chart;
-  const check = useAction('patient.erase');
+  const check = useAction('patient.eraseEntry');
   const [plan, setPlan] = useState<ErasureView>();
   const [includeShared, setIncludeShared] = useState(false);
   if (reader !== 'patient' && reader !== 'guardian') return null;
@@ -40,7 +40,7 @@ export function EraseRecord({
       {plan === undefined ? null : (
         <ConfirmDialog
           title={t(isRequest ? 'ties.erase.guardian' : 'ties.erase.patient')}
-          call="patient.erase"
+          call="patient.eraseEntry"
           input={{ ...entry, includeShared, ignoreUnavailable: !plan.isComplete }}
           action={t(isRequest ? 'alerts.request-erasure.action' : 'alerts.complete-erasure.action')}
           onClose={() => setPlan(undefined)}

@@ -7,7 +7,7 @@ import { personNameText } from '../common/name-text.ts';
 
 /** Says who can restore the keys that the reader lacks, for the notice of a gap. */
 export function KeyHelp({ patient }: { patient: string }) {
-  const state = useCall('record.key-helpers', { patient });
+  const state = useCall('record.getKeyHelpers', { patient });
   return state.kind === 'ready' && state.value !== null ? <KeyHelperList {...state.value} /> : null;
 }
 

@@ -73,7 +73,7 @@ export function ChartKeyInformation(props: {
   const authors = sections.flatMap(({ lines }) => lines.flatMap((line) => line.authors ?? []));
   const named = authors.filter(({ kind }) => kind !== 'patient' && kind !== 'device');
   const writers = [...new Set(named.map(({ writer }) => writer))].toSorted();
-  const names = useCall('record.list-author-names', { writers });
+  const names = useCall('record.listAuthorNames', { writers });
   return (
     <div class="stack">
       {view.hasErasures ? <RemovedEntries chart={chart} /> : null}

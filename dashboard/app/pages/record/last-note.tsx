@@ -9,7 +9,7 @@ const EXCERPT_LENGTH = 400;
 
 /** The beginning of the newest note. `record`: its id. */
 export function LastNote({ chart, record }: { chart: ChartLocation; record: string }) {
-  const state = useCall('record.open', { ...chart.chartRef, record });
+  const state = useCall('record.recordView', { ...chart.chartRef, record });
   const open = <Link to={`${chart.base}/records/${record}`}>{t('record.note.open')}</Link>;
   return (
     <Panel title={t('record.note.last')} icon="note" actions={open}>

@@ -21,8 +21,8 @@ export function useIsReadingLongLog(
 }
 
 /** The newest rows, shown while the full list loads. Errors are left for the full list to report. */
-export function NewestRecords({ input, base }: { input: InputOf<'record.newest'>; base: string }) {
-  const state = useCall('record.newest', input);
+export function NewestRecords({ input, base }: { input: InputOf<'record.newestRecordRows'>; base: string }) {
+  const state = useCall('record.newestRecordRows', input);
   if (state.kind !== 'ready' || state.value.length === 0) return null;
   return (
     <>

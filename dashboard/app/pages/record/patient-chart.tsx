@@ -53,7 +53,7 @@ export function PatientChart(props: PatientChartProps) {
 function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const { chart, open, categories, tabs = [], isSummary = false } = props;
   const [isWhole, setWhole] = useState(false);
-  const state = useCall('record.holds', { ...chart.chartRef, ...(isWhole && { isWhole }) });
+  const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
   const isLong = useIsReadingLongLog(state);
   const kind = (category: string) =>
     isSummary || categories?.includes(category) === false
@@ -137,7 +137,7 @@ function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformat
   // The header has the blood group; a card is only worth its room when there is more to say.
   const cards = sections.filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1);
   const isShared = reader === 'colleague';
-  const latest = useCall('record.latest', chartRef);
+  const latest = useCall('record.getLatestMeasurements', chartRef);
   return (
     <div class="chart-columns">
       <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} />

@@ -15,8 +15,8 @@ export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant)
  * reader and the time.
  */
 export function ShareReceipts({ grant }: { grant: string }) {
-  const share = useCall('doctor.shared-grant', { grant });
-  const opened = useCall('doctor.shared-opened', { grant });
+  const share = useCall('doctor.getSharedGrant', { grant });
+  const opened = useCall('doctor.watchOpenings', { grant });
   if (share.kind !== 'ready' || opened.kind !== 'ready' || opened.value.count === 0) return null;
   const { home, threshold } = share.value;
   const reader = session.value.kind === 'signed-in' ? session.value.person : undefined;

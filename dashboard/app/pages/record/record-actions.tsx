@@ -64,14 +64,14 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
       )}
       {type !== 'Appointment' || isOff ? null : (
         <RecordAction
-          call="entry.cancel-appointment"
+          call="entry.cancelAppointment"
           words="entry.call-off"
           locator={locator}
           onDone={setHeight}
         />
       )}
       <RecordAction
-        call="entry.strike"
+        call="entry.markEnteredInError"
         words={type === 'RelatedPerson' ? 'entry.contact.remove' : 'entry.strike'}
         standsBeside={standsBeside}
         locator={locator}
@@ -83,9 +83,9 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
 
 /** An action that needs confirmation, because it changes what every reader sees. */
 function RecordAction(props: {
-  call: 'entry.strike' | 'entry.cancel-appointment';
+  call: 'entry.markEnteredInError' | 'entry.cancelAppointment';
   words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off';
-  locator: InputOf<'entry.strike'>;
+  locator: InputOf<'entry.markEnteredInError'>;
   /** The user's version will be attached to a clinician's entry as a correction. */
   standsBeside?: boolean;
   onDone: (height: number) => void;

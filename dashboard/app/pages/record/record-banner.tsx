@@ -5,7 +5,7 @@ import { RecordAccessGuard } from './access-guard.tsx';
 
 /** Shown above a doctor's search or form, so that the patient's name and allergies are always visible. */
 export function RecordBanner({ patient }: { patient: string }) {
-  const state = useCall('record.holds', { patient });
+  const state = useCall('record.getKeyInformation', { patient });
   const chart = chartLocation({ patient });
   return (
     <>
@@ -22,6 +22,6 @@ export function RecordBanner({ patient }: { patient: string }) {
  * error.
  */
 function LoadingBanner({ patient }: { patient: string }) {
-  const state = useCall('doctor.whose', { patient });
+  const state = useCall('doctor.getPatientBanner', { patient });
   return state.kind === 'ready' ? <PatientBanner banner={state.value} /> : null;
 }

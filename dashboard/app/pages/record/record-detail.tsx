@@ -49,7 +49,7 @@ import { PatientSummarySheet } from './patient-summary.tsx';
 /** The full view of one record, for any user who may read it. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
-  const state = useCall('record.open', { ...chart.chartRef, record: parameters['id'] ?? '' });
+  const state = useCall('record.recordView', { ...chart.chartRef, record: parameters['id'] ?? '' });
   const [erasure, setErasure] = useState<{ record: string; result: ErasureView }>();
   if (erasure !== undefined && erasure.record === parameters['id'])
     return (

@@ -83,7 +83,7 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
     categories: category === '' ? [] : [category],
     keywords: words === '' ? [] : [words],
   };
-  const state = useCall('record.list', { ...input, count });
+  const state = useCall('record.buildRecordList', { ...input, count });
   const isLong = useIsReadingLongLog(state);
   return (
     <div class="stack">

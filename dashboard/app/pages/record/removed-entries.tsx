@@ -12,7 +12,7 @@ const SHOWN_FIRST = 3;
 
 /** Says which of the clinicians' entries were erased, without their content. An empty `category` means all. */
 export function RemovedEntries({ chart, category = '' }: { chart: ChartLocation; category?: string }) {
-  const state = useCall('record.list-removed-entries', chart.chartRef);
+  const state = useCall('record.listRemovedEntries', chart.chartRef);
   if (state.kind === 'failed') return <Notice tone="wait" text={t('record.removed.unknown')} />;
   const groups =
     state.kind === 'ready' ? state.value.filter((one) => [one.category, ''].includes(category)) : [];

@@ -9,7 +9,7 @@ type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>
 
 /** Describes a file that is too large to display, and offers to save it. */
 export function StoredFileDownload({ file }: { file: FileView }) {
-  const save = useAction('record.save-file');
+  const save = useAction('record.saveStoredFile');
   const name = nameOf(file);
   const start = async (): Promise<void> => {
     let target: FileSystemFileHandle | undefined;

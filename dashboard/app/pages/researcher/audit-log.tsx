@@ -9,7 +9,7 @@ import { participantText } from './participant.ts';
 /** This researcher's accesses, as the patients see them. */
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
-  const accesses = useCall('researcher.accesses', { limit });
+  const accesses = useCall('researcher.listResearcherAccesses', { limit });
   return (
     <PageLayout isWide title={t('researcher.accesses.title')} lead={t('researcher.accesses.lead')}>
       <CallResult state={accesses} what={t('researcher.reading')}>

@@ -6,7 +6,7 @@ import { currentLocale } from '../../i18n/locale.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 
-type Row = OutputOf<'researcher.export'>['rows'][number];
+type Row = OutputOf<'researcher.exportStudy'>['rows'][number];
 
 const STATISTICS = ['count', 'lowest', 'mean', 'highest'] as const;
 const SEXES = ['female', 'male', 'other'] as const;

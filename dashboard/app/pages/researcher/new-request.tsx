@@ -45,7 +45,7 @@ const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
 
 /** Asks patients, or the doctor in charge of one, to share for a study. */
 export function Page() {
-  const studies = useCall('researcher.studies', undefined);
+  const studies = useCall('researcher.listStudies', undefined);
   return (
     <PageLayout title={t('researcher.ask.title')} lead={t('researcher.ask.lead')}>
       <CallResult state={studies} what={t('researcher.reading')}>
@@ -56,7 +56,7 @@ export function Page() {
 }
 
 function RequestForm({ known }: { known: readonly Study[] }) {
-  const [requests, setRequests] = useState<InputOf<'researcher.ask'>[]>();
+  const [requests, setRequests] = useState<InputOf<'researcher.sendStudyRequest'>[]>();
   const linked = known.find(
     ({ protocol }) => protocol === new URLSearchParams(currentQuery.value).get('study'),
   );
@@ -204,7 +204,7 @@ function RecipientFields(props: {
   onChange: (doctor: RequestValues['doctor']) => void;
 }) {
   const { patient, doctor, onChange } = props;
-  const state = useCall('doctor.who-to-ask', { patient });
+  const state = useCall('doctor.listRequestRecipients', { patient });
   return (
     <CallResult state={state}>
       {(people) => (

@@ -12,7 +12,7 @@ const knownOf = (state: string): Known =>
 
 /** This researcher's requests with their answers, newest first. */
 export function Page() {
-  const requests = useCall('researcher.requests', undefined);
+  const requests = useCall('researcher.listSentRequests', undefined);
   return (
     <PageLayout
       isWide

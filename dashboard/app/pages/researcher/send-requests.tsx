@@ -15,7 +15,7 @@ import type { InputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { participantText } from './participant.ts';
 
-type Request = InputOf<'researcher.ask'>;
+type Request = InputOf<'researcher.sendStudyRequest'>;
 /** The height of a request's block, or the reason why this patient cannot be asked. */
 type Result = number | CallError;
 
@@ -30,7 +30,7 @@ function useSending(requests: readonly Request[]) {
   useEffect(() => {
     if (next === undefined) return;
     const add = (result: Result): void => setResults((before) => [...before, result]);
-    call('researcher.ask', next).then(
+    call('researcher.sendStudyRequest', next).then(
       ({ height }) => add(height),
       (error: CallError) => (isOfThePatient(error) ? add(error) : setStopped(error)),
     );

@@ -4,11 +4,11 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 
-type Study = OutputOf<'researcher.studies'>[number];
+type Study = OutputOf<'researcher.listStudies'>[number];
 
 /** The researcher's studies, derived from the purposes of her shares. */
 export function Page() {
-  const studies = useCall('researcher.studies', undefined);
+  const studies = useCall('researcher.listStudies', undefined);
   return (
     <PageLayout
       isWide

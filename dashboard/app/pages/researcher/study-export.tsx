@@ -19,14 +19,14 @@ import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { Cohort } from './cohort.tsx';
 
-type Exported = OutputOf<'researcher.export'>;
-type Shared = OutputOf<'researcher.studies'>[number]['shared'][number];
+type Exported = OutputOf<'researcher.exportStudy'>;
+type Shared = OutputOf<'researcher.listStudies'>[number]['shared'][number];
 
 const DATES = ['years', 'moved', 'times'] as const;
 
 /** Opens the shared records through the institutions, removes Safe Harbor identifiers, and computes k. */
 export function StudyExportPanel({ protocol, live }: { protocol: string; live: readonly Shared[] }) {
-  const run = useAction('researcher.export');
+  const run = useAction('researcher.exportStudy');
   const [made, setMade] = useState<Exported>();
   const [dates, setDates] = useState<(typeof DATES)[number]>('years');
   const start = (): void => {

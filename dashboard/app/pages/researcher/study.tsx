@@ -24,7 +24,7 @@ import { participantText } from './participant.ts';
 import { categoryName, categoryNames } from '../../i18n/clinical-names.ts';
 import { partialDateText } from '../../i18n/format.ts';
 
-type Study = OutputOf<'researcher.studies'>[number];
+type Study = OutputOf<'researcher.listStudies'>[number];
 type Shared = Study['shared'][number];
 
 const TONES = {
@@ -37,7 +37,7 @@ const TONES = {
 /** One study: its shares with their terms, and the export. */
 export function Page({ parameters }: PageProps) {
   const protocol = parameters['protocol'] ?? '';
-  const studies = useCall('researcher.studies', undefined);
+  const studies = useCall('researcher.listStudies', undefined);
   const study = studies.kind === 'ready' ? studies.value.find((one) => one.protocol === protocol) : undefined;
   return (
     <PageLayout

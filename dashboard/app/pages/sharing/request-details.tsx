@@ -8,7 +8,7 @@ const STATUSES = ['open', 'refused', 'granted'] as const;
 
 /** Keeps a request's message visible while the patient or her doctor answers it. */
 export function RequestMessage({ id }: { id: string }) {
-  const request = useCall('patient.request', { id });
+  const request = useCall('patient.getPatientRequest', { id });
   if (request.kind !== 'ready' || request.value.message === '') return null;
   return (
     <Notice title={t('sharing.request.asked')}>

@@ -5,12 +5,12 @@ import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 /** Lets the patient or her doctor end a share. `name` is the recipient's. */
-export function RevokeDialog<N extends 'patient.revoke' | 'doctor.revoke'>({
+export function RevokeDialog<N extends 'patient.revokeShare' | 'doctor.revokeShare'>({
   name,
   ...question
 }: Pick<ConfirmationState<never>, 'onClose' | 'onDone'> & { name: string; call: N; input: InputOf<N> }) {
   return (
-    <ConfirmDialog<'patient.revoke' | 'doctor.revoke'>
+    <ConfirmDialog<'patient.revokeShare' | 'doctor.revokeShare'>
       title={t('sharing.revoke.title', { name })}
       action={t('sharing.revoke')}
       {...question}

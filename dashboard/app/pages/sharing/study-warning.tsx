@@ -7,7 +7,13 @@ import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 /** Warns, before a share is given, that its months leave a study without the records that it asked for. */
 export function StudyWarning({ patient, input }: { patient: string; input: ShareInput }) {
   const { categories, months, includeEarlier = false, includeCurrent = false } = input;
-  const state = useCall('share.preview', { patient, categories, months, includeEarlier, includeCurrent });
+  const state = useCall('share.previewShare', {
+    patient,
+    categories,
+    months,
+    includeEarlier,
+    includeCurrent,
+  });
   if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;
   const { emptyCategories: empty = [], incompleteLists = [] } = state.kind === 'ready' ? state.value : {};
   const partial = incompleteLists.filter((name) => !empty.includes(name));

@@ -9,8 +9,8 @@ import { patientBase } from '../../router/profile-paths.ts';
 
 /** Reports uses of a card on the home page until the patient, or the guardian of `ward`, acknowledges them. */
 export function CardUses({ ward = '', name = '' }: { ward?: string; name?: string }) {
-  const state = useCall('team.card-audit', { patient: ward });
-  const acknowledge = useAction('team.acknowledge-card');
+  const state = useCall('team.getNewCardUses', { patient: ward });
+  const acknowledge = useAction('team.acknowledgeCardUses');
   if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;
   if (state.kind === 'loading') return null;
   const { rows, hasMore } = state.value;

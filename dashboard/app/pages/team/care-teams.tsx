@@ -13,7 +13,7 @@ import { ConfirmButton } from './confirm-button.tsx';
 import { CoverPanel } from './cover.tsx';
 import { AcceptButton, ReferralDetails } from './referral.tsx';
 
-type Care = OutputOf<'team.care'>;
+type Care = OutputOf<'team.getCare'>;
 
 /** The chart's tab of the teams that care for the patient. */
 export function CareTeams({ care, reload }: { care: Care; reload: () => void }) {
@@ -25,7 +25,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
         <ConfirmButton
           action="bar"
           subject={team}
-          call="team.bar"
+          call="team.barTeam"
           input={{ patient, team: team.id }}
           onDone={reload}
         />
@@ -82,7 +82,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
         {care.canConsent ? (
           <ConfirmButton
             action={hasNotices ? 'withdraw' : 'consent'}
-            call="alerts.set-emails"
+            call="alerts.setEmails"
             input={{ patient, isOn: !hasNotices }}
             onDone={reload}
           />
@@ -106,7 +106,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
 
 /** Each referral behind her care, with its letter and who has accepted it. */
 function ChartReferrals({ care: { patient, periods } }: { care: Care }) {
-  const state = useCall('team.chart-referrals', { patient });
+  const state = useCall('team.listChartReferrals', { patient });
   return (
     <CallResult state={state}>
       {(referrals) =>

@@ -8,7 +8,7 @@ import { ConfirmButton } from './confirm-button.tsx';
 
 /** The chart's list of covering doctors. */
 export function CoverPanel({ patient }: { patient: string }) {
-  const state = useCall('team.cover', { patient });
+  const state = useCall('team.listCover', { patient });
   return (
     <CallResult state={state}>
       {({ rows, canName }) =>
@@ -28,7 +28,7 @@ export function CoverPanel({ patient }: { patient: string }) {
                         <ConfirmButton
                           action="end-cover"
                           subject={{ id, name }}
-                          call="team.end-cover"
+                          call="team.endCover"
                           input={{ patient, doctor: id }}
                           onDone={state.reload}
                         />

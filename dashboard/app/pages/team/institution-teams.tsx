@@ -8,7 +8,7 @@ import { personNameText } from '../common/name-text.ts';
 
 /** The administrator's list of her institution's teams. */
 export function Page() {
-  const state = useCall('team.institution', undefined);
+  const state = useCall('team.listInstitutionTeams', undefined);
   const actions =
     state.kind === 'ready' && state.value.isAvailable ? (
       <Link to="/administrator/teams/new" kind="primary" icon="add">

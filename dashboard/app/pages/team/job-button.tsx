@@ -37,7 +37,7 @@ function JobDialog({
   onClose,
   onDone,
 }: JobProps & { title: string; onClose: () => void }) {
-  const save = useAction('team.add-member');
+  const save = useAction('team.addMember');
   const [chosen, setChosen] = useState<string>(person.job ?? '');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   // The call stopped to warn about losing keys, and proceeds if it is repeated.

@@ -8,7 +8,7 @@ import { personNameText } from '../common/name-text.ts';
 export function KeyNotices({
   renewal,
   earlierKeyHolders,
-}: Pick<OutputOf<'team.members'>, 'renewal' | 'earlierKeyHolders'>) {
+}: Pick<OutputOf<'team.getMembers'>, 'renewal' | 'earlierKeyHolders'>) {
   return (
     <>
       {renewal === null ? null : (

@@ -20,10 +20,10 @@ export function Page() {
   );
 }
 
-type MembersView = OutputOf<'team.members'>;
+type MembersView = OutputOf<'team.getMembers'>;
 
 export function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
-  const state = useCall('team.members', { team });
+  const state = useCall('team.getMembers', { team });
   const onDone = (): void => {
     state.reload();
     onChanged();
@@ -64,7 +64,7 @@ function MemberTable({ team, view, onDone }: MembersProps) {
         <ConfirmButton
           action="remove"
           subject={member}
-          call="team.remove-member"
+          call="team.removeMember"
           input={{ team, person: member.id }}
           onDone={onDone}
         />
@@ -72,7 +72,7 @@ function MemberTable({ team, view, onDone }: MembersProps) {
           <ConfirmButton
             action="promote"
             subject={member}
-            call="team.add-member"
+            call="team.addMember"
             input={{ team, person: member.id, isLead: true }}
             onDone={onDone}
           />
@@ -139,7 +139,7 @@ function AddMember({ team, view: { candidates, hasJobs }, onDone }: MembersProps
             <ConfirmButton
               action="add"
               subject={candidate}
-              call="team.add-member"
+              call="team.addMember"
               input={{ team, person: chosen, isLead: false }}
               onDone={onAdded}
             />

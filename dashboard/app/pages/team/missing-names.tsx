@@ -7,7 +7,7 @@ import { ConfirmButton } from './confirm-button.tsx';
 
 /** Tells a member how many patients the team cannot find by name, and lets her add them. */
 export function MissingNames({ team }: { team: string }) {
-  const state = useCall('team.roster', { team });
+  const state = useCall('team.countMissingNames', { team });
   const [isTried, setTried] = useState(false);
   const onDone = (): void => {
     setTried(true);
@@ -24,7 +24,7 @@ export function MissingNames({ team }: { team: string }) {
             text={t(isTried ? 'team.fill.left' : 'team.fill.why')}
           >
             <div class="actions">
-              <ConfirmButton action="fill" call="team.fill-roster" input={{ team }} onDone={onDone} />
+              <ConfirmButton action="fill" call="team.fillRoster" input={{ team }} onDone={onDone} />
             </div>
           </Notice>
         );

@@ -14,7 +14,7 @@ export function OwnTeam({
 }: {
   children: (team: string, reload: () => void, row: OwnTeamRow) => ComponentChildren;
 }) {
-  const state = useCall('team.mine', undefined);
+  const state = useCall('team.listOwnTeams', undefined);
   return (
     <CallResult state={state}>
       {(teams) => {
@@ -47,6 +47,6 @@ export function OwnTeam({
 }
 
 export function KeyRenewal() {
-  const renewal = useCall('team.renew-keys', undefined);
+  const renewal = useCall('team.renewKeys', undefined);
   return renewal.kind === 'failed' ? <ErrorMessage error={renewal.error} onRetry={renewal.reload} /> : null;
 }

@@ -9,7 +9,7 @@ import { textFor } from '../patient/ward-text.ts';
 import { ConfirmButton } from './confirm-button.tsx';
 
 export function Page() {
-  const state = useCall('team.of-patient', {});
+  const state = useCall('team.getCardStatus', {});
   return (
     <PageLayout title={t('account.card')} lead={t('account.card.text')}>
       <CallResult state={state}>
@@ -27,9 +27,15 @@ export function Page() {
 }
 
 /** Cancels or replaces the card. A new card exists only on this page, so it stays there even if `state` fails to reload. */
-export function CardPanel({ ward, state }: { ward: string; state: CallState<OutputOf<'team.of-patient'>> }) {
-  const [issued, setIssued] = useState<OutputOf<'team.new-card'>>();
-  const show = (card?: OutputOf<'team.new-card'>): void => {
+export function CardPanel({
+  ward,
+  state,
+}: {
+  ward: string;
+  state: CallState<OutputOf<'team.getCardStatus'>>;
+}) {
+  const [issued, setIssued] = useState<OutputOf<'team.issueOwnCard'>>();
+  const show = (card?: OutputOf<'team.issueOwnCard'>): void => {
     setIssued(card);
     state.reload();
   };
@@ -42,11 +48,16 @@ export function CardPanel({ ward, state }: { ward: string; state: CallState<Outp
           </p>
           {state.value.hasCard ? <p class="soft">{t('access.card.text')}</p> : null}
           <div class="actions">
-            <ConfirmButton action="new-card" call="team.new-card" input={{ patient: ward }} onDone={show} />
+            <ConfirmButton
+              action="new-card"
+              call="team.issueOwnCard"
+              input={{ patient: ward }}
+              onDone={show}
+            />
             {state.value.hasCard ? (
               <ConfirmButton
                 action="cancel-card"
-                call="team.block-card"
+                call="team.blockCard"
                 input={{ patient: ward }}
                 onDone={() => show()}
               />

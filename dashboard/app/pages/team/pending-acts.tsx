@@ -23,7 +23,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { shortId } from '../common/person-name.tsx';
 import { teamText } from './team-fields.tsx';
 
-type Act = OutputOf<'team.queue'>[number];
+type Act = OutputOf<'team.listPendingActs'>[number];
 type TeamChange = Extract<Act, { proposed: object }>;
 
 /** The administrator's page. A doctor has the same list on her worklist. */
@@ -37,9 +37,9 @@ export function Page() {
 
 /** The joint acts that the user can approve, and those for which she is waiting. On the worklist, nothing shows while there are none. */
 export function PendingActs({ isOnWorklist = false }) {
-  const state = useCall('team.queue', undefined);
+  const state = useCall('team.listPendingActs', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Act>(state.reload);
-  const [outcome, setOutcome] = useState<OutputOf<'team.approve'>>();
+  const [outcome, setOutcome] = useState<OutputOf<'team.approveAct'>>();
   const isEmpty = state.kind === 'loading' || (state.kind === 'ready' && state.value.length === 0);
   if (isOnWorklist && isEmpty && height === undefined) return null;
   return (
@@ -86,7 +86,7 @@ export function PendingActs({ isOnWorklist = false }) {
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t(`team.pending.${asked.kind}`)}
-          call="team.approve"
+          call="team.approveAct"
           input={{ id: asked.id }}
           action={t('team.approve')}
           kind="primary"
@@ -110,7 +110,7 @@ export function PendingActs({ isOnWorklist = false }) {
   );
 }
 
-function outcomeText(outcome: OutputOf<'team.approve'> | undefined): string {
+function outcomeText(outcome: OutputOf<'team.approveAct'> | undefined): string {
   if (outcome?.isComplete === false) return t('team.pending.again');
   const card = outcome?.card;
   return t(card === 'unsealed' || card === 'held' ? `team.pending.done.${card}` : 'team.pending.done');

@@ -25,7 +25,7 @@ import { CardField, TeamField } from './team-fields.tsx';
 /** Refers a patient to a team, or hands her over to a new home team. */
 export function ReferralForm({ chart, onSaved }: ChartFormProps) {
   const { patient } = chart.chartRef;
-  const [care, teams] = [useCall('team.care', { patient }), useCall('team.all', undefined)];
+  const [care, teams] = [useCall('team.getCare', { patient }), useCall('team.listAllTeams', undefined)];
   return (
     <CallResult state={care}>
       {({ periods, isHomeDoctor, canRefer }) =>
@@ -64,7 +64,7 @@ const EMPTY = {
 };
 
 function Fields({ patient, teams, isHomeDoctor, onSaved }: FieldsProps) {
-  const [write, refer] = [useAction('team.write-referral'), useAction('team.refer')];
+  const [write, refer] = [useAction('team.writeReferral'), useAction('team.refer')];
   const form = useDraft(`referral:${patient}`, EMPTY);
   // The card's text is a key, so it stays out of the draft.
   const [card, setCard] = useState('');

@@ -49,7 +49,7 @@ export function ReferralDetails({ referral }: { referral: Referral }) {
 /** @param name tells the buttons of several referrals apart */
 export function AcceptButton(props: { patient: string; team: string; name: string; onDone: () => void }) {
   const { patient, team, name } = props;
-  const accept = useAction('team.accept-referral');
+  const accept = useAction('team.acceptReferral');
   const run = async (): Promise<void> => {
     if (await accept.run({ patient, team })) props.onDone();
   };

@@ -33,7 +33,7 @@ const CANDIDATES_SHOWN_MAX = 12;
 
 /** An administrator proposes a new team, or sees a team's members and proposes a change. */
 export function Page({ parameters: { team = '' } }: PageProps) {
-  const state = useCall('team.settings', { team });
+  const state = useCall('team.getTeamSettings', { team });
   const [height, setHeight] = useState<number>();
   const name = state.kind === 'ready' ? state.value.settings.name : '';
   return (
@@ -72,8 +72,8 @@ function SettingsForm({
   candidates,
   successors,
   onDone,
-}: OutputOf<'team.settings'> & { onDone: (height: number) => void }) {
-  const propose = useAction('team.propose');
+}: OutputOf<'team.getTeamSettings'> & { onDone: (height: number) => void }) {
+  const propose = useAction('team.proposeTeam');
   const [values, setValues] = useState(settings);
   const [search, setSearch] = useState('');
   const [problems, setProblems] = useState<FieldError[]>([]);

@@ -18,12 +18,12 @@ export type Decision = { person: string } & (
 );
 
 export const alertCalls = {
-  'account.alert-kinds': pendingAlertKinds,
-  'account.alerts': async (context: WorkerContext) => {
+  'account.pendingAlertKinds': pendingAlertKinds,
+  'account.listAlerts': async (context: WorkerContext) => {
     const alerts = await alertsOf(context);
     return { alerts, names: await namesIn(context, alerts) };
   },
-  'account.duplicates': async (context: WorkerContext, { person }: { person: string }) => {
+  'account.listDuplicates': async (context: WorkerContext, { person }: { person: string }) => {
     const found = await context
       .signedIn()
       .client.erasure.duplicates(parseHexId(person), callOptions(context));

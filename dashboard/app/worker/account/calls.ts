@@ -22,7 +22,7 @@ import { checkUploadedProof } from './verify-proof.ts';
 export const accountCalls = {
   ...restartCalls,
   /** The network as the node describes it, for forms and the page about the node. */
-  'account.place': async ({ signal }: WorkerContext) => {
+  'account.describeNode': async ({ signal }: WorkerContext) => {
     const status = await cachedNodeStatus(signal);
     return {
       node: status.node,
@@ -39,13 +39,13 @@ export const accountCalls = {
   },
 
   /** The network's permanent settings, from the genesis. */
-  'account.agreed': async ({ signal }: WorkerContext) => {
+  'account.getGrantThreshold': async ({ signal }: WorkerContext) => {
     const { genesis } = await getServingNode(signal);
     return { grantThresholdMin: genesis.parameters.grantThresholdMin };
   },
 
   /** The salt for a passkey's PRF. */
-  'account.passkey-salt': nodePasskeySalt,
+  'account.nodePasskeySalt': nodePasskeySalt,
 
   /** Signs in with a credential. @throws CryptoError `open-failed` */
   'account.unlock': async (context: WorkerContext, input: UnlockInput) => {
@@ -60,15 +60,15 @@ export const accountCalls = {
    * Wraps the account for this browser's next page. It cannot be opened without the node and the live
    * session.
    */
-  'account.keep': wrapSession,
+  'account.wrapSession': wrapSession,
 
   /** Resumes from what another page of this browser saved. */
-  'account.come-back': restoreSession,
+  'account.restoreSession': restoreSession,
 
-  'account.register': submitRegistration,
+  'account.submitRegistration': submitRegistration,
 
   /** The status of the user's application, read from the proven state. */
-  'account.application': getApplicationStatus,
+  'account.getApplicationStatus': getApplicationStatus,
 
   /** Reloads the account's state from the ledger, so that an approved application takes effect. */
   'account.refresh': async (context: WorkerContext) => {
@@ -83,22 +83,23 @@ export const accountCalls = {
    * The session was ended by an administrator, from another device, by a timeout, or to let somebody else
    * sign in.
    */
-  'account.ended': async (
+  'account.lockBecause': async (
     { account }: WorkerContext,
     { reason }: { reason: 'ended' | 'closed' | 'switch' },
   ): Promise<void> => account.lock(reason),
 
   /** Wipes the keys at once, and then reports the drafts that stay in this browser. The page ends the session at the node. */
-  'account.sign-out': async ({ account }: WorkerContext) => {
+  'account.signOut': async ({ account }: WorkerContext) => {
     const drafts =
       account.view.kind === 'signed-in' ? findUnsentDrafts(account.signedIn.client.keys) : undefined;
     account.leave();
     return await drafts;
   },
 
-  'account.wraps': async ({ signedIn, signal }: WorkerContext) => signedIn().client.account.wraps({ signal }),
+  'account.listCredentials': async ({ signedIn, signal }: WorkerContext) =>
+    signedIn().client.account.wraps({ signal }),
 
-  'account.add-passkey': async (
+  'account.addPasskey': async (
     { signedIn, signal }: WorkerContext,
     { prf, label }: { prf: Uint8Array; label: string },
   ) => {
@@ -106,16 +107,16 @@ export const accountCalls = {
     return true;
   },
 
-  'account.remove-wrap': async ({ signedIn, signal }: WorkerContext, { lookup }: { lookup: string }) => {
+  'account.removeCredential': async ({ signedIn, signal }: WorkerContext, { lookup }: { lookup: string }) => {
     await signedIn().client.account.removeWrap(lookup, { signal });
     return true;
   },
 
   /** Whether a credential belongs to the signed-in account; checked before any change to its credentials. */
-  'account.confirm': async (context: WorkerContext, input: UnlockInput): Promise<boolean> =>
+  'account.reauthenticate': async (context: WorkerContext, input: UnlockInput): Promise<boolean> =>
     context.account.isSelf(await unlockKeys(context, input)),
 
-  'account.change-passphrase': async (
+  'account.changePassphrase': async (
     { account, signedIn, signal }: WorkerContext,
     input: { name: string; passphrase: string },
   ) => {
@@ -126,50 +127,53 @@ export const accountCalls = {
     return true;
   },
 
-  'account.recovery-code': async ({ signedIn, signal }: WorkerContext) => {
+  'account.createRecoveryCode': async ({ signedIn, signal }: WorkerContext) => {
     const { client, person } = signedIn();
     await client.account.addRecoveryCode({ signal });
     return { code: client.account.recoveryCode(), person: person.id };
   },
 
   /** Tests that the recovery code alone opens the account. */
-  'account.practise': async (context: WorkerContext, { code }: { code: string }): Promise<boolean> => {
+  'account.checkRecoveryCode': async (
+    context: WorkerContext,
+    { code }: { code: string },
+  ): Promise<boolean> => {
     if (!context.signedIn().client.account.isRecoveryCode(code)) return false;
     return context.account.isSelf(await unlockKeys(context, { kind: 'recovery-code', code }));
   },
 
-  'account.sessions': async ({ signedIn, signal }: WorkerContext) =>
+  'account.listSessions': async ({ signedIn, signal }: WorkerContext) =>
     signedIn().client.account.sessions({ signal }),
 
-  'account.end-session': async ({ signedIn, signal }: WorkerContext, { id }: { id: string }) => {
+  'account.endSession': async ({ signedIn, signal }: WorkerContext, { id }: { id: string }) => {
     await signedIn().client.account.endSession(id, { signal });
     return true;
   },
 
-  'account.end-other-sessions': async ({ signedIn, signal }: WorkerContext) => {
+  'account.endOtherSessions': async ({ signedIn, signal }: WorkerContext) => {
     await signedIn().client.account.endOtherSessions({ signal });
     return true;
   },
 
   ...alertCalls,
 
-  'account.enter-by-code': unlockWithRecoveryCode,
-  'account.replacement-status': replacementStatus,
-  'account.begin-replacement': beginReplacement,
-  'account.replace-keys': replaceKeysAndSignIn,
-  'account.access': getAccessReview,
-  'account.key-tasks': getKeyChangeTasks,
-  'account.restore-with-code': restoreWithCode,
-  'account.restore-with-deposit': restoreWithDeposit,
+  'account.unlockWithRecoveryCode': unlockWithRecoveryCode,
+  'account.replacementStatus': replacementStatus,
+  'account.beginReplacement': beginReplacement,
+  'account.replaceKeysAndSignIn': replaceKeysAndSignIn,
+  'account.getAccessReview': getAccessReview,
+  'account.getKeyChangeTasks': getKeyChangeTasks,
+  'account.restoreWithCode': restoreWithCode,
+  'account.restoreWithDeposit': restoreWithDeposit,
 
-  'account.request-recovery': requestRecovery,
+  'account.requestRecovery': requestRecovery,
 
-  'account.verify-proof': checkUploadedProof,
+  'account.checkUploadedProof': checkUploadedProof,
 
-  'mail.find': async ({ signedIn, signal }: WorkerContext) => signedIn().client.mail.find({ signal }),
+  'mail.getSettings': async ({ signedIn, signal }: WorkerContext) => signedIn().client.mail.find({ signal }),
 
   /** Returns whether the settings apply immediately; otherwise a verification code was mailed. */
-  'mail.choose': async (
+  'mail.saveSettings': async (
     { signedIn, signal }: WorkerContext,
     input: { address: string; topics: readonly MailTopic[]; language: MailLanguage },
   ): Promise<boolean> => signedIn().client.mail.choose(input, { signal }),

@@ -7,7 +7,7 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** Changes that a restart of the network has undone for the signed-in person. */
 export const restartCalls = {
-  'restart.report': async (context: WorkerContext, { all }: { all: boolean }) => {
+  'restart.getReport': async (context: WorkerContext, { all }: { all: boolean }) => {
     const { client, options } = callerOf(context);
     const report = await client.restarts.check({ ...options, all });
     if (report === undefined) return null;

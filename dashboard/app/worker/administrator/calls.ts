@@ -16,43 +16,43 @@ import { countProfessionalTasks } from '../task-counts.ts';
 /** The worker calls for an administrator's pages. */
 export const administratorCalls = {
   /** The number of pending tasks, by page. */
-  'administrator.waiting': countProfessionalTasks,
+  'administrator.countProfessionalTasks': countProfessionalTasks,
 
-  'administrator.home': home.getAdministratorHome,
-  'administrator.home-tasks': countPeopleTasks,
-  'administrator.queue': people.listApplications,
-  'administrator.people': people.listPeople,
-  'administrator.person': people.getPerson,
-  'administrator.decide': people.voteOnAccount,
-  'administrator.correct': people.correctDetails,
-  'administrator.doctors': people.listAssignableDoctors,
-  'administrator.assign': people.proposeDoctor,
-  'administrator.end-assignment': people.endAssignment,
-  'administrator.emergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
+  'administrator.getAdministratorHome': home.getAdministratorHome,
+  'administrator.countPeopleTasks': countPeopleTasks,
+  'administrator.listApplications': people.listApplications,
+  'administrator.listPeople': people.listPeople,
+  'administrator.getPerson': people.getPerson,
+  'administrator.voteOnAccount': people.voteOnAccount,
+  'administrator.correctDetails': people.correctDetails,
+  'administrator.listAssignableDoctors': people.listAssignableDoctors,
+  'administrator.proposeDoctor': people.proposeDoctor,
+  'administrator.endAssignment': people.endAssignment,
+  'administrator.listEmergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
     emergencyRows(context.signedIn().client, { limit }, callOptions(context)),
-  'administrator.emergency-act': applyEmergencyAction,
-  'administrator.disputed-recovery': recovery.disputedRecovery,
-  'administrator.recoveries': recovery.listRecoveries,
-  'administrator.read-recovery': recovery.readRecoveryFile,
-  'administrator.recovery-act': recovery.actOnRecovery,
-  'administrator.guardianships': guardians.listGuardianships,
-  'administrator.guardian-act': guardians.actOnGuardian,
-  'administrator.proposals': proposals.listProposals,
-  'administrator.proposal-act': proposals.actOnProposal,
-  'administrator.moves': moves.listPendingMoves,
-  'administrator.move': moves.getMove,
-  'administrator.look-for': moves.findIdentityMatches,
-  'administrator.untagged': untagged.listUntagged,
-  'administrator.finish-check': untagged.finishCheck,
-  'administrator.receive': moves.acceptMove,
-  'administrator.end-sessions': async (context: WorkerContext, { id }: { id: string }) => {
+  'administrator.applyEmergencyAction': applyEmergencyAction,
+  'administrator.disputedRecovery': recovery.disputedRecovery,
+  'administrator.listRecoveries': recovery.listRecoveries,
+  'administrator.readRecoveryFile': recovery.readRecoveryFile,
+  'administrator.actOnRecovery': recovery.actOnRecovery,
+  'administrator.listGuardianships': guardians.listGuardianships,
+  'administrator.actOnGuardian': guardians.actOnGuardian,
+  'administrator.listProposals': proposals.listProposals,
+  'administrator.actOnProposal': proposals.actOnProposal,
+  'administrator.listPendingMoves': moves.listPendingMoves,
+  'administrator.getMove': moves.getMove,
+  'administrator.findIdentityMatches': moves.findIdentityMatches,
+  'administrator.listUntagged': untagged.listUntagged,
+  'administrator.finishCheck': untagged.finishCheck,
+  'administrator.acceptMove': moves.acceptMove,
+  'administrator.endSessions': async (context: WorkerContext, { id }: { id: string }) => {
     await context.signedIn().client.account.endSessionsOf(parseHexId(id), callOptions(context));
     return true;
   },
   /**
    * The node's backups, and the hex hash of the pages' release that the institution declared (empty if none).
    */
-  'administrator.backups': async (context: WorkerContext) => {
+  'administrator.getBackups': async (context: WorkerContext) => {
     const { client, options } = callerOf(context);
     const backups = await client.consortium.backups(options);
     const declared = await client.consortium.declaredDashboard(client.nodeId, options);
@@ -63,7 +63,7 @@ export const administratorCalls = {
     };
   },
   /** What the members agreed on in the genesis. */
-  'administrator.settings': async (context: WorkerContext) => {
+  'administrator.getSettings': async (context: WorkerContext) => {
     const { client } = context.signedIn();
     const institutions = currentInstitutions(client);
     return {

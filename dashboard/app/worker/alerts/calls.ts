@@ -105,28 +105,29 @@ async function getLimits(context: WorkerContext, input: { patient: string }): Pr
 /** Urgent values: the doctor's worklist, what the patient sees of them, and her limits. */
 export const alertCalls = {
   // Loaded on demand, because patients have no worklist.
-  'alerts.worklist': async (context: WorkerContext) => (await import('./worklist.ts')).getWorklist(context),
+  'alerts.getWorklist': async (context: WorkerContext) =>
+    (await import('./worklist.ts')).getWorklist(context),
   'alerts.acknowledge': async (context: WorkerContext, input: { patient: string; records: string[] }) => {
     const { client, options } = callerOf(context);
     await client.alerts.acknowledge(parseHexId(input.patient), input.records.map(parseHexId), options);
     return true;
   },
-  'chart.alerts': getPatientAlerts,
+  'chart.getPatientAlerts': getPatientAlerts,
   /** For a guardian who is mailed before she has been given the keys. */
-  'ward.alerts-open': async (context: WorkerContext, input: { patient: string }) => {
+  'ward.hasOpenAlerts': async (context: WorkerContext, input: { patient: string }) => {
     const { client, patient, options } = await requireWriteAccess(context, input.patient);
     return (await client.alerts.notices(patient, options)).open.length > 0;
   },
-  'alerts.emails': getAlertEmails,
-  'alerts.set-emails': async (context: WorkerContext, input: { patient: string; isOn: boolean }) => {
+  'alerts.getAlertEmails': getAlertEmails,
+  'alerts.setEmails': async (context: WorkerContext, input: { patient: string; isOn: boolean }) => {
     const { client, patient, options } = await requireWriteAccess(context, input.patient);
     await client.alerts.setNotices(patient, input.isOn, options);
     return true;
   },
-  'alerts.limits': getLimits,
-  'alerts.limits-missing': async (context: WorkerContext, chartRef: ChartRef) =>
+  'alerts.getLimits': getLimits,
+  'alerts.areLimitsMissing': async (context: WorkerContext, chartRef: ChartRef) =>
     (await loadOwnLimits(await requireReadAccess(context, chartRef))) === undefined,
-  'alerts.set-limits': async (
+  'alerts.setLimits': async (
     context: WorkerContext,
     input: { patient: string; limits: PatientLimits; silenceHours: number },
   ) => {

@@ -11,14 +11,14 @@ import { countProfessionalTasks } from '../task-counts.ts';
 /** The worker calls for an auditor's pages. */
 export const auditorCalls = {
   /** The number of pending tasks, by page. */
-  'auditor.waiting': countProfessionalTasks,
-  'auditor.verify': replayAndReport,
-  'auditor.events': getEventPage,
-  'auditor.activity': getReaderActivity,
-  'auditor.emergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
+  'auditor.countProfessionalTasks': countProfessionalTasks,
+  'auditor.replayAndReport': replayAndReport,
+  'auditor.getEventPage': getEventPage,
+  'auditor.getReaderActivity': getReaderActivity,
+  'auditor.listEmergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
     emergencyRows(context.signedIn().client, { isEverywhere: true, limit }, callOptions(context)),
-  'auditor.unusual': listUnusualEmergencies,
-  'auditor.emergency-searches': async (context: WorkerContext) => {
+  'auditor.listUnusualEmergencies': listUnusualEmergencies,
+  'auditor.listEmergencySearches': async (context: WorkerContext) => {
     const { client, options } = callerOf(context);
     const days = await client.identities.emergencySearches(options);
     const who = await lookUpPeople(
@@ -28,9 +28,9 @@ export const auditorCalls = {
     );
     return days.map((day) => ({ ...day, doctor: who(day.doctor) }));
   },
-  'auditor.review': applyEmergencyAction,
+  'auditor.applyEmergencyAction': applyEmergencyAction,
   /** The requests that this node's proxy reports having refused since it started; unverified. */
-  'auditor.refusals': async (context: WorkerContext) => {
+  'auditor.listRefusals': async (context: WorkerContext) => {
     const { client, options } = callerOf(context);
     const refusals = await client.audit.refusals(options);
     const ids = refusals.flatMap(({ about }) => (about === null ? [] : [about.delegate, about.patient]));
@@ -40,5 +40,5 @@ export const auditorCalls = {
       about: about && { delegate: who(about.delegate), patient: who(about.patient) },
     }));
   },
-  'auditor.export': exportAuditorFile,
+  'auditor.exportAuditorFile': exportAuditorFile,
 };

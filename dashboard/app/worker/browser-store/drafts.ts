@@ -79,7 +79,7 @@ export const draftCalls = {
   },
 
   /** Removes a person's drafts, keyrings and read marks from this browser. Needs no keys, so it works after a sign-out. */
-  'draft.drop-all': async (_context: WorkerContext, { owner }: { owner: string }): Promise<void> => {
+  'draft.dropAll': async (_context: WorkerContext, { owner }: { owner: string }): Promise<void> => {
     for (const store of SEALED_STORES)
       for (const { slot } of await rowsOf(store, owner)) await removeRow(store, slot);
   },

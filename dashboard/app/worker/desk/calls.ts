@@ -14,42 +14,42 @@ interface PatientInput {
 
 /** Enrolment, cards, claims and closed records. */
 export const deskCalls = {
-  'desk.features': (context: WorkerContext) => deskFeatures(callerOf(context)),
-  'desk.arrivals': listArrivals,
-  'desk.admit-arrival': admitArrival,
-  'desk.teams': listHomeTeams,
-  'desk.duplicates': findDuplicates,
+  'desk.getFeatures': (context: WorkerContext) => deskFeatures(callerOf(context)),
+  'desk.listArrivals': listArrivals,
+  'desk.admitArrival': admitArrival,
+  'desk.listHomeTeams': listHomeTeams,
+  'desk.findDuplicates': findDuplicates,
   'desk.enrol': enrol,
-  'desk.kept': listKeptEnrolments,
-  'desk.forget': forgetEnrolment,
-  'desk.card-holder': async ({ signedIn, signal }: WorkerContext, { card }: { card: string }) =>
+  'desk.listKeptEnrolments': listKeptEnrolments,
+  'desk.forgetEnrolment': forgetEnrolment,
+  'desk.getCardHolder': async ({ signedIn, signal }: WorkerContext, { card }: { card: string }) =>
     toHex(await signedIn().client.cards.patientOf(card, { signal })),
-  'desk.patient-details': getPatientDetails,
-  'desk.registration': getRegistration,
-  'desk.issue-card': issueCard,
-  'desk.block-card': transaction(({ client, options }, { patient }: PatientInput) =>
+  'desk.getPatientDetails': getPatientDetails,
+  'desk.getRegistration': getRegistration,
+  'desk.issueCard': issueCard,
+  'desk.blockCard': transaction(({ client, options }, { patient }: PatientInput) =>
     client.cards.block(parseHexId(patient), options),
   ),
-  'desk.wake': async (context: WorkerContext, { patient }: PatientInput) => {
+  'desk.wakeDormantTeam': async (context: WorkerContext, { patient }: PatientInput) => {
     const { client, options } = callerOf(context);
     return (await client.cards.wake(parseHexId(patient), options)).isDormant;
   },
-  'desk.home-notices': listHomeNotices,
-  'desk.mark-seen': markHomeNoticesSeen,
-  'desk.end-emergency': transaction(({ client, options }, { emergency }: { emergency: string }) =>
+  'desk.listHomeNotices': listHomeNotices,
+  'desk.markHomeNoticesSeen': markHomeNoticesSeen,
+  'desk.endEmergency': transaction(({ client, options }, { emergency }: { emergency: string }) =>
     client.emergencies.end(parseHexId(emergency), options),
   ),
-  'desk.bar': transaction(({ client, options }, { patient, team }: PatientInput & { team: string }) =>
+  'desk.barTeam': transaction(({ client, options }, { patient, team }: PatientInput & { team: string }) =>
     client.carePeriods.bar(parseHexId(patient), parseHexId(team), options),
   ),
-  'desk.set-emergency': transaction(
+  'desk.setEmergency': transaction(
     ({ client, options }, { patient, isOn }: PatientInput & { isOn: boolean }) =>
       client.emergencies[isOn ? 'allow' : 'unshare'](parseHexId(patient), options),
   ),
-  'desk.set-name': setChartName,
-  'desk.compare': compareRecords,
+  'desk.setChartName': setChartName,
+  'desk.compareRecords': compareRecords,
   /** A null reason reopens the record. */
-  'desk.close': transaction(
+  'desk.closeRecord': transaction(
     (
       { client, options },
       {
@@ -64,11 +64,11 @@ export const deskCalls = {
         options,
       ),
   ),
-  'desk.copy': (context: WorkerContext, { patient }: PatientInput) => {
+  'desk.copyDuplicate': (context: WorkerContext, { patient }: PatientInput) => {
     const { client, options } = callerOf(context);
     return client.cards.copyDuplicate(parseHexId(patient), options);
   },
-  'desk.awaited': listAwaitedConsents,
+  'desk.listAwaitedConsents': listAwaitedConsents,
   /** `key` is the signing key of the recovery, or the id of the guardian, that the user was shown. */
   'desk.consent': transaction(
     ({ client, options }, { patient, key, ...card }: PatientInput & { key: string; card?: string }) =>

@@ -5,14 +5,14 @@ import { listUpcomingAppointments } from '../entry/appointments.ts';
 
 /** Messages between a patient and her clinicians. `person` is the other party's hex id. */
 export const messagingCalls = {
-  'contact.people': listContacts,
-  'contact.conversation': getConversation,
-  'contact.send': sendChatMessage,
-  'contact.mark-read': markRead,
+  'contact.listContacts': listContacts,
+  'contact.getConversation': getConversation,
+  'contact.sendChatMessage': sendChatMessage,
+  'contact.markRead': markRead,
   /** Notes between a share's issuer and its recipient. */
-  'contact.advice': getConsult,
-  'contact.send-advice': sendConsultNote,
-  'contact.unread-advice': unreadByShare,
+  'contact.getConsult': getConsult,
+  'contact.sendConsultNote': sendConsultNote,
+  'contact.unreadByShare': unreadByShare,
   /** For guardians as well. `patient`: hex, empty for one's own record. */
-  'contact.appointments': listUpcomingAppointments,
+  'contact.listUpcomingAppointments': listUpcomingAppointments,
 };

@@ -25,28 +25,28 @@ function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Prom
  * recipient of a share.
  */
 export const recordCalls = {
-  'record.holds': getKeyInformation,
-  'record.key-helpers': getKeyHelpers,
-  'record.latest': getLatestMeasurements,
-  'record.assess-observations': assessObservations,
-  'record.list': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
+  'record.getKeyInformation': getKeyInformation,
+  'record.getKeyHelpers': getKeyHelpers,
+  'record.getLatestMeasurements': getLatestMeasurements,
+  'record.assessObservations': assessObservations,
+  'record.buildRecordList': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
     buildRecordList(await requireReadAccess(context, input), input, context.part),
   /** The newest rows of the same list, shown while a long log is being read. */
-  'record.newest': reading(newestRecordRows),
-  'record.some': reading(listRecordsById),
-  'record.series': reading((chart, input: Parameters<typeof loadSeriesPlots>[1]) =>
+  'record.newestRecordRows': reading(newestRecordRows),
+  'record.listRecordsById': reading(listRecordsById),
+  'record.loadSeriesPlots': reading((chart, input: Parameters<typeof loadSeriesPlots>[1]) =>
     loadSeriesPlots(allowingGaps(chart), input),
   ),
-  'record.list-author-names': listAuthorNames,
-  'record.list-removed-entries': async (context: WorkerContext, input: ChartRef) =>
+  'record.listAuthorNames': listAuthorNames,
+  'record.listRemovedEntries': async (context: WorkerContext, input: ChartRef) =>
     await listRemovedEntries(await requireReadAccess(context, input)),
-  'record.open': reading(recordView),
-  'record.node-view': reading(encryptedView),
+  'record.recordView': reading(recordView),
+  'record.encryptedView': reading(encryptedView),
   /** The earlier results of the tests in one record. */
-  'record.course': reading(getTrend),
+  'record.getTrend': reading(getTrend),
   /** Works with the patient's keys or with a grant. */
-  'record.save-file': saveStoredFile,
+  'record.saveStoredFile': saveStoredFile,
   ...outboxCalls,
-  'record.printed': reportPrinted,
-  'record.pending-lines': countPendingAuditEntries,
+  'record.reportPrinted': reportPrinted,
+  'record.countPendingAuditEntries': countPendingAuditEntries,
 };

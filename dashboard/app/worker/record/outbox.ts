@@ -115,13 +115,13 @@ export const outboxCalls = {
   },
 
   /** Whether the ledger proves a record that has left the outbox. */
-  'outbox.is-stored': async (
+  'outbox.isStored': async (
     { signedIn, signal }: WorkerContext,
     { record }: { record: string },
   ): Promise<boolean> =>
     (await signedIn().client.records.anchored([fromHex(record)], { signal }))[0] !== undefined,
 
-  'outbox.patient': (context: WorkerContext, { patient }: { patient: string }) =>
+  'outbox.getPatient': (context: WorkerContext, { patient }: { patient: string }) =>
     tryLoadPatientIdentity(listChartAccess(context, patient)),
 
   /** Counts the entries of everybody who uses this browser; needs no sign-in. */

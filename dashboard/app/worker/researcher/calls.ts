@@ -5,9 +5,9 @@ import { listStudies } from './studies.ts';
 
 /** The worker calls for a researcher's pages. */
 export const researcherCalls = {
-  'researcher.studies': listStudies,
-  'researcher.requests': listSentRequests,
-  'researcher.ask': sendStudyRequest,
-  'researcher.export': exportStudy,
-  'researcher.accesses': listResearcherAccesses,
+  'researcher.listStudies': listStudies,
+  'researcher.listSentRequests': listSentRequests,
+  'researcher.sendStudyRequest': sendStudyRequest,
+  'researcher.exportStudy': exportStudy,
+  'researcher.listResearcherAccesses': listResearcherAccesses,
 };

@@ -34,9 +34,9 @@ async function pageOf(world: World, name: string) {
   const context = fakeWorkerContext(await world.as(name), 'patient');
   const patient = name === 'pat' ? '' : toHex(world.patient);
   return {
-    list: () => patientCalls['patient.access-list'](context, { patient }),
+    list: () => patientCalls['patient.getAccessList'](context, { patient }),
     end: (kind: 'doctor' | 'cover' | 'guardian' | 'team', id: string) =>
-      patientCalls['patient.end-access'](context, { patient, kind, id }),
+      patientCalls['patient.endAccess'](context, { patient, kind, id }),
   };
 }
 

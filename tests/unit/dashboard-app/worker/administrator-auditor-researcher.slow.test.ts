@@ -65,7 +65,7 @@ describe("an administrator's calls", () => {
     };
     await applicant.people.register({ role: 'doctor', home: network.nodes[0]!.id, profile });
     const id = toHex(applicant.keys.id);
-    const [waiting] = (await administratorCalls['administrator.queue'](first)).people;
+    const [waiting] = (await administratorCalls['administrator.listApplications'](first)).people;
     expect(waiting).toMatchObject({
       id,
       role: 'doctor',
@@ -75,18 +75,20 @@ describe("an administrator's calls", () => {
       profile,
     });
     const approve = { id, decision: 'approve', reason: '' } as const;
-    expect(await administratorCalls['administrator.decide'](first, approve)).toMatchObject({ remaining: 1 });
-    const [half] = (await administratorCalls['administrator.queue'](first)).people;
+    expect(await administratorCalls['administrator.voteOnAccount'](first, approve)).toMatchObject({
+      remaining: 1,
+    });
+    const [half] = (await administratorCalls['administrator.listApplications'](first)).people;
     expect(half).toMatchObject({ approvals: 1, isDecidedByMe: true });
-    expect(await failureCode(administratorCalls['administrator.decide'](first, approve))).toBe(
+    expect(await failureCode(administratorCalls['administrator.voteOnAccount'](first, approve))).toBe(
       'already-decided-by-sender',
     );
-    expect(await administratorCalls['administrator.decide'](second, approve)).toMatchObject({
+    expect(await administratorCalls['administrator.voteOnAccount'](second, approve)).toMatchObject({
       remaining: 0,
       state: 'active',
     });
-    expect((await administratorCalls['administrator.queue'](first)).people).toEqual([]);
-    const detail = await administratorCalls['administrator.person'](first, { id });
+    expect((await administratorCalls['administrator.listApplications'](first)).people).toEqual([]);
+    const detail = await administratorCalls['administrator.getPerson'](first, { id });
     expect(detail.history.map(({ kind }) => kind)).toEqual([
       'person.approve',
       'person.approve',
@@ -101,17 +103,17 @@ describe("an administrator's calls", () => {
   });
 
   it('list the people of their own institution only, and the doctors of all', async () => {
-    const { people } = await administratorCalls['administrator.people'](first, { role: '', limit: 50 });
+    const { people } = await administratorCalls['administrator.listPeople'](first, { role: '', limit: 50 });
     const roles = people.map(({ role }) => role).toSorted();
     expect(roles).toEqual(['administrator', 'administrator', 'doctor', 'doctor', 'patient']);
-    const doctors = await administratorCalls['administrator.doctors'](first);
+    const doctors = await administratorCalls['administrator.listAssignableDoctors'](first);
     expect(new Set(doctors.map(({ home }) => home)).size).toBe(2);
   });
 
   it('refuse an invalid id before making any request', async () => {
     clinic.network.requests.length = 0;
     for (const id of ['', 'x'.repeat(64), 'AB'.repeat(32)])
-      expect(await failureCode(administratorCalls['administrator.person'](first, { id }))).toBe(
+      expect(await failureCode(administratorCalls['administrator.getPerson'](first, { id }))).toBe(
         'input-invalid',
       );
     expect(clinic.network.requests).toEqual([]);
@@ -123,27 +125,27 @@ describe("an administrator's calls", () => {
     await maria.emergencies.optIn({ patient });
     // A doctor does not wait for the list of other reviewers.
     vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort());
-    await doctorCalls['doctor.request-emergency'](contextOf(bob), {
+    await doctorCalls['doctor.requestEmergency'](contextOf(bob), {
       patient: toHex(patient),
       reason: 'BTG',
       text: 'at night',
       hours: 1,
     });
     const theirs = contextOf(network.client(network.administrators[1]![0]!, { node: 1 }));
-    const [own] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).rows;
+    const [own] = (await administratorCalls['administrator.listEmergencies'](theirs, { limit: 50 })).rows;
     expect(own?.may).toEqual({ countersign: true, end: true, review: false });
-    const [seen] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).rows;
+    const [seen] = (await administratorCalls['administrator.listEmergencies'](first, { limit: 50 })).rows;
     expect(seen?.may).toEqual({ countersign: false, end: true, review: false });
     expect([own?.text, seen?.text]).toEqual(['at night', 'at night']);
     const act = { id: own?.id ?? '', act: 'countersign' } as const;
-    expect(await failureCode(administratorCalls['administrator.emergency-act'](first, act))).toBe(
+    expect(await failureCode(administratorCalls['administrator.applyEmergencyAction'](first, act))).toBe(
       'other-institution',
     );
-    await administratorCalls['administrator.emergency-act'](theirs, act);
-    await administratorCalls['administrator.emergency-act'](first, { ...act, act: 'end' });
-    const [mine] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).rows;
+    await administratorCalls['administrator.applyEmergencyAction'](theirs, act);
+    await administratorCalls['administrator.applyEmergencyAction'](first, { ...act, act: 'end' });
+    const [mine] = (await administratorCalls['administrator.listEmergencies'](theirs, { limit: 50 })).rows;
     expect(mine).toMatchObject({ phase: 'over', may: { review: false } });
-    const [judged] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).rows;
+    const [judged] = (await administratorCalls['administrator.listEmergencies'](first, { limit: 50 })).rows;
     expect(judged?.may.review).toBe(true);
   });
 });
@@ -152,14 +154,17 @@ describe("an auditor's calls", () => {
   it('find every event, and those of one kind, person, institution or time', async () => {
     const auditor = contextOf(clinic.alice);
     const page = async (filter: Partial<EventFilter>) =>
-      await auditorCalls['auditor.events'](auditor, { filter: { ...EVERYTHING, ...filter }, shown: 1000 });
+      await auditorCalls['auditor.getEventPage'](auditor, {
+        filter: { ...EVERYTHING, ...filter },
+        shown: 1000,
+      });
     const all = await page({});
     expect(all.found).toBe(all.total);
     expect(all.rows).toHaveLength(all.total);
     expect(all.height).toBe(clinic.network.height);
     expect(await page({ fromMs: 0 })).toEqual(all);
     const input = { filter: EVERYTHING, shown: 3 };
-    const newest = await auditorCalls['auditor.events'](auditor, input);
+    const newest = await auditorCalls['auditor.getEventPage'](auditor, input);
     expect(newest).toMatchObject({ rows: all.rows.slice(0, 3), found: all.found });
     const anchors = await page({ groups: ['records'] });
     expect(new Set(anchors.rows.map(({ kind }) => kind))).toEqual(new Set(['record.anchor']));
@@ -186,7 +191,7 @@ describe("an auditor's calls", () => {
 
   it('write a table with a row for each event, and no spreadsheet formulas', async () => {
     const input = { format: 'csv', filter: EVERYTHING } as const;
-    const { bytes, count } = await auditorCalls['auditor.export'](contextOf(clinic.alice), input);
+    const { bytes, count } = await auditorCalls['auditor.exportAuditorFile'](contextOf(clinic.alice), input);
     const rows = new TextDecoder().decode(bytes).trimEnd().split('\r\n');
     expect(rows).toHaveLength(count + 1);
     expect(rows.filter((row) => /,"Dora Quist"$/i.test(row))).not.toEqual([]);
@@ -195,7 +200,7 @@ describe("an auditor's calls", () => {
 
   it("export a patient's list given the prefix of her number that the events show", async () => {
     const proof = (patient: string) =>
-      auditorCalls['auditor.export'](contextOf(clinic.alice), { format: 'proof', patient });
+      auditorCalls['auditor.exportAuditorFile'](contextOf(clinic.alice), { format: 'proof', patient });
     const maria = toHex(clinic.maria.keys.id);
     expect((await proof(maria.slice(0, 8))).name).toBe(`phr-audit-${maria.slice(0, 16)}.phr-audit`);
     expect(await failureCode(proof(toHex(clinic.bob.keys.id).slice(0, 8)))).toBe('not-found');
@@ -203,7 +208,7 @@ describe("an auditor's calls", () => {
   });
 
   it('report how much was checked of a chain that is too long for a browser', async () => {
-    const verify = () => auditorCalls['auditor.verify'](contextOf(clinic.alice), undefined);
+    const verify = () => auditorCalls['auditor.replayAndReport'](contextOf(clinic.alice), undefined);
     const { isWhole, transactions } = await verify();
     expect(isWhole).toBe(true);
     const blocks = clinic.alice.chain.blocks.bind(clinic.alice.chain);
@@ -221,9 +226,9 @@ describe("an auditor's calls", () => {
       certificate,
     });
     const auditor = contextOf(clinic.network.client(clinic.alice.keys));
-    expect(await failureCode(auditorCalls['auditor.verify'](auditor, undefined).then(() => 0))).not.toBe(
-      'nothing thrown',
-    );
+    expect(
+      await failureCode(auditorCalls['auditor.replayAndReport'](auditor, undefined).then(() => 0)),
+    ).not.toBe('nothing thrown');
     clinic.network.tampering = {};
   });
 });
@@ -242,12 +247,12 @@ describe("a researcher's calls", () => {
     };
     await maria.sharing.grant(grant);
     const context = contextOf(rita);
-    const [study] = await researcherCalls['researcher.studies'](context);
+    const [study] = await researcherCalls['researcher.listStudies'](context);
     expect(study).toMatchObject({ ...STUDY, code: 'HRESCH' });
     expect(study?.shared).toMatchObject([
       { state: 'live', categories: ['vital-signs'], months: ['2026-11'] },
     ]);
-    const made = await researcherCalls['researcher.export'](context, { protocol: STUDY.protocol });
+    const made = await researcherCalls['researcher.exportStudy'](context, { protocol: STUDY.protocol });
     expect(made).toMatchObject({ opened: 8, written: 8, refused: 0, k: 0, persons: 0 });
     const resources = new TextDecoder()
       .decode(made.bytes)
@@ -258,14 +263,14 @@ describe("a researcher's calls", () => {
     const subjects = resources.map((one) => (one as { subject: { reference: string } }).subject.reference);
     expect(new Set(subjects).size).toBe(1);
     expect(subjects[0]).not.toContain(toHex(patient));
-    const { rows } = await researcherCalls['researcher.accesses'](context, { limit: 50 });
+    const { rows } = await researcherCalls['researcher.listResearcherAccesses'](context, { limit: 50 });
     expect(rows.map(({ kind, protocol }) => [kind, protocol])).toEqual([
       ['access.request', STUDY.protocol],
       ['access.search', STUDY.protocol],
     ]);
-    expect(await failureCode(researcherCalls['researcher.export'](context, { protocol: 'OTHER-1' }))).toBe(
-      'no-access',
-    );
+    expect(
+      await failureCode(researcherCalls['researcher.exportStudy'](context, { protocol: 'OTHER-1' })),
+    ).toBe('no-access');
   });
 
   it('count a patient and her records once when her shares overlap', async () => {
@@ -279,7 +284,7 @@ describe("a researcher's calls", () => {
         purpose: studyPurpose(study),
         expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,
       });
-    const made = await researcherCalls['researcher.export'](contextOf(rita), study);
+    const made = await researcherCalls['researcher.exportStudy'](contextOf(rita), study);
     expect(made).toMatchObject({ patients: 1, opened: 8, written: 8 });
   });
 
@@ -287,14 +292,16 @@ describe("a researcher's calls", () => {
     const { maria } = clinic;
     const context = contextOf(rita);
     const asked = { patient: toHex(maria.keys.id), to: '', ...STUDY, message: 'Please share.' };
-    await researcherCalls['researcher.ask'](context, asked);
+    await researcherCalls['researcher.sendStudyRequest'](context, asked);
     const [request] = await maria.sharing.requests();
     expect(await maria.sharing.message(request!)).toBe('HRESCH PHR-2026-014 Heart rate: Please share.');
     await maria.sharing.refuseRequest(request!, 'Not now.');
-    const [sent] = await researcherCalls['researcher.requests'](context);
+    const [sent] = await researcherCalls['researcher.listSentRequests'](context);
     expect(sent).toMatchObject({ state: 'refused', refusal: 'Not now.', isPatient: true });
     expect(
-      await failureCode(researcherCalls['researcher.ask'](context, { ...asked, protocol: 'none' })),
+      await failureCode(
+        researcherCalls['researcher.sendStudyRequest'](context, { ...asked, protocol: 'none' }),
+      ),
     ).toBe('input-invalid');
   });
 });
@@ -309,14 +316,14 @@ describe('the study of a request', () => {
       ...study,
       message: 'One thing: your pulse.',
     };
-    await researcherCalls['researcher.ask'](researcher, asked);
+    await researcherCalls['researcher.sendStudyRequest'](researcher, asked);
     const open = (await clinic.maria.sharing.requests()).find(({ status }) => status === 'open');
     const request = toHex(open!.id);
-    expect(await patientCalls['patient.request'](patient, { id: request })).toMatchObject({
+    expect(await patientCalls['patient.getPatientRequest'](patient, { id: request })).toMatchObject({
       study,
       message: asked.message,
     });
-    const recipients = await patientCalls['patient.recipients'](patient);
+    const recipients = await patientCalls['patient.listShareRecipients'](patient);
     const { delegate, purpose } = withRecipient(defaultShare(0), recipients, toHex(rita.keys.id), 0);
     const { grant } = await patientCalls['patient.share'](patient, {
       delegate,
@@ -327,12 +334,12 @@ describe('the study of a request', () => {
       message: '',
       request,
     });
-    const studies = await researcherCalls['researcher.studies'](researcher);
+    const studies = await researcherCalls['researcher.listStudies'](researcher);
     expect(studies.find(({ protocol }) => protocol === study.protocol)).toMatchObject({
       ...study,
       shared: [{ grant }],
     });
-    const shares = await patientCalls['patient.grants'](patient);
+    const shares = await patientCalls['patient.listGrants'](patient);
     expect(shares.find(({ id }) => id === grant)).toMatchObject({ study, purpose: 'HRESCH' });
   });
 
@@ -376,7 +383,7 @@ describe('reading activity', () => {
     await readBy(alice, patients);
     for (const one of others) await readBy(one, patients.slice(0, 1));
     const auditor = await registerAndApprove(network, 'ada', 'auditor');
-    const { people } = await auditorCalls['auditor.activity'](contextOf(auditor), undefined);
+    const { people } = await auditorCalls['auditor.getReaderActivity'](contextOf(auditor), undefined);
     expect(people.map(({ patients: many, standsOut }) => [many, standsOut])).toEqual([
       [7, true],
       [1, false],

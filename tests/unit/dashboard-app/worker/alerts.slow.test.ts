@@ -20,7 +20,11 @@ import {
 import { administratorsAt, openRegion, wait } from '../../sdk/support/region.ts';
 
 const DAY_MS = 24 * 3_600_000;
-const { 'account.alerts': list, 'account.alert-kinds': kinds, 'account.decide': decide } = alertCalls;
+const {
+  'account.listAlerts': list,
+  'account.pendingAlertKinds': kinds,
+  'account.decide': decide,
+} = alertCalls;
 const alertsOf = async (who: WorkerContext) => (await list(who)).alerts;
 
 afterEach(() => vi.useRealTimers());
@@ -161,9 +165,11 @@ it('lets a suspended patient hold a recovery, and gives the new keys nothing unt
   scene.pass(8);
   expect(await alertsOf(doctor)).toMatchObject([{ state: 'disputed', objection: 'stop', mayEndorse: true }]);
   const office = benchWorkerContext(one, 'administrator');
-  expect(await administratorCalls['administrator.recoveries'](office)).toMatchObject([{ isDisputed: true }]);
+  expect(await administratorCalls['administrator.listRecoveries'](office)).toMatchObject([
+    { isDisputed: true },
+  ]);
 
-  const find = administratorCalls['administrator.disputed-recovery'];
+  const find = administratorCalls['administrator.disputedRecovery'];
   const outsider = benchWorkerContext(
     network.client(network.administrators[1]![0]!, { node: 1 }),
     'administrator',
@@ -178,11 +184,11 @@ it('lets a suspended patient hold a recovery, and gives the new keys nothing unt
   await one.people.reinstate(id);
 
   await signInAndWait(network.client(scene.alice.keys), 'doctor', id);
-  expect(await doctorCalls['doctor.patients'](doctor)).toMatchObject([{ isSealedOut: true }]);
+  expect(await doctorCalls['doctor.listPatients'](doctor)).toMatchObject([{ isSealedOut: true }]);
   expect(await scene.opened(recovered)).toBe(0);
-  await doctorCalls['doctor.give-keys'](doctor, { patient: person });
+  await doctorCalls['doctor.giveKeys'](doctor, { patient: person });
   expect(await scene.opened(recovered)).toBe(5);
-  expect(await doctorCalls['doctor.patients'](doctor)).toMatchObject([{ isSealedOut: false }]);
+  expect(await doctorCalls['doctor.listPatients'](doctor)).toMatchObject([{ isSealedOut: false }]);
 });
 
 it('shows a requested erasure to a dismissed doctor, who cancels it; an unopposed one is completed', async () => {

@@ -27,7 +27,7 @@ vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', async (ori
 }));
 
 const dropKeyrings = ({ root, id }: PersonKeys) =>
-  draftCalls['draft.drop-all']({} as WorkerContext, { owner: toHex(draftKeys(root, id).owner) });
+  draftCalls['draft.dropAll']({} as WorkerContext, { owner: toHex(draftKeys(root, id).owner) });
 
 /** The views that the node stores for the user's next device. There is only one user here. */
 const atNode = new Map<string, string>();
@@ -138,7 +138,7 @@ async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
     progress: () => undefined,
     part: (view: DoctorHome) => views.push(view),
   } as unknown as WorkerContext;
-  views.push(await doctorCalls['doctor.home'](context));
+  views.push(await doctorCalls['doctor.getDoctorHome'](context));
   return views;
 }
 
@@ -191,7 +191,7 @@ it("a patient's key information appears at once if nothing has changed, and is r
       part: (view: KeyInformationView) => views.push(view),
     } as unknown as WorkerContext;
     const before = network.requests.length;
-    views.push(await recordCalls['record.holds'](context, { patient: '' }));
+    views.push(await recordCalls['record.getKeyInformation'](context, { patient: '' }));
     const isRead = network.requests.slice(before).some(({ path }) => path === '/log');
     const allergies = ({ sections }: KeyInformationView): string => {
       const found = sections.find(({ section }) => section === 'allergies');

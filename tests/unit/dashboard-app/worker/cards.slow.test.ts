@@ -23,12 +23,12 @@ it('offers a new card to her doctor alone, whose pages activate it without being
   ];
   const input = { patient: toHex(patient) };
   await desk.cards.block(patient);
-  expect(await deskCalls['desk.registration'](office, input)).toMatchObject({ speaksForHer: false });
-  expect(await deskCalls['desk.registration'](doctor, input)).toMatchObject({ speaksForHer: true });
-  const { letters } = await deskCalls['desk.issue-card'](doctor, input);
+  expect(await deskCalls['desk.getRegistration'](office, input)).toMatchObject({ speaksForHer: false });
+  expect(await deskCalls['desk.getRegistration'](doctor, input)).toMatchObject({ speaksForHer: true });
+  const { letters } = await deskCalls['desk.issueCard'](doctor, input);
   expect(await countHomeNotices(doctor)).toBe(0);
   await approvePending(administrator);
-  expect(await deskCalls['desk.registration'](office, input)).toMatchObject({
+  expect(await deskCalls['desk.getRegistration'](office, input)).toMatchObject({
     card: { state: 'unsealed', letters },
   });
   // The pages count tasks after each block.
@@ -42,14 +42,14 @@ it('shows that a guardian lacks consent until another institution has given it',
     fakeWorkerContext(administratorsAt(network, node)[0], 'administrator'),
   );
   const ids = { patient: toHex(patient), guardian: toHex((await join('dad', 'patient', 0)).keys.id) };
-  await administratorCalls['administrator.guardian-act'](office, {
+  await administratorCalls['administrator.actOnGuardian'](office, {
     act: 'propose',
     ...ids,
     untilMs: network.timeMs + 90 * DAY_MS,
   });
-  const rows = async () => (await administratorCalls['administrator.guardianships'](office)).rows;
+  const rows = async () => (await administratorCalls['administrator.listGuardianships'](office)).rows;
   expect(await rows()).toMatchObject([{ needsConsent: true }]);
-  expect(await deskCalls['desk.awaited'](outside, ids)).toMatchObject({
+  expect(await deskCalls['desk.listAwaitedConsents'](outside, ids)).toMatchObject({
     isOurs: false,
     rows: [{ kind: 'guardian', key: ids.guardian }],
   });
@@ -73,7 +73,7 @@ it('asks a claimant for her card although her stay is over', async () => {
     (subject) => dayNurse.cards.consent({ patient, subject, card }),
     1,
   );
-  expect(await patientCalls['desk.claim-step'](fakeWorkerContext(erna))).toBe('show-card');
+  expect(await patientCalls['desk.getClaimStep'](fakeWorkerContext(erna))).toBe('show-card');
 });
 
 it('lets a home team at another institution confirm by card', async () => {
@@ -85,7 +85,7 @@ it('lets a home team at another institution confirm by card', async () => {
     stay: true,
   });
   const isOurs = async (client: typeof gp) =>
-    (await deskCalls['desk.awaited'](fakeWorkerContext(client, 'doctor'), { card })).isOurs;
+    (await deskCalls['desk.listAwaitedConsents'](fakeWorkerContext(client, 'doctor'), { card })).isOurs;
   expect(await isOurs(gp)).toBe(false);
   await gp.carePeriods.admit({ card, team: practice });
   await gp.carePeriods.setHomeTeam({ patient, team: practice, card });

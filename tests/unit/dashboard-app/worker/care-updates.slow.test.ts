@@ -14,11 +14,11 @@ it("a request to her doctor is in the patient's list, but not among her tasks", 
   const patient = maria.keys.id;
   await bob.sharing.requestAccess({ patient, to: alice.keys.id, message: 'Allergies, please.' });
   const her = benchWorkerContext(maria, 'patient');
-  const { rows } = await patientCalls['patient.requests'](her, { limit: 10 });
+  const { rows } = await patientCalls['patient.listPatientRequests'](her, { limit: 10 });
   expect(rows).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
-  expect((await patientCalls['patient.home'](her)).requests).toBe(0);
+  expect((await patientCalls['patient.getPatientHome'](her)).requests).toBe(0);
   // Her doctor sees it while answering.
-  const asked = await patientCalls['patient.request'](benchWorkerContext(alice, 'doctor'), {
+  const asked = await patientCalls['patient.getPatientRequest'](benchWorkerContext(alice, 'doctor'), {
     id: rows[0]!.id,
   });
   expect(asked.message).toBe('Allergies, please.');
@@ -29,7 +29,7 @@ it("after the patient revokes a share, her doctor's entries still reach the emer
   vi.setSystemTime(network.timeMs);
   const [her, patient] = [benchWorkerContext(maria, 'patient'), maria.keys.id];
   await maria.records.upload({ patient, records: wearableReadings(2) });
-  await patientCalls['patient.emergency-in'](her);
+  await patientCalls['patient.enableEmergencyAccess'](her);
   const deposit = await maria.emergencies.deposit(patient);
   const { grant } = await maria.sharing.grant({
     patient,
@@ -39,11 +39,11 @@ it("after the patient revokes a share, her doctor's entries still reach the emer
     purpose: 'TREAT',
     expiresAtMs: network.timeMs + 86_400_000,
   });
-  await patientCalls['patient.revoke'](her, { grant: toHex(grant) });
+  await patientCalls['patient.revokeShare'](her, { grant: toHex(grant) });
   expect((await maria.emergencies.deposit(patient))?.height).toBeGreaterThan(deposit!.height);
   await alice.care.renewKeys(patient);
   const doctor = benchWorkerContext(alice, 'doctor');
-  expect(await entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) })).toBe(false);
+  expect(await entryCalls['entry.isSummaryOutdated'](doctor, { patient: toHex(patient) })).toBe(false);
 });
 
 async function twoDevices() {

@@ -30,7 +30,7 @@ async function openChart() {
   const { maria, alice, bob } = await openClinic();
   const [doctor, patient] = [contextOf(alice, 'doctor'), toHex(maria.keys.id)];
   const section = async (name: string): Promise<string[]> => {
-    const { sections } = await recordCalls['record.holds'](doctor, { patient });
+    const { sections } = await recordCalls['record.getKeyInformation'](doctor, { patient });
     return sections.find((one) => one.section === name)?.lines.map((line) => text(line.text)) ?? [];
   };
   return {
@@ -97,25 +97,25 @@ it('a doctor writes results, readings, vaccinations, files, imports and notes, a
     'c.json',
   );
   for (const entry of [POTASSIUM, CULTURE, VACCINATION])
-    await entryCalls['entry.add'](doctor, { patient, entry });
-  await patientCalls['patient.add-reading'](doctor, reading);
+    await entryCalls['entry.addChartEntry'](doctor, { patient, entry });
+  await patientCalls['patient.addObservations'](doctor, reading);
   const note = await addNote(doctor, { patient, title: 'Visit <b>today</b>', text: 'Well.' });
-  await patientCalls['patient.add-document'](doctor, upload);
-  await patientCalls['patient.add-document'](doctor, {
+  await patientCalls['patient.uploadDocument'](doctor, upload);
+  await patientCalls['patient.uploadDocument'](doctor, {
     ...upload,
     title: 'Letter',
     file: new File(['y'], 'a.txt', { type: 'text/plain' }),
   });
-  expect(await patientCalls['patient.import'](doctor, { patient, file })).toMatchObject({ stored: 1 });
-  expect(await patientCalls['patient.last-import'](doctor)).toBeNull();
+  expect(await patientCalls['patient.importFile'](doctor, { patient, file })).toMatchObject({ stored: 1 });
+  expect(await patientCalls['patient.lastImport'](doctor)).toBeNull();
 
-  const { vitals, results } = await recordCalls['record.latest'](own, { patient: '' });
+  const { vitals, results } = await recordCalls['record.getLatestMeasurements'](own, { patient: '' });
   expect(vitals.map(({ value }) => text(value))).toEqual([expect.stringContaining('150/95')]);
   expect(results.map(({ flags }) => flags.includes('critical'))).toEqual([true, true]);
   expect(await section('immunizations')).toEqual([expect.stringContaining('Influenza')]);
   expect(await section('conditions')).toEqual([expect.stringContaining('Gout')]);
-  expect((await recordCalls['record.holds'](own, { patient: '' })).lastNote).toBe(note.id);
-  const { rows } = await recordCalls['record.list'](own, {
+  expect((await recordCalls['record.getKeyInformation'](own, { patient: '' })).lastNote).toBe(note.id);
+  const { rows } = await recordCalls['record.buildRecordList'](own, {
     patient: '',
     categories: ['document'],
     count: 60,
@@ -125,20 +125,20 @@ it('a doctor writes results, readings, vaccinations, files, imports and notes, a
   );
 
   for (const write of [
-    () => entryCalls['entry.add'](stranger, { patient, entry: CONTACT }),
-    () => entryCalls['entry.allergens'](stranger, { patient }),
-    () => patientCalls['patient.add-reading'](stranger, reading),
-    () => patientCalls['patient.add-document'](stranger, upload),
-    () => patientCalls['patient.import'](stranger, { patient, file }),
+    () => entryCalls['entry.addChartEntry'](stranger, { patient, entry: CONTACT }),
+    () => entryCalls['entry.listAllergens'](stranger, { patient }),
+    () => patientCalls['patient.addObservations'](stranger, reading),
+    () => patientCalls['patient.uploadDocument'](stranger, upload),
+    () => patientCalls['patient.importFile'](stranger, { patient, file }),
   ])
     await expect(write()).rejects.toMatchObject({ code: 'no-access' });
 });
 
 it('the header shows a self-reported blood group as such, and warns when groups disagree', async () => {
   const { own, doctor, patient } = await openChart();
-  await entryCalls['entry.add'](own, { patient: '', entry: { kind: 'blood-group', group: 'A-' } });
-  await entryCalls['entry.add'](doctor, { patient, entry: BLOOD_GROUP });
-  const { banner } = await recordCalls['record.holds'](doctor, { patient });
+  await entryCalls['entry.addChartEntry'](own, { patient: '', entry: { kind: 'blood-group', group: 'A-' } });
+  await entryCalls['entry.addChartEntry'](doctor, { patient, entry: BLOOD_GROUP });
+  const { banner } = await recordCalls['record.getKeyInformation'](doctor, { patient });
   expect(banner.bloodGroup?.map(text).toSorted()).toEqual(
     expect.arrayContaining([
       expect.stringMatching(/^A negative \(self-reported\)/),
@@ -150,16 +150,16 @@ it('the header shows a self-reported blood group as such, and warns when groups 
 
 it('next of kin reach the emergency summary, and can be removed', async () => {
   const { maria, own, section } = await openChart();
-  await patientCalls['patient.emergency-in'](own, undefined as never);
-  const { id } = await entryCalls['entry.add'](own, { patient: '', entry: CONTACT });
+  await patientCalls['patient.enableEmergencyAccess'](own, undefined as never);
+  const { id } = await entryCalls['entry.addChartEntry'](own, { patient: '', entry: CONTACT });
   const listed = [expect.stringMatching(/Jo Keller.*Son.*030 123456/)];
   expect(await section('contacts')).toEqual(listed);
   await maria.emergencies.refresh(maria.keys.id);
-  const summary = await patientCalls['patient.emergency-summary'](own);
+  const summary = await patientCalls['patient.getEmergencySummary'](own);
   expect(
     summary?.sections.find((one) => one.section === 'contacts')?.lines.map((line) => text(line.text)),
   ).toEqual(listed);
-  await entryCalls['entry.strike'](own, { patient: '', record: id });
+  await entryCalls['entry.markEnteredInError'](own, { patient: '', record: id });
   expect(await section('contacts')).toEqual([]);
 });
 
@@ -175,10 +175,10 @@ it('an allergy keeps its severity without a reaction, and is offered to the medi
     isOver: false,
     isNone: false,
   } as const;
-  const { id } = await entryCalls['entry.save'](doctor, { patient, record: '', entry });
-  expect(await entryCalls['entry.read'](doctor, { patient, record: id })).toEqual(entry);
+  const { id } = await entryCalls['entry.saveEntry'](doctor, { patient, record: '', entry });
+  expect(await entryCalls['entry.readEntry'](doctor, { patient, record: id })).toEqual(entry);
   expect(await section('allergies')).toEqual([expect.stringContaining('severe')]);
-  expect(await entryCalls['entry.allergens'](doctor, { patient })).toMatchObject({
+  expect(await entryCalls['entry.listAllergens'](doctor, { patient })).toMatchObject({
     allergies: [{ names: ['Penicillin'] }],
     isComplete: true,
   });

@@ -8,7 +8,7 @@ import { loadPatientIdentity } from '../../../../dashboard/app/worker/record/pat
 import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
-const correct = administratorCalls['administrator.correct'];
+const correct = administratorCalls['administrator.correctDetails'];
 
 it('a correction reaches the office, the patient and then her doctor, and opens no record', async () => {
   const { network, alice, administrators } = await openClinic();
@@ -29,7 +29,7 @@ it('a correction reaches the office, the patient and then her doctor, and opens 
   );
   const corrected = { ...profile, family: 'Lindqvist', number: 'N-17' };
   await correct(first!, { id, profile: corrected });
-  expect((await administratorCalls['administrator.person'](second!, { id })).profile).toEqual(corrected);
+  expect((await administratorCalls['administrator.getPerson'](second!, { id })).profile).toEqual(corrected);
   const person = (await ove.people.myself())!;
   expect(await ove.profiles.of(person)).toEqual(corrected);
   expect(await alice.profiles.of(person)).toBeUndefined();

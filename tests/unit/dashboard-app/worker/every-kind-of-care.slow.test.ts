@@ -7,7 +7,7 @@ import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { administratorsAt, DAY_MS, ERNA, openRegion } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
-const { 'alerts.worklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
+const { 'alerts.getWorklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
 const CONSENTS = ['before', 'after', 'withdrawn', 'never'];
 
 afterEach(() => vi.useRealTimers());

@@ -32,7 +32,7 @@ beforeAll(async () => {
   await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(2) });
   gwen = await registerAndApprove(network, 'gwen', 'patient');
   const pair = { patient, guardian: idOf(gwen) };
-  const act = administratorCalls['administrator.guardian-act'];
+  const act = administratorCalls['administrator.actOnGuardian'];
   await act(contextOf(administrators[0]!), {
     act: 'propose',
     ...pair,
@@ -58,10 +58,12 @@ it('a guardian shares the patient’s record, not her own, and stops the share',
   const open = (from: number) =>
     bob.sharing.openShared({ grant: fromHex(grant), hits: hits.slice(from, from + 1) });
   expect((await open(0)).records).toHaveLength(1);
-  expect(await patientCalls['patient.grants'](contextOf(gwen))).toEqual([]);
-  expect(await patientCalls['patient.grants'](contextOf(gwen), { patient })).toMatchObject([{ isOwn: true }]);
-  expect(await patientCalls['patient.grants'](contextOf(maria))).toMatchObject([{ isOwn: false }]);
-  await patientCalls['patient.revoke'](contextOf(gwen), { patient, grant });
+  expect(await patientCalls['patient.listGrants'](contextOf(gwen))).toEqual([]);
+  expect(await patientCalls['patient.listGrants'](contextOf(gwen), { patient })).toMatchObject([
+    { isOwn: true },
+  ]);
+  expect(await patientCalls['patient.listGrants'](contextOf(maria))).toMatchObject([{ isOwn: false }]);
+  await patientCalls['patient.revokeShare'](contextOf(gwen), { patient, grant });
   expect(await failureCode(open(1))).toBe('grant-revoked');
 });
 
@@ -73,32 +75,32 @@ it('a guardian declines a request that went to the patient, and the sender reads
     message: 'May I?',
   });
   const [hers, id] = [contextOf(gwen), toHex(request)];
-  expect(await patientCalls['patient.request'](hers, { id })).toMatchObject({
+  expect(await patientCalls['patient.getPatientRequest'](hers, { id })).toMatchObject({
     ward: patient,
     asked: null,
     isMessageSealed: true,
   });
   const stranger = contextOf(await registerAndApprove(network, 'yara', 'patient'));
-  expect(await failureCode(patientCalls['patient.request'](stranger, { id }))).toBe('not-found');
-  await patientCalls['patient.refuse'](hers, { id, reason: 'Ask me instead' });
+  expect(await failureCode(patientCalls['patient.getPatientRequest'](stranger, { id }))).toBe('not-found');
+  await patientCalls['patient.refuseRequest'](hers, { id, reason: 'Ask me instead' });
   expect(await bob.sharing.refusal((await bob.sharing.sent())[0]!)).toBe('Ask me instead');
 });
 
 it('a request to a guardian is listed with the ward, not as her own, and she grants it', async () => {
   const [hers, his] = [contextOf(gwen), contextOf(clinic.bob, 'doctor')];
-  const [first] = await doctorCalls['doctor.who-to-ask'](his, { patient });
+  const [first] = await doctorCalls['doctor.listRequestRecipients'](his, { patient });
   expect(first).toMatchObject({ kind: 'guardian', id: idOf(gwen) });
-  const { id } = await doctorCalls['doctor.request-access'](his, {
+  const { id } = await doctorCalls['doctor.requestAccess'](his, {
     patient,
     to: first!.id,
     message: 'May I?',
   });
-  expect(await patientCalls['patient.waiting'](hers)).toMatchObject({
+  expect(await patientCalls['patient.countPatientTasks'](hers)).toMatchObject({
     '/patient/requests': 0,
     [`/patient/wards/${patient}/requests`]: 1,
   });
-  expect((await patientCalls['patient.requests'](hers, { limit: 9 })).rows).toEqual([]);
-  expect(await patientCalls['patient.request'](hers, { id })).toMatchObject({ message: 'May I?' });
+  expect((await patientCalls['patient.listPatientRequests'](hers, { limit: 9 })).rows).toEqual([]);
+  expect(await patientCalls['patient.getPatientRequest'](hers, { id })).toMatchObject({ message: 'May I?' });
   const terms = { categories: ['vital-signs'], months: [NOVEMBER], purpose: 'TREAT', message: '' };
   await patientCalls['patient.share'](hers, {
     ...terms,
@@ -107,18 +109,18 @@ it('a request to a guardian is listed with the ward, not as her own, and she gra
     delegate: idOf(clinic.bob),
     expiresAtMs: Date.now() + DAY_MS,
   });
-  const { rows } = await patientCalls['patient.requests'](hers, { patient, limit: 9 });
+  const { rows } = await patientCalls['patient.listPatientRequests'](hers, { patient, limit: 9 });
   expect(rows.find((row) => row.id === id)).toMatchObject({ status: 'granted', asked: null });
 });
 
 it('a guardian reads and saves the ward’s access history, in which only her own acts are hers', async () => {
   const hers = contextOf(gwen);
-  const { rows } = await patientCalls['patient.audit'](hers, { patient, limit: 99 });
+  const { rows } = await patientCalls['patient.getAuditLog'](hers, { patient, limit: 99 });
   expect(new Set(rows.filter(({ isOwn }) => isOwn).map(({ actor }) => actor))).toEqual(new Set([idOf(gwen)]));
   const { position, transaction } = rows.find(({ kind }) => kind === 'access.request')!;
-  const { row } = await patientCalls['patient.line'](hers, { patient, position });
+  const { row } = await patientCalls['patient.getAuditEntryProof'](hers, { patient, position });
   expect(row).toMatchObject({ actor: idOf(clinic.bob), ward: patient });
-  const { bytes } = await patientCalls['patient.audit-file'](hers, { patient, format: 'csv' });
+  const { bytes } = await patientCalls['patient.exportAuditLog'](hers, { patient, format: 'csv' });
   expect(new TextDecoder().decode(bytes)).toContain(transaction);
 });
 
@@ -126,31 +128,35 @@ it('a guardian accepts a doctor, who can then read, and ends the care', async ()
   const { bob, maria, administrators } = clinic;
   const input = { patient, doctor: idOf(bob) };
   await administrators[0]!.care.assign(maria.keys.id, bob.keys.id);
-  await patientCalls['patient.accept-doctor'](contextOf(gwen), input);
+  await patientCalls['patient.acceptDoctor'](contextOf(gwen), input);
   const { hits } = await bob.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
   expect((await bob.records.openAll(hits)).length).toBeGreaterThanOrEqual(2);
-  await patientCalls['patient.end-access'](contextOf(gwen), { patient, kind: 'doctor', id: input.doctor });
-  const { doctors } = await patientCalls['patient.access-list'](contextOf(gwen), { patient });
+  await patientCalls['patient.endAccess'](contextOf(gwen), { patient, kind: 'doctor', id: input.doctor });
+  const { doctors } = await patientCalls['patient.getAccessList'](contextOf(gwen), { patient });
   expect(doctors.map(({ id }) => id)).toEqual([idOf(clinic.alice)]);
 });
 
 it('a guardian’s message counts as unread for the doctor, and is never shown as the patient’s', async () => {
   const [doctor, person] = [contextOf(clinic.alice, 'doctor'), idOf(clinic.alice)];
-  expect(await messagingCalls['contact.people'](doctor)).toEqual([]);
-  await messagingCalls['contact.send'](contextOf(gwen), {
+  expect(await messagingCalls['contact.listContacts'](doctor)).toEqual([]);
+  await messagingCalls['contact.sendChatMessage'](contextOf(gwen), {
     patient,
     person,
     text: 'She has a fever',
     answers: '',
   });
-  expect(await messagingCalls['contact.people'](doctor)).toMatchObject([{ id: patient, unread: 1 }]);
-  await messagingCalls['contact.send'](doctor, { person: patient, text: 'Come in today', answers: '' });
-  const { messages } = await messagingCalls['contact.conversation'](doctor, { person: patient, count: 9 });
+  expect(await messagingCalls['contact.listContacts'](doctor)).toMatchObject([{ id: patient, unread: 1 }]);
+  await messagingCalls['contact.sendChatMessage'](doctor, {
+    person: patient,
+    text: 'Come in today',
+    answers: '',
+  });
+  const { messages } = await messagingCalls['contact.getConversation'](doctor, { person: patient, count: 9 });
   expect(messages.map(({ author }) => author)).toEqual(['guardian', 'doctor']);
-  expect(await messagingCalls['contact.people'](contextOf(gwen), { patient })).toMatchObject([
+  expect(await messagingCalls['contact.listContacts'](contextOf(gwen), { patient })).toMatchObject([
     { id: person, unread: 1 },
   ]);
-  expect(await messagingCalls['contact.people'](contextOf(gwen))).toEqual([]);
+  expect(await messagingCalls['contact.listContacts'](contextOf(gwen))).toEqual([]);
 });
 
 it('a guardian asks to erase one record, and nothing is erased yet', async () => {
@@ -160,7 +166,7 @@ it('a guardian asks to erase one record, and nothing is erased yet', async () =>
     person: patient,
     records: [toHex(hits.find(({ writer }) => toHex(writer) === patient)!.recordId)],
   };
-  await patientCalls['patient.erase'](contextOf(gwen), { patient, record: whose.records[0]! });
+  await patientCalls['patient.eraseEntry'](contextOf(gwen), { patient, record: whose.records[0]! });
   expect((await maria.erasure.requests(maria.keys.id))[0]?.records?.map(toHex)).toEqual(whose.records);
   expect(
     await failureCode(alertCalls['account.decide'](contextOf(gwen), { act: 'complete-erasure', ...whose })),
@@ -169,18 +175,18 @@ it('a guardian asks to erase one record, and nothing is erased yet', async () =>
 
 it('a guardian turns emergency access on, hears of its use, reads why, ends it and turns it off', async () => {
   const hers = contextOf(gwen);
-  const settings = () => patientCalls['patient.emergency'](hers, { patient });
-  await patientCalls['patient.emergency-in'](hers, { patient });
-  expect((await patientCalls['patient.emergency'](hers)).setting.height).toBe(0);
+  const settings = () => patientCalls['patient.getEmergencySettings'](hers, { patient });
+  await patientCalls['patient.enableEmergencyAccess'](hers, { patient });
+  expect((await patientCalls['patient.getEmergencySettings'](hers)).setting.height).toBe(0);
   const request = { patient, reason: 'ETREAT', text: 'She has collapsed', hours: 4 } as const;
-  const { id } = await doctorCalls['doctor.request-emergency'](contextOf(clinic.bob, 'doctor'), request);
-  expect(await patientCalls['patient.waiting'](hers)).toMatchObject({
+  const { id } = await doctorCalls['doctor.requestEmergency'](contextOf(clinic.bob, 'doctor'), request);
+  expect(await patientCalls['patient.countPatientTasks'](hers)).toMatchObject({
     [`/patient/wards/${patient}/emergency`]: 1,
   });
   expect((await settings()).accesses).toMatchObject([{ id, phase: 'waiting', text: request.text }]);
-  await patientCalls['patient.emergency-end'](hers, { patient, id });
+  await patientCalls['patient.endEmergencyAsPatient'](hers, { patient, id });
   expect((await settings()).accesses[0]?.phase).not.toBe('waiting');
-  await patientCalls['patient.emergency-out'](hers, { patient });
+  await patientCalls['patient.disableEmergencyAccess'](hers, { patient });
   expect((await settings()).setting.kind).toBe('off');
 });
 
@@ -188,13 +194,13 @@ it('somebody who is not the guardian gets none of these pages', async () => {
   const stranger = contextOf(await registerAndApprove(clinic.network, 'zoe', 'patient'));
   const input = { patient, limit: 9 };
   for (const call of [
-    patientCalls['patient.access-list'],
-    patientCalls['patient.home'],
-    patientCalls['patient.download'],
-    patientCalls['patient.grants'],
-    patientCalls['patient.requests'],
-    patientCalls['patient.audit'],
-    messagingCalls['contact.people'],
+    patientCalls['patient.getAccessList'],
+    patientCalls['patient.getPatientHome'],
+    patientCalls['patient.downloadAll'],
+    patientCalls['patient.listGrants'],
+    patientCalls['patient.listPatientRequests'],
+    patientCalls['patient.getAuditLog'],
+    messagingCalls['contact.listContacts'],
   ])
     expect(await failureCode(call(stranger, input))).toBe('no-access');
 });

@@ -34,22 +34,22 @@ const of = (context: WorkerContext | undefined): WorkerContext => {
   return context;
 };
 const pair = () => ({ patient, guardian });
-const office = async (who = first) => await administratorCalls['administrator.guardianships'](of(who));
+const office = async (who = first) => await administratorCalls['administrator.listGuardianships'](of(who));
 const act = async (who: WorkerContext | undefined, what: 'confirm' | 'end') =>
-  await administratorCalls['administrator.guardian-act'](of(who), { act: what, ...pair() });
+  await administratorCalls['administrator.actOnGuardian'](of(who), { act: what, ...pair() });
 const propose = async () =>
-  await administratorCalls['administrator.guardian-act'](of(first), {
+  await administratorCalls['administrator.actOnGuardian'](of(first), {
     act: 'propose',
     ...pair(),
     untilMs: clinic.network.timeMs + 90 * DAY_MS,
   });
 const whoCanEnd = async () =>
-  (await patientCalls['patient.access-list'](of(maria))).guardians.map((row) => row.whoCanEnd);
-const viewOf = async (who: WorkerContext | undefined) => await patientCalls['patient.guardians'](of(who));
+  (await patientCalls['patient.getAccessList'](of(maria))).guardians.map((row) => row.whoCanEnd);
+const viewOf = async (who: WorkerContext | undefined) => await patientCalls['patient.listGuardians'](of(who));
 const decide = async (who: WorkerContext | undefined, what: `${'accept' | 'vouch' | 'end'}-guardian`) =>
   await alertCalls['account.decide'](of(who), { act: what, person: patient, guardian });
-const open = async () => await recordCalls['record.list'](of(gwen), { patient, count: 60 });
-const newest = async () => await recordCalls['record.newest'](of(gwen), { patient, count: 60 });
+const open = async () => await recordCalls['record.buildRecordList'](of(gwen), { patient, count: 60 });
+const newest = async () => await recordCalls['record.newestRecordRows'](of(gwen), { patient, count: 60 });
 
 beforeAll(async () => {
   // The pages read the date from the system clock, so set it to the network's.
@@ -67,7 +67,7 @@ describe('a guardian on the pages', () => {
     await propose();
     expect((await office()).rows).toMatchObject([{ ...pair(), state: 'proposed', isProposedByMe: true }]);
     expect((await office(second)).rows).toMatchObject([{ isProposedByMe: false }]);
-    const tasksOf = (who: typeof first) => administratorCalls['administrator.home-tasks'](of(who));
+    const tasksOf = (who: typeof first) => administratorCalls['administrator.countPeopleTasks'](of(who));
     expect((await tasksOf(first)).guardians).toEqual({ due: 0, later: 1 });
     expect((await tasksOf(second)).guardians).toEqual({ due: 1, later: 0 });
     expect(await failureCode(act(first, 'confirm'))).toBe('already-decided-by-sender');
@@ -104,12 +104,12 @@ describe('a guardian on the pages', () => {
   });
 
   it('opens nothing on the pages after it ends, and nothing written after a key renewal', async () => {
-    await patientCalls['patient.end-ward'](of(gwen), { patient });
+    await patientCalls['patient.resignAsGuardian'](of(gwen), { patient });
     expect(await failureCode(open())).toBe('no-access');
     expect(await failureCode(newest())).toBe('no-access');
     // He still has the keys that he was given, and the page says so until they are renewed.
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'newest' }]);
-    await patientCalls['patient.renew-keys'](of(maria));
+    await patientCalls['patient.renewKeys'](of(maria));
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'older' }]);
   });
 
@@ -127,7 +127,7 @@ describe('a guardian on the pages', () => {
     expect((await office()).rows).toMatchObject([{ state: 'over' }]);
     expect(await failureCode(open())).toBe('no-access');
     const unknown = { act: 'propose', patient, guardian: 'ab'.repeat(32), untilMs: 0 } as const;
-    expect(await failureCode(administratorCalls['administrator.guardian-act'](of(first), unknown))).toBe(
+    expect(await failureCode(administratorCalls['administrator.actOnGuardian'](of(first), unknown))).toBe(
       'not-found',
     );
   });

@@ -50,22 +50,24 @@ it('a practice’s patient and her doctor exchange messages, which stay when he 
   const [patient, doctor] = [toHex(world.patient), await hexOf(world, 'gp')];
   await pat('team.refer', { patient, team: toHex(await world.team('practice')), kind: 'home' });
   await world.refer('pat', 'ward');
-  expect((await pat('patient.access-list')).teams[0].members).toMatchObject([
+  expect((await pat('patient.getAccessList')).teams[0].members).toMatchObject([
     { job: 'doctor' },
     { job: 'doctor' },
   ]);
-  expect(await pat('alerts.emails', { patient: '' })).toMatchObject({ hasDoctor: true });
-  expect(await pat('contact.people')).toMatchObject([{ isOpen: true }, { isOpen: true }]);
-  await pat('contact.send', { person: doctor, text: 'May I double the dose?', answers: '' });
-  expect(await gp('doctor.waiting')).toMatchObject({ '/doctor/messages': 1 });
-  expect(await gp('contact.people')).toMatchObject([{ id: patient, name: 'EXAMPLE, pat', unread: 1 }]);
-  expect(await (await pagesOf(world, 'partner'))('contact.people')).toEqual([]);
+  expect(await pat('alerts.getAlertEmails', { patient: '' })).toMatchObject({ hasDoctor: true });
+  expect(await pat('contact.listContacts')).toMatchObject([{ isOpen: true }, { isOpen: true }]);
+  await pat('contact.sendChatMessage', { person: doctor, text: 'May I double the dose?', answers: '' });
+  expect(await gp('doctor.countProfessionalTasks')).toMatchObject({ '/doctor/messages': 1 });
+  expect(await gp('contact.listContacts')).toMatchObject([{ id: patient, name: 'EXAMPLE, pat', unread: 1 }]);
+  expect(await (await pagesOf(world, 'partner'))('contact.listContacts')).toEqual([]);
   const reply = { person: patient, text: 'No', answers: '' };
-  expect(await outcomeOf((await pagesOf(world, 'chief'))('contact.send', reply))).toMatch(/^no-access/);
-  await gp('contact.send', reply);
+  expect(await outcomeOf((await pagesOf(world, 'chief'))('contact.sendChatMessage', reply))).toMatch(
+    /^no-access/,
+  );
+  await gp('contact.sendChatMessage', reply);
   await world.hire('partner', 'practice', 'locum');
   await world.dismiss('partner', 'practice', 'gp');
-  expect(await pat('contact.conversation', { person: doctor, count: 50 })).toMatchObject({
+  expect(await pat('contact.getConversation', { person: doctor, count: 50 })).toMatchObject({
     isOpen: false,
     messages: [{ author: 'patient' }, { author: 'doctor', text: 'No' }],
   });
@@ -75,26 +77,26 @@ it('a home doctor answers a request to a patient who has only a card, and stops 
   using world = await World.open();
   const patient = toHex((await world.enrol()).patient);
   const [bob, gp] = [await pagesOf(world, 'bob'), await pagesOf(world, 'gp')];
-  const kinds = (await bob('doctor.who-to-ask', { patient })).map(({ kind }) => kind);
+  const kinds = (await bob('doctor.listRequestRecipients', { patient })).map(({ kind }) => kind);
   expect(kinds).toEqual(['home-team', 'doctor', 'doctor']);
-  const { id } = await bob('doctor.request-access', { patient, to: patient, message: 'Before surgery' });
-  expect(await gp('doctor.waiting')).toMatchObject({ '/doctor/requests': 1 });
-  expect((await gp('doctor.requests', { limit: 9 })).rows).toMatchObject([
+  const { id } = await bob('doctor.requestAccess', { patient, to: patient, message: 'Before surgery' });
+  expect(await gp('doctor.countProfessionalTasks')).toMatchObject({ '/doctor/requests': 1 });
+  expect((await gp('doctor.listDoctorRequests', { limit: 9 })).rows).toMatchObject([
     { id, message: 'Before surgery', patientName: 'EXAMPLE, pat' },
   ]);
-  const { grant } = await gp('doctor.delegate', {
+  const { grant } = await gp('doctor.share', {
     ...shareWith(world, await hexOf(world, 'bob')),
     request: id,
   });
-  expect(await gp('doctor.delegations')).toMatchObject([{ id: grant, state: 'running' }]);
-  await gp('doctor.revoke', { patient, grant });
-  expect(await gp('doctor.delegations')).toMatchObject([{ id: grant, state: 'revoked' }]);
+  expect(await gp('doctor.listDelegations')).toMatchObject([{ id: grant, state: 'running' }]);
+  await gp('doctor.revokeShare', { patient, grant });
+  expect(await gp('doctor.listDelegations')).toMatchObject([{ id: grant, state: 'revoked' }]);
 });
 
 it('under version 4 nobody is offered a patient who could never answer', async () => {
   using world = await World.open(4);
   const patient = toHex((await world.enrol()).patient);
-  const asked = await (await pagesOf(world, 'bob'))('doctor.who-to-ask', { patient });
+  const asked = await (await pagesOf(world, 'bob'))('doctor.listRequestRecipients', { patient });
   expect(asked.map(({ kind }) => kind)).toEqual(['doctor', 'doctor']);
 });
 
@@ -108,18 +110,18 @@ it('a ward’s doctor shares and its nurse does not, and the home doctor bars th
     await pagesOf(world, 'gp'),
   ];
   const share = shareWith(world, await hexOf(world, 'bob'));
-  expect((await nurse('doctor.whose', { patient })).acts).not.toContain('share');
-  expect(await outcomeOf(nurse('doctor.delegate', share))).toMatch(/^no-access/);
-  await chief('doctor.delegate', share);
-  expect(await gp('doctor.delegations')).toEqual([]);
-  expect(await gp('doctor.delegations', { patient })).toMatchObject([
+  expect((await nurse('doctor.getPatientBanner', { patient })).acts).not.toContain('share');
+  expect(await outcomeOf(nurse('doctor.share', share))).toMatch(/^no-access/);
+  await chief('doctor.share', share);
+  expect(await gp('doctor.listDelegations')).toEqual([]);
+  expect(await gp('doctor.listDelegations', { patient })).toMatchObject([
     { isMine: false, issuerName: (await hexOf(world, 'chief')).slice(0, 8), state: 'running' },
   ]);
-  expect(await chief('team.care', { patient })).toMatchObject({ canRefer: true, canBar: false });
-  expect(await gp('team.care', { patient })).toMatchObject({ canRefer: true, canBar: true });
-  await gp('team.bar', { patient, team: toHex(await world.team('ward')) });
-  expect(await gp('doctor.delegations', { patient })).toMatchObject([{ state: 'revoked' }]);
-  expect(await outcomeOf(chief('doctor.whose', { patient }))).toMatch(/^no-access/);
+  expect(await chief('team.getCare', { patient })).toMatchObject({ canRefer: true, canBar: false });
+  expect(await gp('team.getCare', { patient })).toMatchObject({ canRefer: true, canBar: true });
+  await gp('team.barTeam', { patient, team: toHex(await world.team('ward')) });
+  expect(await gp('doctor.listDelegations', { patient })).toMatchObject([{ state: 'revoked' }]);
+  expect(await outcomeOf(chief('doctor.getPatientBanner', { patient }))).toMatch(/^no-access/);
 });
 
 it('a home doctor connects and disconnects a wearable, and reads the reason for an emergency', async () => {
@@ -128,30 +130,30 @@ it('a home doctor connects and disconnects a wearable, and reads the reason for 
   const gp = await pagesOf(world, 'gp');
   vi.stubGlobal('location', { origin: 'http://node.test' });
   onTestFinished(() => void vi.unstubAllGlobals());
-  expect(await gp('alerts.worklist')).toMatchObject({ charts: [], isWhole: true });
-  const { code } = await gp('patient.invite', { patient });
+  expect(await gp('alerts.getWorklist')).toMatchObject({ charts: [], isWhole: true });
+  const { code } = await gp('patient.createDeviceInvitation', { patient });
   const keys = world.network.person('watch');
   const answer = encodeDeviceAnswer(world.network.backend, readEnrolmentCode(code), keys);
-  const { device } = await gp('patient.enrol', {
+  const { device } = await gp('patient.completeDeviceEnrolment', {
     patient,
     answer,
     categories: ['vital-signs'],
     monthsAhead: 3,
   });
   await world.write(world.clientOf(keys, 0), 'urgent', 'zqpulse');
-  expect((await gp('alerts.worklist')).charts).toMatchObject([{ patient, alerts: [{}] }]);
+  expect((await gp('alerts.getWorklist')).charts).toMatchObject([{ patient, alerts: [{}] }]);
   expect((await world.read('partner')).tokens).toEqual(['zqpulse']);
   const partner = await pagesOf(world, 'partner');
-  expect(await partner('patient.devices', { patient })).toMatchObject([
+  expect(await partner('patient.listDevices', { patient })).toMatchObject([
     { id: device, categories: ['vital-signs'] },
   ]);
-  await partner('patient.revoke-device', { device });
-  expect(await gp('patient.devices', { patient })).toMatchObject([{ status: 'revoked' }]);
-  expect(await outcomeOf((await pagesOf(world, 'bob'))('patient.devices', { patient }))).toMatch(
+  await partner('patient.revokeDevice', { device });
+  expect(await gp('patient.listDevices', { patient })).toMatchObject([{ status: 'revoked' }]);
+  expect(await outcomeOf((await pagesOf(world, 'bob'))('patient.listDevices', { patient }))).toMatch(
     /^no-access/,
   );
   await world.emergency('erik');
-  expect((await gp('doctor.emergencies', { limit: 9 })).rows).toMatchObject([
+  expect((await gp('doctor.listDoctorEmergencies', { limit: 9 })).rows).toMatchObject([
     { text: 'Found unconscious', patientName: 'EXAMPLE, pat' },
   ]);
 });
@@ -164,8 +166,8 @@ it('a doctor whom an administrator removed sees the takeover of his patient, and
   const [gp, locum] = [await pagesOf(world, 'gp'), await pagesOf(world, 'locum')];
   const takeover = world.recover('pat', async (subject) => {
     await world.administrator(0).cards.consent({ patient: world.patient, subject, card: world.card });
-    expect((await gp('account.alerts')).alerts).toMatchObject([{ person, objection: 'hold' }]);
-    expect((await locum('account.alerts')).alerts).toMatchObject([{ person, objection: 'stop' }]);
+    expect((await gp('account.listAlerts')).alerts).toMatchObject([{ person, objection: 'hold' }]);
+    expect((await locum('account.listAlerts')).alerts).toMatchObject([{ person, objection: 'stop' }]);
     await gp('account.decide', { act: 'hold-recovery', person });
   });
   expect(await outcomeOf(takeover)).toBe('recovery-disputed');
@@ -177,21 +179,23 @@ it('a guardian is reminded, two administrators renew, and the doctor approves', 
   await world.appoint('dad', 'gp', 100);
   const [dad, gp, first, second] = await Promise.all(['dad', 'gp', 0, 1].map((who) => pagesOf(world, who)));
   const pair = { patient: toHex(world.patient), guardian: await hexOf(world, 'dad') };
-  const alertsOf = async (pages) => (await pages('account.alerts')).alerts;
+  const alertsOf = async (pages) => (await pages('account.listAlerts')).alerts;
   expect(await alertsOf(dad)).toEqual([]);
   world.wait(80);
   expect([await alertsOf(dad), await alertsOf(gp)]).toMatchObject([[{ kind: 'renewal', state: 'due' }], []]);
   const untilMs = world.now + 700 * DAY_MS;
-  await first!('administrator.guardian-act', { act: 'propose', ...pair, untilMs });
-  expect(await second!('administrator.guardianships')).toMatchObject({
+  await first!('administrator.actOnGuardian', { act: 'propose', ...pair, untilMs });
+  expect(await second!('administrator.listGuardianships')).toMatchObject({
     canRenew: true,
     rows: [{ state: 'active', renewal: { state: 'proposed', untilMs }, isProposedByMe: false }],
   });
-  await second!('administrator.guardian-act', { act: 'confirm', ...pair });
+  await second!('administrator.actOnGuardian', { act: 'confirm', ...pair });
   expect(await alertsOf(gp)).toMatchObject([{ state: 'confirmed', untilMs, mayAccept: true }]);
   await gp!('account.decide', { act: 'vouch-renewal', person: pair.patient, guardian: pair.guardian });
   expect([await alertsOf(dad), await alertsOf(gp)]).toEqual([[], []]);
-  expect((await dad!('patient.guardians')).wards).toMatchObject([{ untilMs, hasKeys: true, renewal: null }]);
+  expect((await dad!('patient.listGuardians')).wards).toMatchObject([
+    { untilMs, hasKeys: true, renewal: null },
+  ]);
 });
 
 it.each([
@@ -202,11 +206,11 @@ it.each([
   await world.assign('alice');
   await world.suspend('pat');
   const id = toHex(world.patient);
-  expect(await (await pagesOf(world, 0))('administrator.person', { id })).toMatchObject({
+  expect(await (await pagesOf(world, 0))('administrator.getPerson', { id })).toMatchObject({
     suspensionStopsCare: stops,
     mayCorrect: !stops,
   });
   expect(await outcomeOf(world.write('alice', 'allergy', 'zqegg'))).toBe(stops ? 'person-not-active' : 'ok');
-  const asked = await (await pagesOf(world, 'bob'))('doctor.who-to-ask', { patient: id });
+  const asked = await (await pagesOf(world, 'bob'))('doctor.listRequestRecipients', { patient: id });
   expect(asked).toMatchObject([{ kind: 'doctor' }]);
 });

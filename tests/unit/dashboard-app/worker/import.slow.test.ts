@@ -31,34 +31,34 @@ it('the page stores the records before a break, says where it is, and imports th
   const whole = JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }, null, 1);
   const cut = whole.slice(0, whole.indexOf('"c35"'));
 
-  const broken = await patientCalls['patient.import'](context, { file: new File([cut], 'record.json') });
+  const broken = await patientCalls['patient.importFile'](context, { file: new File([cut], 'record.json') });
   expect(broken).toMatchObject({
     stored: 35,
     isDone: true,
     checkpoint: null,
     failure: { code: 'breaks-off', line: cut.split('\n').length },
   });
-  const rest = await patientCalls['patient.import'](context, { file: new File([whole], 'whole.json') });
+  const rest = await patientCalls['patient.importFile'](context, { file: new File([whole], 'whole.json') });
   expect(rest).toMatchObject({ stored: 5, alreadyPresent: 35, isDone: true });
   expect(rest.failure).toBeUndefined();
 
   // Once undone, it is in no list, but the others still are.
   const rows = async () =>
-    (await recordCalls['record.list'](context, { patient: '', count: 60 })).rows.length;
+    (await recordCalls['record.buildRecordList'](context, { patient: '', count: 60 })).rows.length;
   expect(await rows()).toBe(40);
-  await patientCalls['patient.undo-import'](context, broken);
+  await patientCalls['patient.undoBrowserImport'](context, broken);
   expect(await rows()).toBe(5);
 
   // A record that its source deleted is withdrawn and counted, and undoing the import restores it.
   const deletion = { request: { method: 'DELETE', url: 'Condition/c39' } };
   const gone = JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry: [deletion] });
-  const report = await patientCalls['patient.import'](context, { file: new File([gone], 'later.json') });
+  const report = await patientCalls['patient.importFile'](context, { file: new File([gone], 'later.json') });
   const struck = async () => {
-    const view = await recordCalls['record.list'](context, { patient: '', count: 60 });
+    const view = await recordCalls['record.buildRecordList'](context, { patient: '', count: 60 });
     return view.rows.filter((line) => JSON.stringify(line).includes('entered-in-error')).length;
   };
   expect([report.withdrawn, report.stored, await struck()]).toEqual([1, 0, 1]);
-  await patientCalls['patient.undo-import'](context, report);
+  await patientCalls['patient.undoBrowserImport'](context, report);
   expect(await struck()).toBe(0);
 });
 
@@ -76,9 +76,9 @@ it('a document that was imported with its file beside it shows the file', async 
   };
   const entry = [{ resource: reference }, { resource: binary }];
   const file = new File([JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })], 'r.json');
-  await patientCalls['patient.import'](context, { file });
+  await patientCalls['patient.importFile'](context, { file });
   const { entries } = await client.chart().search({ type: 'DocumentReference' });
-  const { attachments } = await recordCalls['record.open'](context, {
+  const { attachments } = await recordCalls['record.recordView'](context, {
     patient: '',
     record: toHex(entries[0].id),
   });
@@ -96,7 +96,7 @@ it('the page says which records are about somebody else before it stores anythin
   ];
   const entry = people.map((one) => ({ resource: { resourceType: 'Patient', ...one } }));
   const file = new File([JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })], 'r.json');
-  const overview = await patientCalls['patient.look-at-file'](context, { file });
+  const overview = await patientCalls['patient.previewImport'](context, { file });
   expect(overview.people.map(({ id, isOther, isTaken }) => [id, isOther, isTaken])).toEqual([
     ['me', false, true],
     ['son', true, false],
@@ -106,7 +106,7 @@ it('the page says which records are about somebody else before it stores anythin
 it("the page's example table is imported completely", async () => {
   const context = contextOf((await openClinic()).maria);
   const file = new File([EXAMPLE_CSV], 'mine.csv');
-  const overview = await patientCalls['patient.look-at-file'](context, {
+  const overview = await patientCalls['patient.previewImport'](context, {
     file,
     answers: { zone: 'new york' },
   });
@@ -117,7 +117,7 @@ it("the page's example table is imported completely", async () => {
 it('an unread column is named, and not counted as readings that were lost', async () => {
   const context = contextOf((await openClinic()).maria);
   const file = new File(['Date,Pulse,Mood\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
-  const report = await patientCalls['patient.import'](context, { file, answers: { zone: 'UTC' } });
+  const report = await patientCalls['patient.importFile'](context, { file, answers: { zone: 'UTC' } });
   expect(report).toMatchObject({ stored: 1, rejected: 1 });
   expect(report.skipped.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
 });
@@ -135,7 +135,7 @@ it("another person's file does not change the name and allergy that her doctor s
     since: '',
     note: '',
   } as const;
-  await entryCalls['entry.save'](context, {
+  await entryCalls['entry.saveEntry'](context, {
     patient: '',
     record: '',
     entry: { ...entry, isOver: false, isNone: false },
@@ -155,17 +155,19 @@ it("another person's file does not change the name and allergy that her doctor s
     entry: resources.map((resource) => ({ resource })),
   };
   const input = { file: new File([JSON.stringify(bundle)], 'nils.json'), answers: { people: ['son'] } };
-  const { stored } = await patientCalls['patient.import'](context, input);
+  const { stored } = await patientCalls['patient.importFile'](context, input);
   const doctor = doctorContextOf(alice, 'doctor');
-  const { banner } = await recordCalls['record.holds'](doctor, { patient: toHex(client.keys.id) });
+  const { banner } = await recordCalls['record.getKeyInformation'](doctor, {
+    patient: toHex(client.keys.id),
+  });
   expect([stored, banner.name]).toEqual([2, 'KELLER, Maria']);
   expect(JSON.stringify(banner.allergies)).toContain('Penicillin');
 
-  const last = await patientCalls['patient.last-import'](context);
+  const last = await patientCalls['patient.lastImport'](context);
   expect(last).toMatchObject({ name: 'nils.json', count: 2 });
-  await patientCalls['patient.undo-import'](context, last!);
-  expect(await patientCalls['patient.last-import'](context)).toBeNull();
-  expect((await patientCalls['patient.import'](context, input)).stored).toBe(2);
+  await patientCalls['patient.undoBrowserImport'](context, last!);
+  expect(await patientCalls['patient.lastImport'](context)).toBeNull();
+  expect((await patientCalls['patient.importFile'](context, input)).stored).toBe(2);
 });
 
 it('the page imports a folder with a pause, finds the text of its PDFs, and undoes it', async () => {
@@ -176,7 +178,7 @@ it('the page imports a folder with a pause, finds the text of its PDFs, and undo
     file: new File([bytes.slice()], path),
   }));
   const file = { name: 'health', size: 1, files };
-  expect(await patientCalls['patient.look-at-file'](context, { file })).toMatchObject({
+  expect(await patientCalls['patient.previewImport'](context, { file })).toMatchObject({
     records: 5,
     documentCount: 4,
   });
@@ -186,22 +188,22 @@ it('the page imports a folder with a pause, finds the text of its PDFs, and undo
   vi.spyOn(client.files, 'upload').mockImplementationOnce((...args) =>
     upload(...args).finally(() => pause.abort()),
   );
-  const resume = await patientCalls['patient.import']({ ...context, signal: pause.signal }, { file });
+  const resume = await patientCalls['patient.importFile']({ ...context, signal: pause.signal }, { file });
   expect(resume).toMatchObject({ isDone: false, stored: 2 });
-  const report = await patientCalls['patient.import'](context, { file, resume });
+  const report = await patientCalls['patient.importFile'](context, { file, resume });
   expect(report).toMatchObject({ isDone: true, stored: 5, alreadyPresent: 0, rejected: 0 });
 
   const found = async (...keywords: string[]) =>
-    (await recordCalls['record.list'](context, { patient: '', keywords, count: 60 })).rows.length;
+    (await recordCalls['record.buildRecordList'](context, { patient: '', keywords, count: 60 })).rows.length;
   expect([await found('gout'), await found('gou'), await found('apixaban'), await found('asthma')]).toEqual([
     1, 1, 1, 0,
   ]);
-  await patientCalls['patient.undo-import'](context, report);
+  await patientCalls['patient.undoBrowserImport'](context, report);
   expect(await found()).toBe(0);
 
   const letter = new File([FOLDER['letter.pdf']!.slice()], 'a.pdf', { type: 'application/pdf' });
   const input = { upload: '1', file: letter, title: 'Letter', date: '2025-02-11T12:00:00Z' };
-  expect(await patientCalls['patient.add-document'](context, input)).toMatchObject({ text: 'all' });
+  expect(await patientCalls['patient.uploadDocument'](context, input)).toMatchObject({ text: 'all' });
   expect(await found('gout')).toBe(1);
 });
 
@@ -220,12 +222,12 @@ it('the page imports in full anchors, and counts each record once after a pause 
     signal: pause.signal,
     progress: ({ what }) => what === 'imported' && pause.abort(),
   };
-  const resume = await patientCalls['patient.import'](pausing, { file });
+  const resume = await patientCalls['patient.importFile'](pausing, { file });
   expect(resume).toMatchObject({ isDone: false, checkpoint: null, alreadyPresent: 0 });
   expect(resume.stored).toBeGreaterThanOrEqual(64);
 
   network.requests.length = 0;
-  const report = await patientCalls['patient.import'](contextOf(client), { file, resume });
+  const report = await patientCalls['patient.importFile'](contextOf(client), { file, resume });
   expect(report).toMatchObject({ stored: 300, alreadyPresent: 0 });
   // The journal is read once, and written for each of the two batches, as the last import, and at the end.
   const forJournal = network.requests.filter(({ path }) => path.startsWith('/views')).length;
@@ -250,14 +252,14 @@ it('undoes an import on another device after the tab was closed while a block co
   const device = devicesOf(clinic);
   const before = await storedIds(clinic.maria);
   const file = new File([pulseTable(150)], 'pulse.csv');
-  await patientCalls['patient.import'](
+  await patientCalls['patient.importFile'](
     { ...contextOf(device()), signal: afterBlocks(clinic.network, 2) },
     { file },
   );
   const phone = contextOf(device());
-  const last = await patientCalls['patient.last-import'](phone);
+  const last = await patientCalls['patient.lastImport'](phone);
   expect(last).toMatchObject({ name: 'pulse.csv', count: 128 });
-  await patientCalls['patient.undo-import'](phone, last);
+  await patientCalls['patient.undoBrowserImport'](phone, last);
   expect(await storedIds(clinic.maria)).toEqual(before);
 });
 
@@ -269,9 +271,9 @@ it('undoes the last import of release 0.3.0, and can then import the file again'
   const context = contextOf(
     devicesOf(clinic, new Map([['last-import', utf8(JSON.stringify({ view, keptAtMs: 1 }))]]))(),
   );
-  const last = await patientCalls['patient.last-import'](context);
-  expect(await patientCalls['patient.undo-import'](context, last)).toMatchObject({ erased: 3 });
-  expect(await patientCalls['patient.import'](context, { file })).toMatchObject({ stored: 3 });
+  const last = await patientCalls['patient.lastImport'](context);
+  expect(await patientCalls['patient.undoBrowserImport'](context, last)).toMatchObject({ erased: 3 });
+  expect(await patientCalls['patient.importFile'](context, { file })).toMatchObject({ stored: 3 });
 });
 
 it('offers no undo on a device that has only part of a long journal', async () => {
@@ -279,5 +281,5 @@ it('offers no undo on a device that has only part of a long journal', async () =
   const [laptop, lines] = [device(), Array.from({ length: 7000 }, (_, i) => String(i).padStart(64, '0'))];
   await (await openBrowserJournal(laptop, 'export.zip', true)).append(lines);
   expect(await Array.fromAsync((await openBrowserJournal(laptop, 'export.zip')).read())).toEqual(lines);
-  expect(await patientCalls['patient.last-import'](contextOf(device()))).toBeNull();
+  expect(await patientCalls['patient.lastImport'](contextOf(device()))).toBeNull();
 });

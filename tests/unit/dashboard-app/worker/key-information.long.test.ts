@@ -61,7 +61,8 @@ let clinic: Clinic;
 let maria: WorkerContext;
 const allergiesIn = (banner: BannerView): string =>
   bannerLines(banner, ENGLISH_DISPLAY_MESSAGES).at(-1) ?? '';
-const allergies = async () => allergiesIn((await recordCalls['record.holds'](maria, { patient: '' })).banner);
+const allergies = async () =>
+  allergiesIn((await recordCalls['record.getKeyInformation'](maria, { patient: '' })).banner);
 const linesIn = (sections: readonly KeyInformationSectionView[]): Record<string, string[]> =>
   Object.fromEntries(
     sections.map(({ section, lines }) => [
@@ -81,7 +82,10 @@ const summary = async () => {
   const current = hits.filter(({ amendedBy }) => amendedBy === null);
   expect(current).toHaveLength(1);
   const view = patientSummaryView(await records.open(current[0]!))!;
-  const page = await recordCalls['record.open'](maria, { patient: '', record: toHex(current[0]!.recordId) });
+  const page = await recordCalls['record.recordView'](maria, {
+    patient: '',
+    record: toHex(current[0]!.recordId),
+  });
   expect(page.summary).toEqual(view);
   return view;
 };
@@ -101,11 +105,11 @@ describe('allergies above a record', () => {
 
 describe('an emergency summary', () => {
   it('includes entries from any year, and is rewritten when an import adds more', async () => {
-    await patientCalls['patient.emergency-in'](maria);
+    await patientCalls['patient.enableEmergencyAccess'](maria);
     const before = await summary();
     expect(linesIn(before.sections)['allergies']).toEqual([expect.stringMatching(/^none known \(/)]);
     const input = { file: fileOf(OLD_FACTS) };
-    expect(await patientCalls['patient.import'](maria, input)).toMatchObject({ isDone: true, stored: 6 });
+    expect(await patientCalls['patient.importFile'](maria, input)).toMatchObject({ isDone: true, stored: 6 });
     const { sections, asOfMs } = await summary();
     expect(asOfMs).toBeGreaterThanOrEqual(before.asOfMs!);
     expect(linesIn(sections)).toMatchObject({
@@ -122,7 +126,7 @@ describe('an emergency summary', () => {
     const records = [uploadRecordFixture(allergyFixture('Latex', { recordedDate: '2026-12-01' }))];
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records }, { summary: 'later' });
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
-    await recordCalls['record.holds'](fakeWorkerContext(clinic.alice, 'doctor'), {
+    await recordCalls['record.getKeyInformation'](fakeWorkerContext(clinic.alice, 'doctor'), {
       patient: toHex(clinic.maria.keys.id),
     });
     await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
@@ -158,13 +162,13 @@ describe('an emergency summary', () => {
       return emergency;
     };
     const found = async (emergency: Uint8Array) => {
-      const opened = await doctorCalls['doctor.open-emergency'](fakeWorkerContext(bob), {
+      const opened = await doctorCalls['doctor.openEmergencyAsDoctor'](fakeWorkerContext(bob), {
         id: toHex(emergency),
       });
       return { allergies: linesIn(opened.summary!.sections)['allergies']!.join(), gap: opened.gap };
     };
     const doctor = fakeWorkerContext(alice, 'doctor');
-    const isMissed = () => entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) });
+    const isMissed = () => entryCalls['entry.isSummaryOutdated'](doctor, { patient: toHex(patient) });
     const first = await begin();
     await alice.care.startGeneration(patient);
     await write(alice, allergyFixture('Strawberry', { recordedDate: '2026-12-02' }));
@@ -175,7 +179,7 @@ describe('an emergency summary', () => {
     expect(await isMissed()).toBe(true);
     await bob.emergencies.end(first);
     const entry = toKeyInformationEntry(allergyFixture('Sesame') as Resource)!;
-    await entryCalls['entry.save'](doctor, { patient: toHex(patient), record: '', entry });
+    await entryCalls['entry.saveEntry'](doctor, { patient: toHex(patient), record: '', entry });
     expect(await isMissed()).toBe(false);
     const second = await begin();
     expect(await found(second)).toEqual({
@@ -211,7 +215,8 @@ describe('what the doctor in charge sees above the record', () => {
   it('includes the allergy from 1961 although an old record says that there is none, and a new one at once', async () => {
     const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const patient = toHex(clinic.maria.keys.id);
-    const seen = async () => allergiesIn((await recordCalls['record.holds'](alice, { patient })).banner);
+    const seen = async () =>
+      allergiesIn((await recordCalls['record.getKeyInformation'](alice, { patient })).banner);
     expect(await seen()).toMatch(/^Allergies: .*Amoxicillin/);
     await write(clinic.maria, allergyFixture('Peanut', { criticality: 'high', recordedDate: '2026-12-02' }));
     expect(await seen()).toMatch(/^Allergies: Peanut \(high risk\).*Amoxicillin/);
@@ -230,26 +235,28 @@ describe('a key information entry made by hand', () => {
     isNone: false,
   } as const;
   const listed = async () =>
-    linesIn((await recordCalls['record.holds'](maria, { patient: '' })).sections)['allergies']?.join('; ');
+    linesIn((await recordCalls['record.getKeyInformation'](maria, { patient: '' })).sections)[
+      'allergies'
+    ]?.join('; ');
 
   it('is written by the patient, corrected by her doctor, marked as an error, and closed to others', async () => {
     const patient = toHex(clinic.maria.keys.id);
     const alice = fakeWorkerContext(clinic.alice, 'doctor');
-    const { id } = await entryCalls['entry.save'](maria, { patient: '', record: '', entry });
+    const { id } = await entryCalls['entry.saveEntry'](maria, { patient: '', record: '', entry });
     expect(await listed()).toMatch(/Kiwi.*Rash/);
-    expect(await entryCalls['entry.read'](alice, { patient, record: id })).toEqual(entry);
+    expect(await entryCalls['entry.readEntry'](alice, { patient, record: id })).toEqual(entry);
     const better = { ...entry, name: 'Kiwi fruit', severity: 'severe' } as const;
-    const next = await entryCalls['entry.save'](alice, { patient, record: id, entry: better });
+    const next = await entryCalls['entry.saveEntry'](alice, { patient, record: id, entry: better });
     expect(await listed()).toMatch(/Kiwi fruit.*severe/);
     expect(await listed()).not.toContain('mild');
-    await entryCalls['entry.strike'](maria, { patient: '', record: next.id });
+    await entryCalls['entry.markEnteredInError'](maria, { patient: '', record: next.id });
     expect(await listed()).toMatch(
       /Kiwi fruit: Rash, severe.*Entered in error: Kiwi fruit \(patient’s correction/,
     );
-    await entryCalls['entry.strike'](alice, { patient, record: next.id });
+    await entryCalls['entry.markEnteredInError'](alice, { patient, record: next.id });
     expect(await listed()).not.toContain('Kiwi');
     const bob = fakeWorkerContext(clinic.bob, 'doctor');
-    await expect(entryCalls['entry.save'](bob, { patient, record: '', entry })).rejects.toMatchObject({
+    await expect(entryCalls['entry.saveEntry'](bob, { patient, record: '', entry })).rejects.toMatchObject({
       code: 'no-access',
     });
   });
@@ -296,7 +303,7 @@ describe('a share that is too large for one grant', () => {
         message: 'Please call her.',
       });
       const bob = fakeWorkerContext(clinic.bob, 'doctor');
-      const shares = async () => await doctorCalls['doctor.shared'](bob);
+      const shares = async () => await doctorCalls['doctor.listSharedWithMe'](bob);
       const person = { name: 'KELLER, Maria', born: '1971-03-09' };
       const categories = expect.arrayContaining(['allergy', 'condition', 'vital-signs']);
       expect(await shares()).toMatchObject([
@@ -304,32 +311,34 @@ describe('a share that is too large for one grant', () => {
       ]);
       expect(await clinic.bob.sharing.received()).toHaveLength(2);
       const shared = { patient: '', grant };
-      const { sections, banner } = await recordCalls['record.holds'](bob, shared);
+      const { sections, banner } = await recordCalls['record.getKeyInformation'](bob, shared);
       expect(banner.name).toBe('KELLER, Maria');
       expect(linesIn(sections)['allergies']?.join()).toContain('Latex');
       expect(linesIn(sections)['conditions']?.join()).toContain('Type 1 diabetes');
       expect(banner.gap).toBe('unshared');
       // It is read like an ordinary chart (list, search and record page), with nothing that is not shared.
       const list = async (...keywords: string[]) =>
-        (await recordCalls['record.list'](bob, { ...shared, keywords, count: 60 })).rows;
+        (await recordCalls['record.buildRecordList'](bob, { ...shared, keywords, count: 60 })).rows;
       const [latex] = await list('late');
       const page = { ...shared, record: latex!.id };
-      expect((await recordCalls['record.open'](bob, page)).json).toContain('Latex');
+      expect((await recordCalls['record.recordView'](bob, page)).json).toContain('Latex');
       expect(await list('warfarin')).toEqual([]);
       const [warfarin] = (
-        await recordCalls['record.list'](maria, { patient: '', keywords: ['warfarin'], count: 1 })
+        await recordCalls['record.buildRecordList'](maria, { patient: '', keywords: ['warfarin'], count: 1 })
       ).rows;
-      await expect(recordCalls['record.open'](bob, { ...page, record: warfarin!.id })).rejects.toMatchObject({
+      await expect(
+        recordCalls['record.recordView'](bob, { ...page, record: warfarin!.id }),
+      ).rejects.toMatchObject({
         code: 'not-found',
       });
-      await expect(entryCalls['entry.strike'](bob, { ...page, patient })).rejects.toMatchObject({
+      await expect(entryCalls['entry.markEnteredInError'](bob, { ...page, patient })).rejects.toMatchObject({
         code: 'no-access',
       });
-      expect(await patientCalls['patient.grants'](maria)).toMatchObject([{ id: grant, categories }]);
-      await patientCalls['patient.revoke'](maria, { grant });
+      expect(await patientCalls['patient.listGrants'](maria)).toMatchObject([{ id: grant, categories }]);
+      await patientCalls['patient.revokeShare'](maria, { grant });
       expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
       // Even records that he had opened are closed.
-      await expect(recordCalls['record.open'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
+      await expect(recordCalls['record.recordView'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
       expect((await clinic.bob.sharing.received()).every(({ revokedHeight }) => revokedHeight !== null)).toBe(
         true,
       );
@@ -347,13 +356,13 @@ describe("a Synthea patient's whole record", () => {
       const owner = fakeWorkerContext(await registerAndApprove(network, name.slice(0, 4), 'patient'));
       const bytes = readFileSync(new URL(name, FIXTURES));
       const input = { file: new File([bytes], name), format: 'bundle' } as const;
-      const { stored: taken, rejected } = await patientCalls['patient.import'](owner, input);
+      const { stored: taken, rejected } = await patientCalls['patient.importFile'](owner, input);
       expect(taken).toBeGreaterThan(150);
       expect(rejected).toBe(0);
-      const first = await recordCalls['record.list'](owner, { patient: '', count: 60 });
+      const first = await recordCalls['record.buildRecordList'](owner, { patient: '', count: 60 });
       expect(first.rows.length + first.left).toBe(taken);
       expect(first.left).toBeGreaterThan(0);
-      const all = await recordCalls['record.list'](owner, {
+      const all = await recordCalls['record.buildRecordList'](owner, {
         patient: '',
         count: first.rows.length + first.left,
       });
@@ -363,7 +372,11 @@ describe("a Synthea patient's whole record", () => {
       const types = Map.groupBy(all.rows, ({ read }) => read?.type ?? '');
       for (const [type, rows] of types) {
         const keywords = [`type:${type}`];
-        const found = await recordCalls['record.list'](owner, { patient: '', keywords, count: taken });
+        const found = await recordCalls['record.buildRecordList'](owner, {
+          patient: '',
+          keywords,
+          count: taken,
+        });
         expect(found.rows.map(({ id }) => id).toSorted(), type).toEqual(rows.map(({ id }) => id).toSorted());
       }
     },
@@ -374,16 +387,16 @@ describe('imported CDA documents', () => {
   it('are quoted on the pages and in the stored emergency summary', async () => {
     const client = await registerAndApprove(clinic.network, 'tomas', 'patient');
     const tomas = fakeWorkerContext(client);
-    await patientCalls['patient.emergency-in'](tomas);
+    await patientCalls['patient.enableEmergencyAccess'](tomas);
     for (const [day, allergen] of [
       ['20250101', 'Penicillin'],
       ['20260313', 'Latex'],
     ]) {
       const section = `<section><code code="48765-2"/><title>Cave</title><text>${allergen}</text></section>`;
       const xml = `<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Letter</title><effectiveTime value="${day}"/><component><structuredBody><component>${section}</component></structuredBody></component></ClinicalDocument>`;
-      await patientCalls['patient.import'](tomas, { file: new File([xml], 'letter.xml') });
+      await patientCalls['patient.importFile'](tomas, { file: new File([xml], 'letter.xml') });
     }
-    const { banner } = await recordCalls['record.holds'](tomas, { patient: '' });
+    const { banner } = await recordCalls['record.getKeyInformation'](tomas, { patient: '' });
     expect(allergiesIn(banner)).toBe(
       'Allergies: Letter, 13-Mar-2026, Cave: “Latex”; Letter, 01-Jan-2025, Cave: “Penicillin”',
     );
@@ -443,7 +456,7 @@ describe('a month with hundreds of results', () => {
     }));
     await nina.records.upload({ patient: nina.keys.id, records: results.map(uploadRecordFixture) });
     const listed = async (count: number): Promise<number[]> => {
-      const chart = await recordCalls['record.list'](fakeWorkerContext(nina), {
+      const chart = await recordCalls['record.buildRecordList'](fakeWorkerContext(nina), {
         patient: '',
         categories: ['laboratory'],
         count,

@@ -39,13 +39,13 @@ describe('laboratory results on the pages', () => {
     await patient.records.upload({ patient: patient.keys.id, records: resources.map(uploadRecordFixture) });
     const irma = fakeWorkerContext(patient);
 
-    const { results } = await recordCalls['record.latest'](irma, { patient: '' });
+    const { results } = await recordCalls['record.getLatestMeasurements'](irma, { patient: '' });
     expect(results.map(({ course, value, flags }) => [text(course.name), text(value), flags[0]])).toEqual([
       ['Blood culture', 'MRSA', 'critical'],
       ['Creatinine', '310 umol/L', undefined],
     ]);
 
-    const trend = await recordCalls['record.course'](irma, { patient: '', record: results[1]!.record });
+    const trend = await recordCalls['record.getTrend'](irma, { patient: '', record: results[1]!.record });
     expect(trend.found.map(({ lines }) => Array.from(lines[0]!.values, Math.round))).toEqual([
       [80, 124, 310],
     ]);

@@ -31,12 +31,12 @@ const contextOf = (client: PhrClient, role: string): WorkerContext =>
   }) as unknown as WorkerContext;
 
 const read = (context: WorkerContext, person: string, count = 50) =>
-  messagingCalls['contact.conversation'](context, { person, count });
+  messagingCalls['contact.getConversation'](context, { person, count });
 const send = (context: WorkerContext, person: string, text: string, answers = '') =>
-  messagingCalls['contact.send'](context, { person, text, answers });
+  messagingCalls['contact.sendChatMessage'](context, { person, text, answers });
 const waiting = async (): Promise<(number | undefined)[]> => [
-  (await patientCalls['patient.waiting'](maria))['/patient/messages'],
-  (await doctorCalls['doctor.waiting'](alice))['/doctor/messages'],
+  (await patientCalls['patient.countPatientTasks'](maria))['/patient/messages'],
+  (await doctorCalls['doctor.countProfessionalTasks'](alice))['/doctor/messages'],
 ];
 
 beforeAll(async () => {
@@ -61,19 +61,23 @@ describe('messages between a patient and her doctor', () => {
     ]);
     await send(maria, doctor, 'Or not at all?');
     // A message that arrived after the page was loaded stays unread.
-    await messagingCalls['contact.mark-read'](alice, { person: patient, height: seen.height });
+    await messagingCalls['contact.markRead'](alice, { person: patient, height: seen.height });
     expect(await waiting()).toEqual([0, 1]);
     await send(alice, patient, 'With food, not with milk.', seen.messages.at(-1)?.message);
     expect(await waiting()).toEqual([1, 0]);
     const { messages, height, isOpen } = await read(maria, doctor, 2);
     expect([messages.map(({ isOwn }) => isOwn), isOpen]).toEqual([[true, false], true]);
-    await messagingCalls['contact.mark-read'](maria, { person: doctor, height });
+    await messagingCalls['contact.markRead'](maria, { person: doctor, height });
     expect(await waiting()).toEqual([0, 0]);
-    expect(await messagingCalls['contact.people'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
+    expect(await messagingCalls['contact.listContacts'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
   });
 
   it("are the patient's records, which all her clinicians and nobody else can read and search", async () => {
-    const found = await recordCalls['record.list'](alice, { patient, keywords: ['milk'], count: 9 });
+    const found = await recordCalls['record.buildRecordList'](alice, {
+      patient,
+      keywords: ['milk'],
+      count: 9,
+    });
     expect(
       found.rows.map(({ read: line }) => renderPhrase(line?.head ?? '', ENGLISH_DISPLAY_MESSAGES)),
     ).toEqual(Array.from({ length: 2 }, () => 'Message'));
@@ -135,33 +139,33 @@ it('upcoming appointments are the same for the patient and her doctor, soonest f
     return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
   });
   await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
-  const hers = await messagingCalls['contact.appointments'](maria, { patient: '' });
+  const hers = await messagingCalls['contact.listUpcomingAppointments'](maria, { patient: '' });
   expect(hers).toMatchObject([
     { what: 'Blood test', isOff: true },
     { what: 'Check', aside: 'Dr Berg', isOff: false },
   ]);
-  expect(await messagingCalls['contact.appointments'](alice, { patient })).toEqual(hers);
+  expect(await messagingCalls['contact.listUpcomingAppointments'](alice, { patient })).toEqual(hers);
 });
 
 it('an appointment is added by her doctor, moved to another month, cancelled by the patient, and closed to others', async () => {
   const at = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
   const entry = { what: 'Eye test', start: at(3), minutes: 45, who: 'Dr Berg', place: 'Room 2', note: '' };
   const mine = async () =>
-    (await messagingCalls['contact.appointments'](maria, { patient: '' })).filter(
+    (await messagingCalls['contact.listUpcomingAppointments'](maria, { patient: '' })).filter(
       ({ what }) => renderPhrase(what, ENGLISH_DISPLAY_MESSAGES) === 'Eye test',
     );
-  const { id } = await entryCalls['entry.save-appointment'](alice, { patient, record: '', entry });
+  const { id } = await entryCalls['entry.saveAppointment'](alice, { patient, record: '', entry });
   expect(await mine()).toMatchObject([{ id, start: entry.start, isOff: false }]);
-  expect(await entryCalls['entry.appointment'](maria, { patient: '', record: id })).toEqual(entry);
+  expect(await entryCalls['entry.readAppointment'](maria, { patient: '', record: id })).toEqual(entry);
   const later = { ...entry, start: at(70) };
-  const moved = await entryCalls['entry.save-appointment'](alice, { patient, record: id, entry: later });
+  const moved = await entryCalls['entry.saveAppointment'](alice, { patient, record: id, entry: later });
   clinic.network.timeMs = Date.now() + 40 * DAY_MS;
   vi.setSystemTime(clinic.network.timeMs);
   expect(await mine()).toMatchObject([{ id: moved.id, start: later.start }]);
-  await entryCalls['entry.cancel-appointment'](maria, { patient: '', record: moved.id });
+  await entryCalls['entry.cancelAppointment'](maria, { patient: '', record: moved.id });
   expect(await mine()).toMatchObject([{ start: later.start, isOff: true }]);
   const bob = contextOf(clinic.bob, 'doctor');
   await expect(
-    entryCalls['entry.save-appointment'](bob, { patient, record: '', entry }),
+    entryCalls['entry.saveAppointment'](bob, { patient, record: '', entry }),
   ).rejects.toMatchObject({ code: 'no-access' });
 });

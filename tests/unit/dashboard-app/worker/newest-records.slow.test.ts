@@ -80,9 +80,9 @@ describe('the list of a long record on a new device', () => {
 
   it("shows its newest rows while the patient's own page is still reading, and then completes by itself", async () => {
     const { context, seen, isLong, parts } = newDevice(clinic.maria);
-    const whole = recordCalls['record.list'](context, { patient: '', count: COUNT });
+    const whole = recordCalls['record.buildRecordList'](context, { patient: '', count: COUNT });
     await isLong.promise;
-    const newest = await recordCalls['record.newest'](context, { patient: '', count: COUNT });
+    const newest = await recordCalls['record.newestRecordRows'](context, { patient: '', count: COUNT });
     expect(newest).toHaveLength(3);
     seen.resolve();
     const { rows, isComplete } = await whole;
@@ -99,14 +99,16 @@ describe('the list of a long record on a new device', () => {
     const { maria, alice, bob } = clinic;
     const patient = toHex(maria.keys.id);
     const { context, seen, isLong } = newDevice(alice, 'doctor');
-    const whole = recordCalls['record.holds'](context, { patient });
+    const whole = recordCalls['record.getKeyInformation'](context, { patient });
     await isLong.promise;
-    expect(await recordCalls['record.newest'](context, { patient, count: COUNT })).toHaveLength(3);
+    expect(await recordCalls['record.newestRecordRows'](context, { patient, count: COUNT })).toHaveLength(3);
     await until(async () => expect(await context.signedIn().client.records.pendingReports()).toBe(0));
     seen.resolve();
     expect((await whole).proof).not.toBeNull();
     const stranger = newDevice(bob, 'doctor').context;
-    await expect(recordCalls['record.newest'](stranger, { patient, count: COUNT })).rejects.toMatchObject({
+    await expect(
+      recordCalls['record.newestRecordRows'](stranger, { patient, count: COUNT }),
+    ).rejects.toMatchObject({
       code: 'no-access',
     });
   });
@@ -123,9 +125,9 @@ describe('the list of a long record on a new device', () => {
     });
     const { context, seen, isLong } = newDevice(bob, 'doctor');
     const input = { patient: '', grant: toHex(grant), count: COUNT };
-    const whole = recordCalls['record.list'](context, input);
+    const whole = recordCalls['record.buildRecordList'](context, input);
     await isLong.promise;
-    const first = await recordCalls['record.newest'](context, input);
+    const first = await recordCalls['record.newestRecordRows'](context, input);
     seen.resolve();
     const all = await whole;
     expect([all.rows.length + all.left, all.isComplete]).toEqual([2 * UPLOADS + 3, true]);
@@ -148,10 +150,10 @@ describe('the list of a long record on a new device', () => {
     const input = { patient: '', grant: toHex(grant), count: COUNT };
     const opening = vi.spyOn(context.signedIn().client.sharing, 'openShared');
     const opened = (): number[] => opening.mock.calls.map(([{ hits }]) => hits.length);
-    expect(await recordCalls['record.newest'](context, input)).toHaveLength(1);
+    expect(await recordCalls['record.newestRecordRows'](context, input)).toHaveLength(1);
     expect(opened()).toEqual([1]);
     seen.resolve();
-    const holds = () => recordCalls['record.holds'](context, input);
+    const holds = () => recordCalls['record.getKeyInformation'](context, input);
     const [{ banner }] = await Promise.all([holds(), holds()]);
     expect([banner.allergies.length, opened()]).toEqual([2, [1, 1]]);
   });
@@ -161,7 +163,7 @@ describe('the list of a long record on a new device', () => {
     const names = async () => {
       const { context, seen, answers } = newDevice(alice, 'doctor');
       seen.resolve();
-      const [line] = await doctorCalls['doctor.patients'](context);
+      const [line] = await doctorCalls['doctor.listPatients'](context);
       return [line?.person.name, answers()];
     };
     const [name, read] = await names();
@@ -170,7 +172,7 @@ describe('the list of a long record on a new device', () => {
     await administrators[0]!.care.assign(maria.keys.id, cora.keys.id);
     const { context, seen } = newDevice(maria);
     seen.resolve();
-    await patientCalls['patient.accept-doctor'](context, { doctor: toHex(cora.keys.id) });
+    await patientCalls['patient.acceptDoctor'](context, { doctor: toHex(cora.keys.id) });
     expect(await names()).toEqual(['KELLER', 0]);
   });
 });

@@ -60,26 +60,30 @@ it.each(['maria', 'alice', 'bob'] as const)(
       patient: who === 'maria' ? '' : toHex(clinic.maria.keys.id),
       ...(who === 'bob' && { grant: await shareWithBob([NOVEMBER, 'all']) }),
     };
-    const rows = await recordCalls['record.some'](fresh(), { ...chart, ids });
+    const rows = await recordCalls['record.listRecordsById'](fresh(), { ...chart, ids });
     expect(rows).toHaveLength(3);
     expect(rows.filter(({ read }) => read?.flags.includes('critical')).map(({ id }) => id)).toEqual([ids[0]]);
-    const { read } = await recordCalls['record.open'](fresh(), { ...chart, record: ids[0]! });
+    const { read } = await recordCalls['record.recordView'](fresh(), { ...chart, record: ids[0]! });
     expect(read?.flags).toContain('critical');
-    const { vitals } = await recordCalls['record.latest'](fresh(), chart);
+    const { vitals } = await recordCalls['record.getLatestMeasurements'](fresh(), chart);
     expect(vitals.filter(({ flags }) => flags.includes('critical'))).toMatchObject([
       { code: HEART_RATE.code },
     ]);
     for (const word of ['critical', 'urgent', 'abnormal']) {
-      const found = await recordCalls['record.list'](fresh(), { ...chart, keywords: [word], count: 10 });
+      const found = await recordCalls['record.buildRecordList'](fresh(), {
+        ...chart,
+        keywords: [word],
+        count: 10,
+      });
       expect(found.rows.map(({ id }) => id)).toContain(ids[0]);
     }
-    expect(await alertCalls['alerts.limits-missing'](fresh(), chart)).toBe(false);
+    expect(await alertCalls['alerts.areLimitsMissing'](fresh(), chart)).toBe(false);
   },
 );
 
 it('warns a colleague whose share leaves the limits out', async () => {
   const chart = { patient: '', grant: await shareWithBob([NOVEMBER]) };
-  expect(await alertCalls['alerts.limits-missing'](fakeWorkerContext(clinic.bob, 'doctor'), chart)).toBe(
+  expect(await alertCalls['alerts.areLimitsMissing'](fakeWorkerContext(clinic.bob, 'doctor'), chart)).toBe(
     true,
   );
 });

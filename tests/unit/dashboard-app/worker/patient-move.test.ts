@@ -42,18 +42,21 @@ beforeEach(async () => {
   await clients[0]!.people.approve(pia.keys.id);
 });
 
-const viewOf = () => patientCalls['patient.institution'](her);
-const ask = () => patientCalls['patient.move'](her, { home: south2(), profile: PROFILE });
+const viewOf = () => patientCalls['patient.getInstitution'](her);
+const ask = () => patientCalls['patient.requestMove'](her, { home: south2(), profile: PROFILE });
 
 it('the office is told about a patient who was approved without identity tags', async () => {
   const unfindable = async (id: string) =>
-    (await administratorCalls['administrator.person'](north, { id })).isUnfindable;
+    (await administratorCalls['administrator.getPerson'](north, { id })).isUnfindable;
   expect(await unfindable(toHex(pia.keys.id))).toBe(true);
   const ole = network.client(network.person('ole'));
   await ole.people.register({ role: 'patient', home: network.nodes[0]!.id, profile: PROFILE });
   const id = toHex(ole.keys.id);
-  const { identifiers } = await administratorCalls['administrator.look-for'](north, { id, ...PROFILE });
-  await administratorCalls['administrator.decide'](north, {
+  const { identifiers } = await administratorCalls['administrator.findIdentityMatches'](north, {
+    id,
+    ...PROFILE,
+  });
+  await administratorCalls['administrator.voteOnAccount'](north, {
     id,
     decision: 'approve',
     reason: '',
@@ -67,7 +70,7 @@ it('tells an administrator of a new network why the check for other registration
   const ole = fresh.client(fresh.person('ole'));
   await ole.people.register({ role: 'patient', home: fresh.nodes[0]!.id, profile: PROFILE });
   const office = contextOf(fresh.client(fresh.administrators[0]![0]));
-  const shown = await administratorCalls['administrator.look-for'](office, {
+  const shown = await administratorCalls['administrator.findIdentityMatches'](office, {
     id: toHex(ole.keys.id),
     ...PROFILE,
   }).catch((error) => new CallError(serializeError(error)));
@@ -88,44 +91,47 @@ describe("a patient's move on the pages", () => {
     const askedMs = (await pia.chain.block(height)).header.time;
     expect((await viewOf()).pendingMove).toMatchObject({ name: 'institution 2', askedMs, isDue: false });
     const id = toHex(pia.keys.id);
-    const { coming, leaving } = await administratorCalls['administrator.moves'](south);
+    const { coming, leaving } = await administratorCalls['administrator.listPendingMoves'](south);
     expect(coming).toMatchObject([{ id, name: 'SØRENSEN, Pia', institution: 'institution 0', isDue: false }]);
     expect(leaving).toEqual([]);
-    expect((await administratorCalls['administrator.home-tasks'](south)).moves).toEqual({ due: 0, later: 1 });
-    expect(await administratorCalls['administrator.move'](south, { id })).toMatchObject({
+    expect((await administratorCalls['administrator.countPeopleTasks'](south)).moves).toEqual({
+      due: 0,
+      later: 1,
+    });
+    expect(await administratorCalls['administrator.getMove'](south, { id })).toMatchObject({
       profile: PROFILE,
       isStopped: false,
     });
-    const seen = await administratorCalls['administrator.moves'](north);
+    const seen = await administratorCalls['administrator.listPendingMoves'](north);
     expect(seen).toMatchObject({ coming: [], leaving: [{ id, institution: 'institution 2' }] });
-    expect(await failureCode(administratorCalls['administrator.move'](north, { id }))).toBe('not-found');
+    expect(await failureCode(administratorCalls['administrator.getMove'](north, { id }))).toBe('not-found');
     expect(
-      await failureCode(administratorCalls['administrator.receive'](south, { id, identifiers: [] })),
+      await failureCode(administratorCalls['administrator.acceptMove'](south, { id, identifiers: [] })),
     ).toBe('window-open');
-    await patientCalls['patient.stay'](her);
+    await patientCalls['patient.cancelMove'](her);
     expect((await viewOf()).pendingMove).toBeNull();
-    expect((await administratorCalls['administrator.moves'](south)).coming).toEqual([]);
-    expect(await failureCode(patientCalls['patient.stay'](her))).toBe('move-unknown');
+    expect((await administratorCalls['administrator.listPendingMoves'](south)).coming).toEqual([]);
+    expect(await failureCode(patientCalls['patient.cancelMove'](her))).toBe('move-unknown');
   });
 
   it("ends with her in the new institution's list, where her identity can then be found", async () => {
     await ask();
     network.timeMs += MOVE_WINDOW_MS;
     const id = toHex(pia.keys.id);
-    const found = await administratorCalls['administrator.look-for'](south, { id, ...IDENTITY });
+    const found = await administratorCalls['administrator.findIdentityMatches'](south, { id, ...IDENTITY });
     expect(found).toMatchObject({ matches: [], unchecked: [] });
     expect(found.identifiers.length).toBeGreaterThan(0);
     const { identifiers } = found;
-    await administratorCalls['administrator.receive'](south, { id, identifiers });
+    await administratorCalls['administrator.acceptMove'](south, { id, identifiers });
     expect((await viewOf()).home.name).toBe('institution 2');
-    const { people } = await administratorCalls['administrator.people'](south, { role: '', limit: 50 });
+    const { people } = await administratorCalls['administrator.listPeople'](south, { role: '', limit: 50 });
     expect(people.map((one) => one.id)).toContain(id);
-    expect((await administratorCalls['administrator.moves'](south)).coming).toEqual([]);
+    expect((await administratorCalls['administrator.listPendingMoves'](south)).coming).toEqual([]);
 
     const again = network.client(network.person('pia once more'), { node: 2 });
     await again.people.register({ role: 'patient', home: network.nodes[2]!.id, profile: PROFILE });
     const other = { id: toHex(again.keys.id), ...IDENTITY };
-    const { matches } = await administratorCalls['administrator.look-for'](south, other);
+    const { matches } = await administratorCalls['administrator.findIdentityMatches'](south, other);
     expect(matches).toEqual([{ id, institution: 'institution 2' }]);
   });
 
@@ -133,13 +139,13 @@ describe("a patient's move on the pages", () => {
     await ask();
     network.timeMs += MOVE_WINDOW_MS;
     const id = toHex(pia.keys.id);
-    await administratorCalls['administrator.decide'](north, { id, decision: 'suspend', reason: '' });
-    expect(await administratorCalls['administrator.move'](south, { id })).toMatchObject({
+    await administratorCalls['administrator.voteOnAccount'](north, { id, decision: 'suspend', reason: '' });
+    expect(await administratorCalls['administrator.getMove'](south, { id })).toMatchObject({
       isStopped: true,
       isDue: true,
     });
     expect(
-      await failureCode(administratorCalls['administrator.receive'](south, { id, identifiers: [] })),
+      await failureCode(administratorCalls['administrator.acceptMove'](south, { id, identifiers: [] })),
     ).toBe('person-not-active');
   });
 });

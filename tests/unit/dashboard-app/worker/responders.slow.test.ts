@@ -12,7 +12,7 @@ import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
 const DAY_MS = 86_400_000;
-const { 'alerts.worklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
+const { 'alerts.getWorklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
 
 afterEach(() => vi.useRealTimers());
 
@@ -50,11 +50,13 @@ it('a doctor who is named as cover finds, opens and acknowledges an urgent value
     charts: [{ patient, isCovering: true, alerts: [{ id: record }] }],
     hidden: [],
   });
-  expect((await recordCalls['record.open'](pages, { patient, record })).read?.flags).toContain('critical');
-  expect(await doctorCalls['doctor.patients'](pages)).toMatchObject([{ id: patient, isCovering: true }]);
+  expect((await recordCalls['record.recordView'](pages, { patient, record })).read?.flags).toContain(
+    'critical',
+  );
+  expect(await doctorCalls['doctor.listPatients'](pages)).toMatchObject([{ id: patient, isCovering: true }]);
   const message = { person: patient, text: 'Please call me', answers: '' };
-  await messagingCalls['contact.send'](pages, message);
-  expect(await messagingCalls['contact.people'](fakeWorkerContext(maria))).toContainEqual(
+  await messagingCalls['contact.sendChatMessage'](pages, message);
+  expect(await messagingCalls['contact.listContacts'](fakeWorkerContext(maria))).toContainEqual(
     expect.objectContaining({ id: toHex(bob.keys.id), isOpen: true, unread: 1 }),
   );
   await acknowledge(pages, { patient, records: [record] });
@@ -70,7 +72,7 @@ it.each(['is ended', 'runs out', 'loses the doctor who named it'])(
     else if (how === 'runs out') vi.setSystemTime((network.timeMs += 2 * DAY_MS));
     else await administrators[0]!.people.suspend(alice.keys.id);
     expect(await worklist(pages)).toMatchObject({ charts: [], hidden: [] });
-    expect(await failureCode(recordCalls['record.open'](pages, { patient, record }))).toBe('no-access');
+    expect(await failureCode(recordCalls['record.recordView'](pages, { patient, record }))).toBe('no-access');
   },
 );
 
@@ -93,7 +95,7 @@ it.each([
 it('a doctor gets the numbers that the patient’s doctors and his own administrators have published', async () => {
   const { network, maria, alice, patient, pages } = await openScene();
   const numbers = async () =>
-    (await phoneCalls['phone.of-doctors'](pages, { patient })).map(({ phone }) => phone);
+    (await phoneCalls['phone.listDoctorPhones'](pages, { patient })).map(({ phone }) => phone);
   expect(await numbers()).toEqual(['']);
   await alice.emergencies.setPhone('\u202a+41 44 555 01 23\u202c ');
   expect(await numbers()).toEqual(['+41 44 555 01 23']);
@@ -110,5 +112,5 @@ it('a doctor gets the numbers that the patient’s doctors and his own administr
 
   for (const node of [0, 1])
     await network.client(network.administrators[node]![0]!, { node }).emergencies.setPhone(`555 010${node}`);
-  expect(await phoneCalls['phone.of-approvers'](pages)).toMatchObject([{ phone: '555 0101' }]);
+  expect(await phoneCalls['phone.listApproverPhones'](pages)).toMatchObject([{ phone: '555 0101' }]);
 });

@@ -22,11 +22,15 @@ const PENICILLIN = uploadRecordFixture(allergyFixture('Penicillin', { recordedDa
 
 /** What the pages of a record are told: the gap of each proof, and why no allergy is listed. */
 async function told(context: WorkerContext, whose: ChartRef) {
-  const holds = await recordCalls['record.holds'](context, whose);
-  const list = await recordCalls['record.list'](context, { ...whose, keywords: [], count: 10 });
-  const search = await recordCalls['record.list'](context, { ...whose, keywords: ['penicillin'], count: 10 });
-  const latest = await recordCalls['record.latest'](context, whose);
-  const series = await recordCalls['record.series'](context, { ...whose, code: '8867-4', days: 92 });
+  const holds = await recordCalls['record.getKeyInformation'](context, whose);
+  const list = await recordCalls['record.buildRecordList'](context, { ...whose, keywords: [], count: 10 });
+  const search = await recordCalls['record.buildRecordList'](context, {
+    ...whose,
+    keywords: ['penicillin'],
+    count: 10,
+  });
+  const latest = await recordCalls['record.getLatestMeasurements'](context, whose);
+  const series = await recordCalls['record.loadSeriesPlots'](context, { ...whose, code: '8867-4', days: 92 });
   return {
     gaps: [...new Set([holds, list, search, latest, series].map(({ proof }) => proof?.gap))],
     isComplete: [list, search, series].some(({ isComplete }) => isComplete),
@@ -85,7 +89,7 @@ describe('the pages of a record', () => {
     await clinic.maria.records.upload({ patient, records: [PENICILLIN] });
     const grant = await shareWithBob(clinic, ['vital-signs'], MONTH);
     const whose = { patient: '', grant: toHex(grant) };
-    const { banner, sections } = await recordCalls['record.holds'](
+    const { banner, sections } = await recordCalls['record.getKeyInformation'](
       fakeWorkerContext(clinic.bob, 'doctor'),
       whose,
     );

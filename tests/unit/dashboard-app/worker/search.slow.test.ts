@@ -31,7 +31,7 @@ describe('a search for a word', () => {
     const rosa = fakeWorkerContext(patient);
     const found = async (typed: string) => {
       const input = { patient: '', keywords: [typed], count: 10 };
-      const { rows, similar } = await recordCalls['record.list'](rosa, input);
+      const { rows, similar } = await recordCalls['record.buildRecordList'](rosa, input);
       return [
         rows.map(({ read }) => renderPhrase(read!.head, ENGLISH_DISPLAY_MESSAGES).split(' ')[0]).join(),
         similar?.words.join(),
@@ -83,7 +83,8 @@ describe('a search for a word', () => {
     await patient.records.upload({ patient: patient.keys.id, records });
     const search = async (keywords: string[]): Promise<boolean> => {
       const again = fakeWorkerContext(network.client(patient.keys));
-      return (await recordCalls['record.list'](again, { patient: '', keywords, count: 10 })).wasAsked;
+      return (await recordCalls['record.buildRecordList'](again, { patient: '', keywords, count: 10 }))
+        .wasAsked;
     };
     expect(await search(['peanut'])).toBe(false);
     network.tampering = { isWithoutLog: true };

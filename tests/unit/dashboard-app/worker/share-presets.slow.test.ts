@@ -40,8 +40,8 @@ it.each<[PresetName, string[]]>([
   const { hits } = await bob.sharing.search({ grant: grant!.id, keywords: 'type:basic' });
   const found = hits.map(({ compartment }) => `${compartment.category} ${compartment.period}`);
   expect(found.toSorted()).toEqual(expected.toSorted());
-  expect(await (await patientCalls['patient.download'](her)).file.text()).toContain(toHex(grant!.id));
-  const [listed] = await patientCalls['patient.grants'](her);
+  expect(await (await patientCalls['patient.downloadAll'](her)).file.text()).toContain(toHex(grant!.id));
+  const [listed] = await patientCalls['patient.listGrants'](her);
   expect(listed?.scope.find(({ categories }) => categories.includes('laboratory'))?.months[0]).toBe(
     preset === 'everything' ? '1998-04' : '2026-06',
   );

@@ -35,7 +35,7 @@ it.each([
     const terms = { categories: ['medication'], months, expiresAtMs: network.timeMs + 86_400_000 };
 
     const { grant } = await chart.share({ ...terms, delegate: bob.keys.id });
-    const { sections } = await recordCalls['record.holds'](benchWorkerContext(bob), {
+    const { sections } = await recordCalls['record.getKeyInformation'](benchWorkerContext(bob), {
       patient: '',
       grant: toHex(grant),
     });
@@ -77,7 +77,7 @@ it('a study gets a medicine that began years ago, and both sides are warned of a
   const { categories, months } = input;
   const emptyWith = async (includeCurrent: boolean) =>
     (
-      await patientCalls['share.preview'](her, { categories, months, includeCurrent })
+      await patientCalls['share.previewShare'](her, { categories, months, includeCurrent })
     ).emptyCategories.toSorted();
   expect(await emptyWith(false)).toEqual(['medication', 'procedure']);
   expect(await emptyWith(true)).toEqual(['procedure']);

@@ -41,9 +41,9 @@ it.each(['partner', 'nurse', 'bob'])('%s sees the results to review, and marks o
   const grant = who === 'bob' && toHex(await world.share('gp', 'bob', { categories: ['laboratory'] }));
   const pages = await pagesOf(world, who);
   const waiting = async (): Promise<string[]> =>
-    (await pages('alerts.worklist')).charts[0]?.review?.records ?? [];
+    (await pages('alerts.getWorklist')).charts[0]?.review?.records ?? [];
   const open = (records: string[]) =>
-    pages('doctor.open-results-to-review', { patient, records, ...(grant && { grant }) });
+    pages('doctor.openResultsToReview', { patient, records, ...(grant && { grant }) });
   const count = who === 'partner' ? RESULTS_SHOWN_MAX + 1 : 1;
   for (let i = 0; i < count; i++) await writeCreatinine(world, 150);
   const listed = await waiting();
@@ -69,12 +69,12 @@ it('a booking reaches the team on its day, also after later records and a long a
     await pagesOf(world, 'desk'),
   ];
   const booked = async (pages) =>
-    (await pages('alerts.worklist')).charts.flatMap(({ appointments }) => appointments);
+    (await pages('alerts.getWorklist')).charts.flatMap(({ appointments }) => appointments);
   await booked(partner);
   world.wait(1);
   const start = new Date(world.now + 70 * DAY_MS).toISOString();
   const entry = { what: 'Review', start, minutes: 20, who: 'Dr Lind', place: '', note: '' };
-  await gp('entry.save-appointment', { patient, record: '', entry });
+  await gp('entry.saveAppointment', { patient, record: '', entry });
   // The partner is away while her colleagues keep the team's check up to date.
   for (const days of [0, 30, 30]) {
     world.wait(days);
@@ -86,13 +86,13 @@ it('a booking reaches the team on its day, also after later records and a long a
     expect(await booked(pages)).toMatchObject([{ start }]);
     expect(JSON.stringify(await booked(pages))).toContain('Dr Lind');
   }
-  expect((await gp('alerts.worklist')).appointmentsSinceMs).toBeUndefined();
-  const [{ id: record }] = await gp('contact.appointments', { patient });
-  await gp('entry.cancel-appointment', { patient, record });
+  expect((await gp('alerts.getWorklist')).appointmentsSinceMs).toBeUndefined();
+  const [{ id: record }] = await gp('contact.listUpcomingAppointments', { patient });
+  await gp('entry.cancelAppointment', { patient, record });
   expect(await booked(partner)).toEqual([]);
   // A newcomer has not seen the earlier bookings, and is told so.
   await world.hire('gp', 'practice', 'locum');
-  expect((await (await pagesOf(world, 'locum'))('alerts.worklist')).appointmentsSinceMs).toBeGreaterThan(
+  expect((await (await pagesOf(world, 'locum'))('alerts.getWorklist')).appointmentsSinceMs).toBeGreaterThan(
     world.now - 8 * DAY_MS,
   );
 });
@@ -107,19 +107,22 @@ it('a request to a patient with only a card, and her guardian’s message, reach
     await pagesOf(world, 'dad'),
   ];
   const person = toHex(await world.id('chief'));
-  await dad('contact.send', { patient, person, text: 'When can she come home?', answers: '' });
-  const { id } = await bob('doctor.request-access', {
+  await dad('contact.sendChatMessage', { patient, person, text: 'When can she come home?', answers: '' });
+  const { id } = await bob('doctor.requestAccess', {
     patient,
     to: patient,
     message: 'For her rehabilitation',
   });
-  expect(await chief('doctor.list-unread-conversations')).toMatchObject([
+  expect(await chief('doctor.listUnreadConversations')).toMatchObject([
     { id: patient, name: 'EXAMPLE, pat', unread: 1 },
   ]);
-  expect(await chief('doctor.list-open-requests')).toMatchObject([{ id, patientName: 'EXAMPLE, pat' }]);
-  expect(await chief('doctor.waiting')).toMatchObject({ '/doctor/messages': 1, '/doctor/requests': 1 });
-  await chief('doctor.refuse-request', { id, reason: 'Not yet' });
-  expect(await chief('doctor.list-open-requests')).toEqual([]);
+  expect(await chief('doctor.listOpenRequests')).toMatchObject([{ id, patientName: 'EXAMPLE, pat' }]);
+  expect(await chief('doctor.countProfessionalTasks')).toMatchObject({
+    '/doctor/messages': 1,
+    '/doctor/requests': 1,
+  });
+  await chief('doctor.refuseRequest', { id, reason: 'Not yet' });
+  expect(await chief('doctor.listOpenRequests')).toEqual([]);
 });
 
 it('the node tells locked pages of updates, and of an urgent value only those whom it would mail', async () => {

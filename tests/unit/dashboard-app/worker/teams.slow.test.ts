@@ -11,13 +11,13 @@ let region, north, colleague, east, gp, consultant;
 
 const call = (context, name, input = {}) =>
   ({ ...teamCalls, ...patientCalls })[`team.${name}`](context, input);
-const queue = (context) => call(context, 'queue');
+const queue = (context) => call(context, 'listPendingActs');
 const counts = () => Promise.all([north, east, gp, consultant].map(countPendingActs));
 
 async function approve(context, expected) {
   const acts = await queue(context);
   expect(acts).toMatchObject([{ ...expected, canApprove: true }]);
-  expect(await call(context, 'approve', acts[0])).toMatchObject({ isComplete: true });
+  expect(await call(context, 'approveAct', acts[0])).toMatchObject({ isComplete: true });
   return acts[0];
 }
 
@@ -30,17 +30,17 @@ beforeAll(async () => {
 });
 
 it('shows a change of leads beside the present ones, and never proposes an approved act again', async () => {
-  const { settings, candidates } = await call(north, 'settings', { team: toHex(region.practice) });
+  const { settings, candidates } = await call(north, 'getTeamSettings', { team: toHex(region.practice) });
   const [lead, partner] = [region.gp, region.partner].map(({ keys }) => toHex(keys.id));
   expect(candidates.map(({ id }) => id).toSorted()).toEqual([lead, partner].toSorted());
-  await call(north, 'propose', { ...settings, leads: [partner] });
+  await call(north, 'proposeTeam', { ...settings, leads: [partner] });
   expect(await queue(north)).toMatchObject([{ canApprove: false }]);
   expect([await queue(east), await queue(gp)]).toEqual([[], []]);
   const act = await approve(colleague, {
     present: { leads: [{ id: lead }] },
     proposed: { leads: [{ id: partner }] },
   });
-  await expect(call(colleague, 'approve', act)).rejects.toMatchObject({ code: 'not-found' });
+  await expect(call(colleague, 'approveAct', act)).rejects.toMatchObject({ code: 'not-found' });
   expect(await queue(north)).toEqual([]);
 });
 
@@ -88,19 +88,19 @@ it('reports each use of a card until it is acknowledged, even after the care has
   const { dayNurse, ward } = region;
   const client = await region.join('maria', 'patient', 0);
   const maria = fakeWorkerContext(client);
-  const { card } = await call(maria, 'new-card');
+  const { card } = await call(maria, 'issueOwnCard');
   await client.carePeriods.open({ patient: client.keys.id, team: region.practice });
-  expect((await call(maria, 'card-audit')).rows).toEqual([]);
+  expect((await call(maria, 'getNewCardUses')).rows).toEqual([]);
   for (let i = 0; i <= CARD_USES_MAX; i += 1) await dayNurse.carePeriods.admit({ card, team: ward });
   await dayNurse.carePeriods.end(client.keys.id, ward);
 
   const byNurse = { actor: toHex(dayNurse.keys.id), team: { name: 'Ward 4' } };
-  const history = await call(maria, 'key-history');
+  const history = await call(maria, 'getKeyHistory');
   expect(history.keys).toMatchObject([byNurse]);
   expect(history.card).toMatchObject(Array.from({ length: CARD_USES_MAX + 1 }, () => byNurse));
-  expect(await call(maria, 'card-audit')).toEqual({ rows: history.card.slice(0, -1), hasMore: true });
-  await call(maria, 'acknowledge-card', { height: history.card[1].height });
-  expect(await call(maria, 'card-audit')).toEqual({ rows: [history.card[0]], hasMore: false });
+  expect(await call(maria, 'getNewCardUses')).toEqual({ rows: history.card.slice(0, -1), hasMore: true });
+  await call(maria, 'acknowledgeCardUses', { height: history.card[1].height });
+  expect(await call(maria, 'getNewCardUses')).toEqual({ rows: [history.card[0]], hasMore: false });
 });
 
 it.each(['choice', 'card'])(
@@ -113,8 +113,8 @@ it.each(['choice', 'card'])(
     await office.people.approve(client.keys.id);
     const [context, patient, team] = [fakeWorkerContext(client), toHex(client.keys.id), toHex(ward)];
     if (way === 'choice') await call(context, 'refer', { patient, team });
-    else await call(consultant, 'admit', { team, card: (await call(context, 'new-card')).card });
-    const { rows } = await call(consultant, 'patients', { team, page: 1 });
+    else await call(consultant, 'admit', { team, card: (await call(context, 'issueOwnCard')).card });
+    const { rows } = await call(consultant, 'getWardList', { team, page: 1 });
     expect(rows.find(({ id }) => id === patient).banner.name).toBe(`BERG, ${way}`);
   },
 );

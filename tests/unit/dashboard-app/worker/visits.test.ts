@@ -25,7 +25,7 @@ it('the home page and the list both count each record of a visit once', async ()
   const { rows } = await loadAuditEntries(ownChartAccess(context), 50);
   const [visit, ...others] = groupIntoVisits(rows.filter(isOpening));
   expect([visit?.length, distinctRecords(visit!).length, others]).toEqual([2, 5, []]);
-  const { accesses } = await patientCalls['patient.home'](context);
+  const { accesses } = await patientCalls['patient.getPatientHome'](context);
   expect(accesses.filter(isOpening).map(({ records }) => records)).toEqual([distinctRecords(visit!)]);
 });
 

@@ -16,7 +16,7 @@ import {
 import { until } from '../../../until.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
-const { 'alerts.worklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
+const { 'alerts.getWorklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
 const { network, join, gp, partner, practice } = await openRegion();
 
 beforeEach(() => void vi.setSystemTime(network.timeMs));
@@ -148,7 +148,11 @@ it('finds a value that is weeks old without a saved list, until the team has ack
 it('after a block for somebody else, a doctor’s page makes one small state request', async () => {
   await newPatient(atHomeTeam);
   const page = newDevice(gp);
-  const calls = [worklist, doctorCalls['doctor.waiting'], accountAlertCalls['account.alert-kinds']];
+  const calls = [
+    worklist,
+    doctorCalls['doctor.countProfessionalTasks'],
+    accountAlertCalls['account.pendingAlertKinds'],
+  ];
   const refresh = () => Promise.all(calls.map((call) => call(page)));
   const before = await refresh();
   await join('a stranger', 'patient', 2);

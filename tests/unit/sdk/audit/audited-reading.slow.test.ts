@@ -68,7 +68,10 @@ describe('reading somebody else’s record', () => {
   it('gets a new line when a page shows it from memory more than an hour later', async () => {
     const { network, patient, doctor, ids, opened } = await scene();
     const show = () =>
-      recordCalls['record.open'](benchWorkerContext(doctor), { patient: toHex(patient), record: ids[0]! });
+      recordCalls['record.recordView'](benchWorkerContext(doctor), {
+        patient: toHex(patient),
+        record: ids[0]!,
+      });
     await show();
     await show();
     expect(await opened()).toEqual([ids[0]]);

@@ -100,7 +100,7 @@ const CORRECTORS = {
       isNone: false,
       ...entry,
     };
-    return await entryCalls['entry.save'](page(alice), {
+    return await entryCalls['entry.saveEntry'](page(alice), {
       patient: toHex(patient),
       record: before?.id ?? '',
       entry: form,
@@ -125,7 +125,9 @@ const WRITERS = {
   ...CORRECTORS,
   chartImport: importer((bundle) => alice.chart({ patient }).import(bundle)),
   pagesImport: importer((bundle) =>
-    patientCalls['patient.import'](page(maria), { file: new File([JSON.stringify(bundle)], 'portal.json') }),
+    patientCalls['patient.importFile'](page(maria), {
+      file: new File([JSON.stringify(bundle)], 'portal.json'),
+    }),
   ),
   phrImport: importer(async (bundle) => {
     writeFileSync(join(cwd, 'portal.json'), JSON.stringify(bundle));
@@ -295,7 +297,7 @@ it.each(
     'the FHIR server': async () =>
       resourcesIn((await fhir.get(`Patient/${toHex(patient)}/$everything?_count=200`)).body),
     '"Download everything"': async () =>
-      resourcesIn(JSON.parse(await (await patientCalls['patient.download'](page(maria))).file.text())),
+      resourcesIn(JSON.parse(await (await patientCalls['patient.downloadAll'](page(maria))).file.text())),
     'phr export': () => exportedBy(maria, []),
     'phr export --grant': () => exportedBy(bob, ['--grant', toHex(grant)]),
   }),
@@ -308,7 +310,7 @@ it.each([
   ['her doctor', () => [page(alice), { patient: toHex(patient) }]],
   ['a delegate', () => [page(bob), { patient: '', grant: toHex(grant) }]],
 ])('the pages list the current entries for %s', async (_, input) => {
-  const { sections } = await recordCalls['record.holds'](...input());
+  const { sections } = await recordCalls['record.getKeyInformation'](...input());
   const lines = sections
     .filter(({ section }) => isOpen({ id: section }))
     .flatMap((section) =>

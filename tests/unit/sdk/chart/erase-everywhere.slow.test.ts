@@ -127,11 +127,11 @@ async function plantThroughPages() {
     isNone: false,
   };
   const save = (context, whose, record, name) =>
-    entryCalls['entry.save'](context, { patient: whose, record, entry: { ...allergy, name } });
+    entryCalls['entry.saveEntry'](context, { patient: whose, record, entry: { ...allergy, name } });
   await save(own, '', '', 'zqkept');
   await save(doctor, toHex(patient), (await save(own, '', '', 'zqentry')).id, 'zqcorrection');
   await addNote(doctor, { patient: toHex(patient), title: 'Visit', text: 'We discussed zqnote today.' });
-  await messagingCalls['contact.send'](own, {
+  await messagingCalls['contact.sendChatMessage'](own, {
     person: toHex(hospital.gp.keys.id),
     text: 'zqmessage',
     answers: '',
@@ -141,7 +141,7 @@ async function plantThroughPages() {
     ['zqsmall', 'text/plain'],
     ['zqlarge', 'application/dicom'],
   ])
-    await patientCalls['patient.add-document'](own, {
+    await patientCalls['patient.uploadDocument'](own, {
       upload: type,
       file: new File([`A scan of ${word}`], 'scan', { type }),
       title: 'Scan',
@@ -153,7 +153,7 @@ async function plantThroughPages() {
     return new File([JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })], `${i}.json`);
   });
   for (const file of [...bundles, new File([CDA], 'letter.xml')])
-    await patientCalls['patient.import'](own, { file });
+    await patientCalls['patient.importFile'](own, { file });
 }
 
 async function plantThroughPrograms() {
@@ -222,8 +222,8 @@ async function searchEverywhere() {
     ownHistory: [(await ownServer.get('_history?_count=200')).body],
     exportFiles: await Promise.all(output.map(async ({ url }) => (await server.get(url)).text)),
     pages: [
-      await shown(maria, 'patient', recordCalls['record.holds']),
-      await shown(maria, 'patient', recordCalls['record.latest']),
+      await shown(maria, 'patient', recordCalls['record.getKeyInformation']),
+      await shown(maria, 'patient', recordCalls['record.getLatestMeasurements']),
     ],
     worklist: await shown(hospital.gp, 'doctor', getWorklist),
   };
@@ -271,7 +271,7 @@ it('finds no word of an erased entry, as any reader', async () => {
     else if (word === 'sdk') await maria.erasure.erase(patient, [id]);
     else {
       const includeShared = word === 'hlpanel' || word === 'hlallergy';
-      await patientCalls['patient.erase'](fakeWorkerContext(maria), {
+      await patientCalls['patient.eraseEntry'](fakeWorkerContext(maria), {
         patient: '',
         record: toHex(id),
         includeShared,

@@ -35,16 +35,16 @@ export async function* chartJobs({ network, patients }: RealisticWorld): Measure
   consultant.lock();
   yield ['first screen after a lock', await openChart()];
   const note = { patient, title: 'Round', text: 'Eats well.' };
-  yield ['save a note in the open chart', await consultant.measure((call) => call('doctor.add-note', note))];
+  yield ['save a note in the open chart', await consultant.measure((call) => call('doctor.addNote', note))];
 
   const rescuer = new MeteredBrowser(network, 'rescuer');
   const request = { patient, reason: 'ETREAT', text: 'Found unconscious', hours: 4 };
   let id = '';
-  await rescuer.measure(async (call) => ({ id } = await call('doctor.request-emergency', request)));
+  await rescuer.measure(async (call) => ({ id } = await call('doctor.requestEmergency', request)));
   await administratorsAt(network, CLINICIANS.rescuer.node)[0].emergencies.countersign(fromHex(id));
   yield [
     'emergency summary',
-    await rescuer.measure(async (call) => assertAllergy(await call('doctor.open-emergency', { id }))),
+    await rescuer.measure(async (call) => assertAllergy(await call('doctor.openEmergencyAsDoctor', { id }))),
   ];
 
   let grant = '';
@@ -52,14 +52,14 @@ export async function* chartJobs({ network, patients }: RealisticWorld): Measure
     new MeteredBrowser(network, 'gp').measure(async (call) => {
       const delegate = toHex(network.person('colleague').id);
       const values = { ...presetScope(preset, Date.now()), delegate, message: '' };
-      ({ grant } = await call('doctor.delegate', {
+      ({ grant } = await call('doctor.share', {
         patient,
         ...toShareInput(values, undefined, Date.now()),
       }));
     });
   const openShare = (): Promise<JobCost> =>
     new MeteredBrowser(network, 'colleague').measure(async (call) => {
-      await call('doctor.shared-grant', { grant });
+      await call('doctor.getSharedGrant', { grant });
       await showOverview(call, { patient, grant });
     });
   yield ['default share', await share('opinion')];
@@ -74,13 +74,13 @@ export async function* wardJobs({ network, patients }: RealisticWorld): Measured
   const openList = (): Promise<JobCost> =>
     nurse.measure(async (call) => {
       const ids = (await showPatients(call)).map(({ id }) => id);
-      assert.equal(countIn(await call('team.patients', { patients: ids }), ALLERGEN), patients.length);
+      assert.equal(countIn(await call('team.getWardList', { patients: ids }), ALLERGEN), patients.length);
     });
   yield ['ward list on a new device', await openList()];
   yield [
     'latest observations of the ward',
     await nurse.measure(async (call) => {
-      const latest = await call('team.latest-observations', { patients: patients.map((id) => toHex(id)) });
+      const latest = await call('team.getLatestObservations', { patients: patients.map((id) => toHex(id)) });
       assert.equal(countIn(latest, 'timeMs'), patients.length);
     }),
   ];
@@ -88,7 +88,7 @@ export async function* wardJobs({ network, patients }: RealisticWorld): Measured
   yield ['ward list after a lock', await openList()];
   const openWorklist = (): Promise<JobCost> =>
     new MeteredBrowser(network, 'nurse').measure((call) =>
-      Promise.all([call('team.mine'), call('alerts.worklist'), call('account.alert-kinds')]),
+      Promise.all([call('team.listOwnTeams'), call('alerts.getWorklist'), call('account.pendingAlertKinds')]),
     );
   yield ['worklist, the team’s first', await openWorklist()];
   yield ['worklist on another new device', await openWorklist()];
@@ -121,7 +121,7 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
   yield ['list of patients, first ever', await openList()];
   gp.lock();
   yield ['list of patients after a lock', await openList()];
-  yield ['cover sheet', await gp.measure((call) => call('team.cover-overview'))];
+  yield ['cover sheet', await gp.measure((call) => call('team.getCoverOverview'))];
   yield [
     'key check after a sign-in',
     await gp.measure((_call, client) => checkPatientKeys(client, () => true)),
@@ -135,40 +135,49 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
 /** pages/doctor/patients.tsx, up to the rows of a ward. */
 async function showPatients(call: WorkerCall): Promise<{ id: string }[]> {
   const [rows] = await Promise.all([
-    call('doctor.patients'),
-    call('doctor.shared'),
-    call('doctor.running-emergencies'),
-    call('team.mine'),
+    call('doctor.listPatients'),
+    call('doctor.listSharedWithMe'),
+    call('doctor.listRunningEmergencies'),
+    call('team.listOwnTeams'),
   ]);
-  await call('team.referrals');
+  await call('team.listReferrals');
   return rows;
 }
 
 /** pages/doctor/patient-record.tsx */
 async function showChart(call: WorkerCall, patient: string): Promise<void> {
   await Promise.all([
-    call('doctor.whose', { patient }),
-    call('team.care', { patient }),
+    call('doctor.getPatientBanner', { patient }),
+    call('team.getCare', { patient }),
     showOverview(call, { patient }),
   ]);
 }
 
 /** pages/record/patient-chart.tsx, up to its first tab. */
 async function showOverview(call: WorkerCall, chart: { patient: string; grant?: string }): Promise<void> {
-  const keyInformation = await call('record.holds', chart);
+  const keyInformation = await call('record.getKeyInformation', chart);
   assertAllergy(keyInformation);
-  await Promise.all([call('alerts.limits-missing', chart), call('record.latest', chart)]);
+  await Promise.all([call('alerts.areLimitsMissing', chart), call('record.getLatestMeasurements', chart)]);
   const { lastNote: record } = keyInformation;
   await Promise.all([
-    chart.grant === undefined ? call('contact.appointments', chart) : undefined,
-    record === undefined ? undefined : call('record.open', { ...chart, record }),
+    chart.grant === undefined ? call('contact.listUpcomingAppointments', chart) : undefined,
+    record === undefined ? undefined : call('record.recordView', { ...chart, record }),
   ]);
 }
 
 /** pages/doctor/home.tsx, beside the first refresh. */
 const showHome = (call: WorkerCall): Promise<unknown> =>
-  Promise.all([call('team.mine'), call('doctor.home'), call('team.queue'), refreshTasks(call)]);
+  Promise.all([
+    call('team.listOwnTeams'),
+    call('doctor.getDoctorHome'),
+    call('team.listPendingActs'),
+    refreshTasks(call),
+  ]);
 
 /** state/watch-tasks.ts, after a sign-in and after each block. */
 const refreshTasks = (call: WorkerCall): Promise<unknown> =>
-  Promise.all([call('alerts.worklist'), call('doctor.waiting'), call('account.alert-kinds')]);
+  Promise.all([
+    call('alerts.getWorklist'),
+    call('doctor.countProfessionalTasks'),
+    call('account.pendingAlertKinds'),
+  ]);

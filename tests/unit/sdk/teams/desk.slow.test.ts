@@ -84,7 +84,11 @@ it.each([
     expect(isNamed).toBe(false);
     const patient = await gp.cards.patientOf(card);
     for (const family of ['Burg', 'Berg'])
-      await deskCalls['desk.set-name'](fakeWorkerContext(gp), { ...ERNA, family, patient: toHex(patient) });
+      await deskCalls['desk.setChartName'](fakeWorkerContext(gp), {
+        ...ERNA,
+        family,
+        patient: toHex(patient),
+      });
     await dayNurse.carePeriods.admit({ card, team: ward });
     expect(await read(dayNurse, { patient })).toEqual(['Berg']);
   },

@@ -67,14 +67,15 @@ describe('a lead who was suspended while the team key changed', () => {
   it('sees on the pages who can renew it, and still renews her other teams', async () => {
     const { gp, partner, desk, practice } = region;
     const context = fakeWorkerContext(gp, 'doctor');
-    const renewal = async () => (await teamCalls['team.members'](context, { team: toHex(practice) })).renewal;
+    const renewal = async () =>
+      (await teamCalls['team.getMembers'](context, { team: toHex(practice) })).renewal;
     expect(await renewal()).toMatchObject({ by: 'leads', people: [{ id: toHex(partner.keys.id) }] });
     await gp.teams.removeMember(practice, partner.keys.id);
     expect(await renewal()).toMatchObject({ by: 'holders', people: { length: 2 } });
 
     const other = await createTeam(network, 'Clinic', 0, [gp, locum, desk]);
     await administrators[0].teams.removeMember(other, desk.keys.id);
-    await expect(teamCalls['team.renew-keys'](context)).rejects.toMatchObject(LACKS_KEY);
+    await expect(teamCalls['team.renewKeys'](context)).rejects.toMatchObject(LACKS_KEY);
     expect(keyNumber(other)).toBe(2);
   });
 });

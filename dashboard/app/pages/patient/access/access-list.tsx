@@ -20,7 +20,7 @@ import { Shares } from './shares.tsx';
 import { Teams } from './teams.tsx';
 
 export function Page({ parameters: { patient: ward = '' } }: PageProps) {
-  const state = useCall('patient.access-list', { patient: ward });
+  const state = useCall('patient.getAccessList', { patient: ward });
   const { height, onDone } = useCommit(state.reload);
   const actions = (
     <Link to={`${patientBase(ward)}/sharing/new`} kind="primary" icon="share">

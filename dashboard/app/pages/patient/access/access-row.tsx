@@ -9,7 +9,7 @@ import type { OnCommitted } from '../../../state/use-confirmation.ts';
 import type { CallName, InputOf, OutputOf } from '../../../worker/calls.ts';
 import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
 
-export type AccessView = OutputOf<'patient.access-list'>;
+export type AccessView = OutputOf<'patient.getAccessList'>;
 
 export interface SectionProps {
   /** Empty for the reader's own record. */
@@ -124,7 +124,7 @@ export function RemainingAccess({ list, row }: { list: AccessView; row: object }
 }
 
 interface EndAccessProps extends SectionProps {
-  kind: InputOf<'patient.end-access'>['kind'];
+  kind: InputOf<'patient.endAccess'>['kind'];
   row: { id: string };
   name: string;
   action: string;
@@ -135,7 +135,7 @@ interface EndAccessProps extends SectionProps {
 /** Ends the access of somebody who holds the keys. */
 export function EndAccess({ ward, list, kind, row, children, ...button }: EndAccessProps) {
   return (
-    <AskFirst {...button} call="patient.end-access" input={{ patient: ward, kind, id: row.id }}>
+    <AskFirst {...button} call="patient.endAccess" input={{ patient: ward, kind, id: row.id }}>
       <p>{t('access.end.does', { name: button.name })}</p>
       <p>{t('access.end.not')}</p>
       {children}

@@ -18,7 +18,7 @@ export function Devices({ ward, list: { devices }, onDone }: SectionProps) {
               action={t('patient.devices.revoke')}
               name={name}
               title={t('patient.devices.revoke.title')}
-              call="patient.revoke-device"
+              call="patient.revokeDevice"
               input={{ device: id }}
               onDone={onDone}
             >

@@ -48,7 +48,7 @@ function Doctor({ row, ...section }: SectionProps & { row: AccessView['doctors']
         name,
       })}
       kind="primary"
-      call="patient.accept-doctor"
+      call="patient.acceptDoctor"
       input={{ doctor: id, patient: ward }}
       onDone={onDone}
     >
@@ -64,7 +64,7 @@ function Doctor({ row, ...section }: SectionProps & { row: AccessView['doctors']
       <AskFirst
         action={t('patient.doctors.decline')}
         name={name}
-        call="patient.end-access"
+        call="patient.endAccess"
         input={{ patient: ward, kind: 'doctor', id }}
         onDone={onDone}
       >

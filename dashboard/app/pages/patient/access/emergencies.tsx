@@ -40,7 +40,7 @@ export function Emergencies({ ward, list, onDone }: SectionProps) {
               <AskFirst
                 action={t('sharing.emergency.end')}
                 name={personNameText(row.name, row.id)}
-                call="patient.emergency-end"
+                call="patient.endEmergencyAsPatient"
                 input={{ id: row.emergency, patient: ward }}
                 onDone={onDone}
               >
@@ -64,7 +64,7 @@ export function Emergencies({ ward, list, onDone }: SectionProps) {
               <AskFirst
                 action={t('access.emergency.turn-off')}
                 name={t('patient.emergency.title')}
-                call="patient.emergency-out"
+                call="patient.disableEmergencyAccess"
                 input={{ patient: ward }}
                 onDone={onDone}
               >

@@ -45,7 +45,7 @@ export function EraseAccount(section: SectionProps) {
 
 function Erasure({ ward, list, onDone, onClose }: SectionProps & { onClose: () => void }) {
   const person = list.patient;
-  const duplicates = useCall('account.duplicates', { person });
+  const duplicates = useCall('account.listDuplicates', { person });
   const decide = useAction('account.decide');
   const { name } = useCredentials();
   const [isConfirmed, setConfirmed] = useState(false);

@@ -60,7 +60,7 @@ function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardia
       action={t('ties.guardian.lay-down')}
       name={name}
       title={t('ties.guardian.lay-down.title')}
-      call="patient.end-ward"
+      call="patient.resignAsGuardian"
       input={{ patient: ward }}
       onDone={() => navigate('/patient/profiles', 'replace')}
     >
@@ -93,8 +93,8 @@ const needsRenewal = ({ state, keys }: GuardianRow): boolean =>
   state === 'active' ? keys === 'older' : (state === 'ended' || state === 'over') && keys === 'newest';
 
 function OutdatedKeys() {
-  const state = useCall('patient.guardians', undefined);
-  const renew = useAction('patient.renew-keys');
+  const state = useCall('patient.listGuardians', undefined);
+  const renew = useAction('patient.renewKeys');
   const rows = state.kind === 'ready' ? state.value.guardians.filter(needsRenewal) : [];
   return rows.length === 0 ? null : (
     <Notice tone="wait" title={t('ties.guardian.seal')}>

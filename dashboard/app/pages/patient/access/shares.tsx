@@ -36,7 +36,7 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
                   action={t('sharing.revoke')}
                   name={nameOf(row)}
                   title={t('sharing.revoke.title', { name: nameOf(row) })}
-                  call="patient.revoke"
+                  call="patient.revokeShare"
                   input={{ grant: row.id, patient: ward }}
                   onDone={onDone}
                 >
@@ -102,7 +102,7 @@ function Terms({ row, unread }: { row: GrantRow; unread: UnreadByShare }) {
 }
 
 function EndedShares({ ward, unread, isOpen }: { ward: string; unread: UnreadByShare; isOpen: boolean }) {
-  const state = useCall('patient.grants', { patient: ward });
+  const state = useCall('patient.listGrants', { patient: ward });
   return (
     <CallResult state={state}>
       {(all) => {

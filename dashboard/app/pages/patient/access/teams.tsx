@@ -73,7 +73,7 @@ function Bar({ ward, onDone, team }: SectionProps & { team: { id: string; name: 
     <ConfirmButton
       action="bar"
       subject={team}
-      call="team.bar"
+      call="team.barTeam"
       input={{ patient: ward, team: team.id }}
       onDone={onDone}
     />
@@ -131,7 +131,7 @@ function Members({ team: { members, scope } }: { team: Team }) {
 
 function ChooseTeam(section: SectionProps) {
   const { patient, teams: caring, barredTeams } = section.list;
-  const state = useCall('team.all', undefined);
+  const state = useCall('team.listAllTeams', undefined);
   const [chosen, setChosen] = useState('');
   const settled = new Set(
     [...barredTeams, ...caring.filter(({ untilMs }) => untilMs === null)].map(({ id }) => id),

@@ -44,9 +44,9 @@ function chosenOf(files: readonly File[]): Chosen | undefined {
 /** The state of one file's import: the user's answers, the preview and the result. */
 function useImport(patient: string) {
   const [preview, take, undo] = [
-    useAction('patient.look-at-file'),
-    useAction('patient.import'),
-    useAction('patient.undo-import'),
+    useAction('patient.previewImport'),
+    useAction('patient.importFile'),
+    useAction('patient.undoBrowserImport'),
   ];
   const [file, setFile] = useState<Chosen>();
   const [answers, setAnswers] = useState<ImportAnswers>({});
@@ -224,7 +224,7 @@ function Buttons({ one, canUndo }: { one: ReturnType<typeof useImport>; canUndo:
   );
 }
 
-function Running({ step }: { step: ReturnType<typeof useAction<'patient.import'>>['step'] }) {
+function Running({ step }: { step: ReturnType<typeof useAction<'patient.importFile'>>['step'] }) {
   const label =
     step === undefined
       ? t('patient.import.running')

@@ -12,7 +12,7 @@ import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
  * record.
  */
 export function UndoLastImport() {
-  const state = useCall('patient.last-import', undefined);
+  const state = useCall('patient.lastImport', undefined);
   const { asked, ask, onClose, onDone } = useConfirmation<LastImport>(state.reload);
   const [undone, setUndone] = useState<UndoneImport>();
   const last = state.kind === 'ready' ? state.value : null;
@@ -32,7 +32,7 @@ export function UndoLastImport() {
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('patient.import.last.ask')}
-          call="patient.undo-import"
+          call="patient.undoBrowserImport"
           input={asked}
           action={t('patient.import.last.erase')}
           onClose={onClose}

@@ -32,7 +32,7 @@ export function Page({ parameters }: PageProps) {
   const code = parameters['code'] ?? '';
   const [chosen, setChosen] = useState<Period>();
   const period = chosen ?? 'month';
-  const state = useCall('record.series', { ...chart.chartRef, code, days: PERIOD_DAYS[period] });
+  const state = useCall('record.loadSeriesPlots', { ...chart.chartRef, code, days: PERIOD_DAYS[period] });
   const title =
     code === 'all' ? t('record.series.all') : measurementName(PRESSURES.includes(code) ? '85354-9' : code);
   const choices = PERIODS.map((value) => ({ value, label: t(`record.series.period.${value}`) }));

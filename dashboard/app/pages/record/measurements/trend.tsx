@@ -10,7 +10,7 @@ import type { ChartLocation } from '../chart-location.ts';
 
 /** How the tests of one record changed over the years; nothing for what was measured once. */
 export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocation; record: string }) {
-  const state = useCall('record.course', { ...chartRef, record });
+  const state = useCall('record.getTrend', { ...chartRef, record });
   return (
     <CallResult state={state}>
       {({ sign, found, histories, isComplete }) => (
