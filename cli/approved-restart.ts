@@ -23,7 +23,7 @@ export function readApproval({ stateDir }: CliIo, chainId: Uint8Array, node: str
   }
 }
 
-/** A directory that cannot be written must not hold up a recovery. */
+/** Ignores write errors, because a read-only directory must not block a recovery. */
 export function saveApproval(io: CliIo, chainId: Uint8Array, node: string, approval: Approval): void {
   if (io.stateDir === undefined) return;
   try {

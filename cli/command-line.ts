@@ -41,7 +41,7 @@ export async function runCommandLine(
   argv: readonly string[],
   terminal: CliIo,
 ): Promise<ExitCode> {
-  // Read before parsing, so that it also applies to errors of the parser.
+  // `--json` is detected before parsing, so that it also applies to parser errors.
   const isJson = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : undefined).includes('--json');
   const io = sanitizedIo(terminal, terminal.hasColors === true && !isJson);
   let exitCode: ExitCode = EXIT.ok;
@@ -129,14 +129,15 @@ function addCommands(parent: Commander, commands: readonly Command[], action: Ac
       addCommands(added, subcommands, action);
     }
   }
-  // The heading of the last group also takes the built-in help command.
+  // The built-in help command is listed under the last group's heading.
   parent.commandsGroup(commands.at(-1)?.group ?? 'Commands:');
   parent.helpCommand('help [command]', 'show the help of a command').usage('<command> [options]');
 }
 
 /**
- * Earlier releases took the options of all subcommands, before or after the subcommand's name. Commander does the same
- * for options of the parent, so the parent has a hidden copy of each.
+ * Gives the parent command a hidden copy of each subcommand option. Earlier releases accepted the options of
+ * all subcommands before or after the subcommand's name, and commander does that only for the parent's
+ * options.
  */
 function addSubcommandOptions(parent: Commander, subcommands: readonly Command[]): void {
   for (const [flags, spec] of subcommands.flatMap(({ options }) => specsOf(options))) {
@@ -176,7 +177,7 @@ function optionValues(command: Command, parsed: Commander, argv: readonly string
     for (const option of owner?.options ?? [])
       if (owner?.getOptionValueSource(option.attributeName()) === 'cli')
         given[option.name()] = owner.getOptionValue(option.attributeName()) as OptionValues[string];
-  // Commander would take `--out --json` for a file named "--json".
+  // Commander would parse `--out --json` as a file named "--json".
   for (const [name, value] of Object.entries(given))
     if (
       [value].flat().some((text) => typeof text === 'string' && text.startsWith('--') && argv.includes(text))

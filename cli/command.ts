@@ -23,7 +23,7 @@ export interface CliIo {
   readonly ask?: ((question: string) => Promise<string>) | undefined;
   /** Like `ask`, but hides what is typed. */
   readonly askSecret?: ((question: string) => Promise<string>) | undefined;
-  /** Where commands remember things between runs; without it they remember nothing. */
+  /** The directory for state that persists between runs. If unset, nothing is saved. */
   readonly stateDir?: string | undefined;
   /** The base of relative paths. */
   cwd: string;
@@ -33,17 +33,17 @@ export interface CliIo {
 
 export interface Command {
   readonly name: string;
-  /** Its line in the list of commands. */
+  /** The one-line description in the list of commands. */
   readonly summary: string;
-  /** Paragraphs for its own help; defaults to the summary. */
+  /** The paragraphs of the command's help. Defaults to the summary. */
   readonly description?: string;
-  /** The heading under which it is listed. */
+  /** The help heading under which the command is listed. */
   readonly group?: string;
   /** Keyed by commander's syntax: `<file>`, `[node]`, `<files...>`. A string is the description. */
   readonly arguments?: Readonly<Record<string, string | Pick<OptionSpec, 'description' | 'choices'>>>;
   /** Keyed by commander's syntax: `--json`, `--out <file>`. A string is the description. */
   readonly options?: Readonly<Record<string, string | OptionSpec>>;
-  /** Hands all its arguments on unparsed, as positionals. */
+  /** Passes all arguments to the command unparsed, as positionals. */
   readonly passThrough?: true;
   /** A command has either subcommands or `run`. */
   readonly subcommands?: readonly Command[];
@@ -55,11 +55,11 @@ export interface OptionSpec {
   readonly required?: true;
   readonly repeatable?: true;
   readonly choices?: readonly string[];
-  /** The heading under which it is listed. */
+  /** The help heading under which the option is listed. */
   readonly group?: string;
-  /** The environment variable that holds its default. */
+  /** The environment variable that supplies the option's default. */
   readonly env?: string;
-  /** Options that switch that default off when they are on the command line. */
+  /** Options that disable the environment default when they are on the command line. */
   readonly replacedBy?: readonly string[];
 }
 

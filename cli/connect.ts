@@ -102,7 +102,9 @@ export async function connectPerson(context: CommandContext, reportStore?: Repor
   return client;
 }
 
-/** Sends what earlier commands left in `--offline-dir`, or says how old the node's view is. */
+/**
+ * Sends the work that earlier commands queued in `--offline-dir`, or reports how stale the node's state is.
+ */
 async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promise<void> {
   const options = { signal: io.signal };
   const { condition, timeMs } = await client.status(options);
@@ -157,7 +159,8 @@ export async function openPersonClient(
         { signal: io.signal },
       );
     const client = await open(opened);
-    // A keystore holds only the root. After a change of keys that no longer gives the id, which the node knows.
+    // A keystore holds only the root. After a key change the id cannot be derived from it, so look the id up
+    // at the node.
     const isRenamed = options.text('keystore') !== undefined && (await isUnknown(client, io.signal));
     if (!isRenamed) return client;
     return await open({ unlock: { kind: 'recovery-code', code: client.account.recoveryCode() } });
@@ -182,13 +185,16 @@ export function connectAs({ options, io }: CommandContext, credential: OptionVal
   return connectPerson({ options: new Options({ node, genesis, members, ...credential }, io.cwd), io });
 }
 
-/** Makes a command of an action that needs the person's client. */
+/** Wraps an action that needs the person's client as a command. */
 export const asPerson =
   (action: (client: PhrClient, args: CommandArgs) => Promise<ExitCode>) =>
   async (args: CommandArgs): Promise<ExitCode> =>
     await action(await connectPerson(args), args);
 
-/** Signs in. Any other failure is left to the command, which may wait for the node. */
+/**
+ * Signs in, and returns whether the node rejects the key. Other failures are left to the command, which may
+ * retry.
+ */
 const isUnknown = (client: PhrClient, signal: AbortSignal): Promise<boolean> =>
   client.signIn({ signal }).then(
     () => false,
@@ -197,7 +203,7 @@ const isUnknown = (client: PhrClient, signal: AbortSignal): Promise<boolean> =>
 
 type UnlockedCredential = { unlock: Unlock } | { keys: PersonKeys; vault?: Vault };
 
-/** Reads what the options name before anything is asked of the network. @throws UsageError */
+/** Reads the credential that the options name, before any network request. @throws UsageError */
 async function readCredential({
   options,
   io,

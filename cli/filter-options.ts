@@ -3,7 +3,7 @@ import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { UsageError } from './command.ts';
 import type { Options } from './options.ts';
 
-/** How far back `--to` reaches without `--from`: the longest possible range. */
+/** The years that `--to` covers when `--from` is omitted: the longest possible range. */
 const YEARS_BACK = 99;
 
 export const PATIENT_OPTION = { '--patient <id>': 'the patient (default: you)' };
@@ -61,6 +61,6 @@ const GAPS: Record<ChartGap['reason'], string> = {
   'summary-behind': 'the emergency summary may lack recent entries',
 };
 
-/** What to tell somebody whose selection may lack records. */
+/** The warning for a selection that may be incomplete. */
 export const gapWarning = (gap: ChartGap['reason']): string =>
   `Warning: this may be incomplete: ${GAPS[gap]}.\n`;

@@ -1,4 +1,4 @@
-/** The options by which a command that writes results gets the institution's local codes, and lists those that it lacks. */
+/** Options that give a command the institution's local codes, and list the codes that have no mapping. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import {
   LOCAL_CODES_BYTES_MAX,
@@ -10,7 +10,7 @@ import {
 import { UsageError, type CommandContext } from './command.ts';
 import { readSmallFile } from './files/small-file.ts';
 
-/** A sender that numbers every test anew must not fill the disk. */
+/** Limits the list, so that a sender that uses a new code for every test cannot fill the disk. */
 const UNMAPPED_LINES_MAX = 10_000;
 
 export const LOCAL_CODES_OPTION = {
@@ -53,7 +53,10 @@ export function formatUnmappedCode({ kind, code, name, facility, system, guess }
     .replaceAll(/\p{Cc}/gu, ' ');
 }
 
-/** Keeps the list of `--unmapped-codes`. It has no values, times or patients. @throws UsageError */
+/**
+ * Returns a callback that appends to the `--unmapped-codes` file, without values, times or patients. @throws
+ * UsageError
+ */
 export function unmappedCodesOption({
   options,
   io,
@@ -75,7 +78,7 @@ export function unmappedCodesOption({
     const line = formatUnmappedCode(code);
     if (listed.has(line) || listed.size > UNMAPPED_LINES_MAX) return;
     listed.add(line);
-    // A full disk must not keep a result from being stored.
+    // A full disk must not prevent a result from being stored.
     if (!append(`${line}\n`)) io.err('Warning: --unmapped-codes cannot be written.\n');
   };
 }

@@ -105,8 +105,9 @@ function restart(...nodeFlags: string[]): void {
 }
 
 /**
- * The generated service passes the flags itself, and an operator who sets the size is not overruled. `execve` keeps only the
- * standard descriptors, so a process that was handed a file as a descriptor goes on without the flags.
+ * Restarts the process with the heap flags, unless the service unit or the operator has already set them.
+ * `execve` keeps only the standard descriptors, so a process that was passed another descriptor continues
+ * without the flags.
  */
 function restartWithHeapLimits(): void {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ');

@@ -7,9 +7,9 @@ const NEW_PASSPHRASE_ATTEMPTS_MAX = 3;
 const TOO_SHORT = `a passphrase needs at least ${PASSPHRASE_CHARACTERS_MIN} characters`;
 
 interface PassphraseRequest {
-  /** What the prompt calls it, such as "Passphrase for anna". */
+  /** The prompt's label, such as "Passphrase for anna". */
   readonly label: string;
-  /** The option that names its file. */
+  /** The option that names the passphrase file. */
   readonly option?: string;
   /** A new passphrase is typed twice. */
   readonly isNew?: boolean;

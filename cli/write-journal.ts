@@ -1,4 +1,4 @@
-/** Where `phr` keeps the sealed journal of what the network has acknowledged to it. */
+/** The store for the encrypted journal of writes that the network has acknowledged to `phr`. */
 import { join } from 'node:path';
 import { ClientError, type PhrClient, type OfflineStore } from '#client/sdk';
 import type { CliIo } from './command.ts';
@@ -26,7 +26,10 @@ export function journalStoreOf(io: CliIo): OfflineStore | undefined {
   };
 }
 
-/** Repeats undone revocations, and points to `phr lost` until its report is dismissed. */
+/**
+ * Resubmits revocations that a restart undid, and refers the user to `phr lost` until its report is
+ * dismissed.
+ */
 export async function warnOfRestart(client: PhrClient, io: CliIo): Promise<void> {
   if (io.stateDir === undefined) return;
   try {
@@ -36,7 +39,7 @@ export async function warnOfRestart(client: PhrClient, io: CliIo): Promise<void>
         'Warning: the network was restored from backups. Run "phr lost" to see what you must enter again.\n',
       );
   } catch (error) {
-    // The command reports such a failure itself, or waits until it is over.
+    // Ignore client errors here: the command itself reports or retries them.
     if (!(error instanceof ClientError)) throw error;
   }
 }

@@ -12,7 +12,7 @@ import { printRow } from '../terminal/text.ts';
 import { memberRow, problemRow } from './status.ts';
 
 const STATUS_TIMEOUT_MS = 5_000;
-/** Leaves time to read a watch and type the command. */
+/** Tolerance for a typed time, which allows for reading a watch and typing the command. */
 const TYPED_TIME_OFFSET_MS_MAX = 5 * MINUTE_MS;
 const POLL_MS = 250;
 const POLLS_MAX = 60;

@@ -74,7 +74,7 @@ function formatSender(sender: NonNullable<LocalCodes['senders']>[number]): strin
   return `  Sender ${application} at "${facility}": ${conventions.filter(Boolean).join(', ')}`;
 }
 
-/** A limit as it will be applied, so that a wrong unit or a forgotten age shows. */
+/** Formats a limit as it will be applied, so that a wrong unit or a missing age is easy to spot. */
 function formatLimit({ test, unit, fromYears, belowYears, low, high }: LocalCodes['limits'][number]): string {
   const round = (value: number): number => Number(value.toPrecision(4));
   const side = (value: number | null | undefined): string =>

@@ -36,13 +36,13 @@ async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
   const { dataDir } = loadConfig(options.requiredPath('config'));
   const { ledger, lock } = dataLayout(dataDir);
   if (!existsSync(join(ledger, DATABASE_FILE))) throw new UsageError('the node has no ledger yet');
-  // The node could not open files that root has made.
+  // Run as the ledger's owner: the node could not open files created by root.
   if (statSync(ledger).uid !== (process.getuid?.() ?? 0))
     throw new UsageError('nothing was changed: run this as the user of the node, who owns its ledger');
   const isJson = options.flag('json');
   const release = lockDirectory(lock);
   try {
-    // First, because it needs little space and may free some.
+    // Records are compacted first, because that needs little space and may free some.
     const records = await withProgress(io, isJson, (work) => compactRecords(dataDir, work));
     const needed = Math.max(...Object.values(ledgerSizes(ledger))) - partialCopyBytes(ledger);
     const free = await new DiskSpace(ledger).freeBytes();

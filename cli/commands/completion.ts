@@ -28,7 +28,7 @@ In ~/.config/fish/config.fish: phr completion fish | source`,
   },
 });
 
-/** What can follow each command. */
+/** Lists the possible completions after each command. */
 function completions(program: Commander) {
   return allCommands(program).map((command) => ({
     path: commandPath(command),

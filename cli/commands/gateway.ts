@@ -50,7 +50,8 @@ async function enrol(args: CommandArgs): Promise<ExitCode> {
   const isFirst = !existsSync(directory) || listEnrolments(directory).length === 0;
   const name = enrolmentOption(args);
   const answerFile = options.requiredPath('answer');
-  // An enrolment whose answer was not saved can never be admitted, and would block its name.
+  // Check the path first: an enrolment whose answer cannot be saved can never be admitted, and would block
+  // its name.
   requireUnusedPath(answerFile);
   const answer = await enrolGateway({
     ...(await gatewayStore(args, isFirst)),

@@ -63,7 +63,7 @@ configuration names it as genesisFile.`,
       },
       institutions: entries.map((entry) => institutionFromEntry(nobleBackend, entry)),
     };
-    // Dual control needs two people, so nobody is an administrator twice.
+    // Dual control needs two people, so every administrator must have distinct keys.
     requireDistinct(
       entries,
       (entry) => entry.administrators.map(({ sign }) => sign),

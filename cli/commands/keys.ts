@@ -40,7 +40,7 @@ take over an account with a code that someone gave you, use "phr replace-keys" i
     ...JSON_OPTION,
   },
   async run(args) {
-    // Checked first, so that nobody types a passphrase in vain.
+    // Check the output path before prompting for a passphrase.
     if (existsSync(args.options.requiredPath('out')))
       throw new UsageError('--out names a file that already exists: choose another name');
     await createKeys(args, await obtainPassphrase(args, { label: 'New passphrase', isNew: true }));

@@ -91,7 +91,7 @@ async function currentFiles(
   options: CallOptions,
 ): Promise<{ files: AttachedFile[]; missing: readonly ChartGap[] }> {
   const { entries, missing } = await chart.search({ type: 'DocumentReference', ...when }, options);
-  // Opening these again fails with the node's error, whose exit code tells a script to try later.
+  // Retry the unavailable records to get the node's error, whose exit code tells a script to try later.
   await chart.records.open(missing.find(({ reason }) => reason === 'unavailable')?.records ?? [], options);
   const hits = entries.map(({ hit }) => hit);
   return { files: listAttachedFiles(await chart.records.open(hits, options)), missing };

@@ -84,7 +84,7 @@ async function add(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
     signal,
     ...(named && { patient: named }),
   });
-  // The file's own bytes keep the precision of its decimals.
+  // Use the file's raw bytes, which preserve the precision of decimals.
   const exact = records.map((record) => ({ ...record, resource: bytes }));
   const result = await client.outbox.save(
     { patient, records: exact, key: JSON.stringify(resource) },

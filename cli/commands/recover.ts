@@ -29,9 +29,12 @@ import {
 
 const STATUS_TIMEOUT_MS = 10_000;
 const POLL_MS = 250;
-/** How long the last approval waits for the first block, before it leaves that to `phr status`. */
+/** How long the final approval waits for the first block before it refers the operator to `phr status`. */
 const FIRST_BLOCK_TIMEOUT_MS = 60_000;
-/** How far above its own choice a member follows another's term. Without a limit, one member could use up all terms. */
+/**
+ * How far another member's proposed term may exceed this member's own. Without a limit, one member could use
+ * up all terms.
+ */
 const TERM_SLACK = 8;
 
 type RestartStatus = NodeStatus & { readonly restart: NonNullable<NodeStatus['restart']> };
@@ -105,7 +108,7 @@ function checkRestartPoint(status: RestartStatus, point: string, isForced: boole
   if (!isForced) refuse(restartPointDoubt(status));
 }
 
-/** Why no restart from this node's newest block can help. */
+/** The reason why a restart from this node's newest block cannot work, if there is one. */
 function restartObstacle(status: RestartStatus): string | undefined {
   if (blockingBlock(status))
     return `A restart now would keep the newest block, so it cannot help. ${networkAdvice(status)}`;
@@ -113,7 +116,7 @@ function restartObstacle(status: RestartStatus): string | undefined {
   return needsRestart(status) ? networkAdvice(status) : `${NO_RESTART} ${networkAdvice(status) ?? ''}`.trim();
 }
 
-/** Why newer blocks than the restart point may exist. */
+/** The reason why blocks newer than the restart point may exist, if there is one. */
 function restartPointDoubt({ validators, height: own }: RestartStatus): string | undefined {
   for (const { name, connected, height } of validators) {
     if (!connected || height === null)
@@ -165,7 +168,8 @@ async function approve(client: PhrClient, before: RestartStatus, context: Comman
       const approvers = approversOf(status, term);
       const isIn = approvers.some(({ self }) => self);
       const isWaitingForOthers = isIn && approvers.length < membershipMajority(status.validators.length);
-      // Members report their new state a moment after the first block. Until then the status asks for another restart.
+      // Members report their new state shortly after the first block. Until then, the status still says that
+      // a restart is needed.
       const hasRestarted = status.height > height && isRunning(status);
       if (!hasRestarted && !isWaitingForOthers && Date.now() < deadlineMs) continue;
       if (!context.options.flag('json')) printRow(context.io, 'term'.padEnd(15), String(term));

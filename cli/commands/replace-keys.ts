@@ -104,7 +104,7 @@ If the command is interrupted, run it again with the same options to resume it.`
   },
 };
 
-/** With the old credential while it still opens the account, and otherwise with the new code. */
+/** Reconnects with the old credential if it still works, and otherwise with the new recovery code. */
 async function reconnect(args: CommandContext, codeFile: string): Promise<PhrClient> {
   try {
     const client = await connectPerson(args);
@@ -122,7 +122,9 @@ async function reconnect(args: CommandContext, codeFile: string): Promise<PhrCli
   }
 }
 
-/** A keystore of an interrupted run is kept; any other file is left alone. */
+/**
+ * Writes the keystore, or keeps the one from an interrupted run. Any other existing file is left unchanged.
+ */
 async function writeKeystore(file: string, recoveryCode: string, passphrase: string): Promise<void> {
   const root = rootFromRecoveryCode(recoveryCode);
   if (!existsSync(file)) return writeNewPrivateFile(file, await wrapRoot({ root, passphrase }));

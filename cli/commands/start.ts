@@ -38,7 +38,8 @@ accepted only if the configuration says devnet: true, and a real one only if it 
     async run({ options, io }) {
       const parts = readNodeStartInputs(options.requiredPath('config'));
       const node = await startNode(parts);
-      // Started nodes own ports and locks, so a start that fails midway is stopped like any other.
+      // A node holds ports and locks once it begins to start, so it must be stopped even if the start fails
+      // midway.
       try {
         if (io.signal.aborted) return EXIT.ok;
         await node.start();

@@ -126,7 +126,7 @@ export function describeNetworkCondition(status: NodeStatus): string {
     }
     case 'stopped':
       if (blockingBlock(status)) return `stopped by a block from the future (${share})`;
-      // Whether anything is lost is unknown while members have lost their data.
+      // Do not claim that nothing is lost while some members have lost their data.
       return `stopped${withLostVotes(status).length > 0 ? '' : ', nothing is lost'} (${share})`;
     case 'syncing': {
       if (status.joining !== undefined) return `${syncText(status.joining)} (${share})`;

@@ -62,7 +62,7 @@ export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> 
   ],
 };
 
-/** What is wrong with a file and what to do. The API shares some of these codes, with other meanings. */
+/** Explains a problem with a file, and its fix. The API uses some of the same codes with other meanings. */
 export function explainRecordsError(error: Pick<RecordsError, 'code' | 'facts'>): string {
   const [meaning, action] = RECORDS_ERROR_TEXTS[error.code];
   const { limit } = exceededLimit(error);

@@ -26,7 +26,7 @@ interface ErrorGroup {
   readonly name: string;
   /** Where users or programs encounter these codes. */
   readonly about: string;
-  /** What is safe whatever the code. */
+  /** The text that says what is unaffected, shared by all codes of the group. */
   readonly safe: string;
   readonly texts: Readonly<Record<string, ErrorHelp>>;
 }

@@ -2,7 +2,7 @@ import type { ConsensusErrorCode } from '#consensus';
 import type { StartRefusedCode } from '#node/runtime/start-refused.ts';
 import type { ErrorHelp } from './error-help.ts';
 
-/** Why a node does not start, or stops by itself. */
+/** Errors that prevent a node from starting, or make it stop. */
 export const NODE_ERROR_TEXTS: Readonly<
   Record<StartRefusedCode | Exclude<ConsensusErrorCode, 'malformed' | 'too-large'>, ErrorHelp>
 > = {

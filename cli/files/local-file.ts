@@ -1,7 +1,10 @@
 import { open } from 'node:fs/promises';
 import type { FileSource } from '#client/sdk';
 
-/** A file on this machine. It is opened for each read, so that a folder of thousands holds no descriptors. */
+/**
+ * A local file. It is opened for each read, so that importing thousands of files does not exhaust file
+ * descriptors.
+ */
 export const localFile = (path: string, size: number): FileSource => ({
   size,
   read: async (start, end) => {
@@ -11,7 +14,7 @@ export const localFile = (path: string, size: number): FileSource => ({
       let filled = 0;
       while (filled < bytes.length) {
         const { bytesRead } = await file.read(bytes, filled, bytes.length - filled, start + filled);
-        // The file has become shorter, which the caller sees from the length.
+        // The file was truncated. The caller detects that from the length.
         if (bytesRead === 0) return bytes.subarray(0, filled);
         filled += bytesRead;
       }

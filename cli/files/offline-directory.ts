@@ -24,7 +24,7 @@ export function openOfflineDirectory(directory: string): OfflineStore {
   return {
     list: async (prefix) => {
       const boxes = new Map<string, Uint8Array>();
-      // No record was released on the basis of a partial file.
+      // Partial files can be ignored: no record is released until its entry is completely written.
       const names = (await readdir(directory)).filter(
         (name) => name.startsWith(prefix) && !name.endsWith(PARTIAL),
       );
@@ -32,7 +32,7 @@ export function openOfflineDirectory(directory: string): OfflineStore {
         try {
           boxes.set(name, await readFile(join(directory, name)));
         } catch (error) {
-          // Another process has just sent it.
+          // Another process has just sent and removed this entry.
           if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
         }
       }

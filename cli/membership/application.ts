@@ -35,7 +35,7 @@ export const applicationSchema = z.strictObject({
 export type MemberApplication = z.infer<typeof applicationSchema>;
 
 const ADMINISTRATORS_MIN = 2;
-/** Time for the members to decide. */
+/** How long an application stays valid while the members decide. */
 const APPLICATION_LIFETIME_MS = 45 * DAY_MS;
 
 /** @throws EntryError `entry-keys-invalid`, `entries-conflict` for fewer than two administrators */

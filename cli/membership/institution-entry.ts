@@ -18,7 +18,7 @@ import { institutionFingerprint } from '#client/sdk';
  * public keys of its first administrators. The entries are combined into the genesis file.
  */
 export const INSTITUTION_ENTRY_FORMAT = 'phr-mesh/institution/1';
-/** Two must agree on most decisions, so an institution with three can lose one. */
+/** Most decisions need two administrators, so an institution with three can lose one. */
 export const ADMINISTRATORS_ADVISED = 3;
 const ENTRY_FILE_BYTES_MAX = 256 * 1024;
 

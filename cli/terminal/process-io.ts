@@ -22,7 +22,7 @@ export function createProcessIo(stop: AbortController): CliIo {
       return stderr.isTTY ? stderr.columns : undefined;
     },
     outColumns: stdout.isTTY ? stdout.columns : undefined,
-    // Node decides, from the stream, NO_COLOR and FORCE_COLOR.
+    // Node detects colour support from the stream, NO_COLOR and FORCE_COLOR.
     hasColors: styleText('bold', 'x', { stream: stdout }) !== 'x',
     ask: isInteractive ? (question) => prompt(question, false, stop) : undefined,
     askSecret: isInteractive ? (question) => prompt(question, true, stop) : undefined,

@@ -155,7 +155,7 @@ export function toShape<S extends z.core.$ZodType>(schema: S): ShapeFor<S> {
 function convert(schema: z.core.$ZodType): Shape<unknown> {
   if (schema instanceof z.ZodMiniOptional) return optional(convert(schema.def.innerType));
   if (schema instanceof z.ZodMiniNullable) return nullable(convert(schema.def.innerType));
-  // The facts of an error are the API's only pipe.
+  // The API's only pipe schema is the one for an error's facts.
   if (schema instanceof z.ZodMiniPipe) return facts();
   if (schema instanceof z.ZodMiniArray) {
     const { minItems: min, maxItems: max } = z.toJSONSchema(schema);

@@ -106,8 +106,8 @@ async function* verifiedRanges(
 }
 
 /**
- * An AuditEvent (IHE BALP) for every line in the range, and a Consent for every grant that they name, in its
- * state at the end of the audit.
+ * Yields an AuditEvent (IHE BALP) for every line in the range, and a Consent for every grant that those lines
+ * name. Each Consent shows the grant's state at the end of the audit.
  */
 async function* auditBundleEntries(
   stretches: AsyncIterable<AuditFileSegment>,

@@ -91,7 +91,7 @@ async function createAndReport(args: CommandArgs, directory: string, earlier: st
     io.out(`${describeCoverage(list.missing)}\n`, isComplete ? 'green' : 'red');
     if (!isComplete) io.out('back up again while this node and the other members are running\n');
   }
-  // Scripts that stop the node before a backup have always received the node's own blocks, and exit code 0.
+  // A backup of a stopped node exits with 0 even if it is incomplete, because existing scripts rely on that.
   return { list, code: isComplete || !isRunning ? EXIT.ok : EXIT.degraded };
 }
 
@@ -165,7 +165,8 @@ async function verifyAndReport(args: CommandArgs, directory: string) {
 }
 
 /**
- * For `catch`: a scheduled run that aborts counts as failed, unless it was stopped or another one is running.
+ * Returns a `catch` handler that records a scheduled run as failed, unless it was cancelled or another run is
+ * active.
  */
 const failingWith =
   (record: () => void, signal: AbortSignal) =>

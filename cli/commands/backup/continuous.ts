@@ -54,19 +54,22 @@ import { EARLIER_LEDGER_DIRECTORY, trackTimeJump } from './time-jump.ts';
 
 /** Marks the directory as ours before it has a manifest, and holds its lock. */
 export const LOCK_DIRECTORY = 'continuous';
-/** digest -> nothing: erased, and perhaps not yet deleted from the backup. */
+/**
+ * Namespace of the digests of blocks that were erased and may still need deleting from the backup. Values are
+ * empty.
+ */
 const ERASING = 'backup-erasing';
 const NONE = new Uint8Array(0);
 const ROWS_AT_ONCE = 256;
 
 export interface ContinuousBackupInit {
   readonly dataDir: string;
-  /** Must exist, and be empty before the first update. */
+  /** The backup directory. It must exist, and be empty before the first update. */
   readonly directory: string;
   readonly name: string;
   readonly genesis: Genesis;
   readonly nowMs: number;
-  /** For blocks that the node does not hold. */
+  /** Fetches blocks that the node does not hold. */
   readonly supply?: BlockSupplier;
   readonly remote?: PackBucket | undefined;
   /** Called for loss or damage in the backup, which the update then repairs. */
@@ -74,9 +77,9 @@ export interface ContinuousBackupInit {
 }
 
 /**
- * Brings the backup up to the node's newest block, and rereads a part of it. After any damage, found here or by a
- * verification, it rereads everything and copies again what is lost.
- * @throws UsageError if trying again cannot help
+ * Updates the backup to the node's newest block, and rereads a part of it. If this or a verification has
+ * found damage, it rereads everything and copies the lost data again. @throws UsageError if retrying cannot
+ * help
  */
 export async function updateContinuousBackup(
   init: ContinuousBackupInit,
@@ -98,7 +101,7 @@ export async function updateContinuousBackup(
 
   const hasFailed = findFailedBackup(dataDir, directory) !== undefined;
   let isDamaged = hasFailed;
-  // The store forgets a lost pack once it has reported it, so the note must outlast an update that fails.
+  // The store reports a lost pack only once, so the damage is recorded on disk in case this update fails.
   const onDamage: DamageListener = (damage) => {
     if (!isDamaged) recordFailedBackup(dataDir, directory, true);
     isDamaged = true;
@@ -131,8 +134,9 @@ export async function updateContinuousBackup(
   const earlierLedger = join(directory, EARLIER_LEDGER_DIRECTORY);
   const { baseHeight } = ledger.stateRows;
   const target = { directory: to.ledger, store, keepsAttachments: jump !== undefined };
-  // A node that has installed a snapshot lacks the state changes of the blocks that it skipped. A verification also
-  // compares the state root, so it may have found what no checksum shows.
+  // Copy the whole ledger if the node has installed a snapshot, because it lacks the state changes of the
+  // skipped blocks. Do the same after a failed verification, which compares the state root and can find
+  // damage that checksums miss.
   if (copiedHeight === 0 || copiedHeight < baseHeight || hasFailed) {
     if (jump && copiedHeight > 0 && baseHeight > jump.height) {
       if (jump.snapshotHeight === undefined) copyDirectory(to.ledger, earlierLedger);
@@ -178,7 +182,10 @@ function lockTarget(directory: string): () => void {
   return lockDirectory(join(directory, LOCK_DIRECTORY));
 }
 
-/** A backup never follows its node backwards: it may be the only copy of its blocks. */
+/**
+ * Checks that the node has this block. A backup is never rolled back with its node, because it may hold the
+ * only copy of the later blocks.
+ */
 function requireBlock(ledger: LedgerReader, { height, hash }: { height: number; hash: string }): void {
   const own = ledger.blockAt(height);
   if (own === undefined)

@@ -46,7 +46,7 @@ export const blockCopyOptions = ({ signal, show }: ProgressContext, total?: numb
   onBlock: ({ count, bytes }) => show?.(() => formatProgressLine(bytes, total, `${count} encrypted blocks`)),
 });
 
-/** A fresh copy failed its checksums, so it must not pass for a backup. */
+/** The error for a fresh copy that failed its checksums, and so must not be used as a backup. */
 export const damagedSourceError = ({ part, place }: Damage): Error =>
   new Error(
     `the copy of the node's ${part === 'accounts' ? 'accounts' : 'ledger'} is damaged (${place}). Stop the node, run "phr check --repair" and start it again`,
@@ -61,7 +61,7 @@ interface SnapshotInit {
   readonly name: string;
   readonly genesis: Genesis;
   readonly nowMs: number;
-  /** For blocks that the node does not hold. */
+  /** Fetches blocks that the node does not hold. */
   readonly supply?: BlockSupplier;
   readonly remote?: PackBucket | undefined;
   /** An earlier backup on the same disk, whose blocks are shared rather than copied. */
@@ -149,7 +149,7 @@ function snapshotTime(part: string, source: string, nowMs: number): number {
     const begun = resumeSchema.parse(JSON.parse(readFileSync(note, 'utf8')));
     if (begun.ledger !== ledger) throw new Error('of another ledger');
     if (isCopyComplete(copy) && Math.abs(nowMs - begun.atMs) <= RESUME_AGE_MS_MAX) return begun.atMs;
-    // An unfinished copy can be resumed, because it continues only if its rows are still current.
+    // Only a finished copy expires. An unfinished one is resumed only if its rows are still current.
     if (isCopyComplete(copy)) throw new Error('too old');
   } catch {
     rmSync(dirname(copy), { recursive: true, force: true });
@@ -158,7 +158,7 @@ function snapshotTime(part: string, source: string, nowMs: number): number {
   return nowMs;
 }
 
-/** Copies what the node holds, and fetches the rest of what the copied ledger names. */
+/** Copies the node's encrypted blocks, and fetches any others that the copied ledger refers to. */
 async function collectBlocks(init: SnapshotInit, part: string, work: ProgressContext): Promise<Collected> {
   const [from, to] = [dataLayout(init.dataDir), dataLayout(part)];
   await using local = await openBlockstore(from.blocks, { mode: 'read' });
@@ -173,8 +173,8 @@ async function collectBlocks(init: SnapshotInit, part: string, work: ProgressCon
   }
   await copyBlocks(local, store, blockCopyOptions(work));
   using needed = earlier && new BlockSet();
-  // The bucket is asked only for what the earlier backup lacks. If it is unavailable, other members supply
-  // the blocks.
+  // Only blocks that the earlier backup lacks are read from the bucket. If it is unavailable, other members
+  // supply them.
   await using offloaded =
     init.remote && (await openBlockstore(from.blocks, { mode: 'read', remote: init.remote }));
   const download = offloaded ? localFirst(offloaded, init.supply) : init.supply;
@@ -183,10 +183,10 @@ async function collectBlocks(init: SnapshotInit, part: string, work: ProgressCon
     { copy: to.ledger, original: from.ledger, store, supply, needed },
     work,
   );
-  // Shared packs also bring blocks that have been deleted since.
+  // Packs shared with the earlier backup may contain blocks that have been deleted since.
   if (needed)
     await deleteBlocks(store, async (cid) => !needed.has(cid) && !(await local.has(cid)), work.signal);
-  // An interrupted run may have copied what has been erased since.
+  // An interrupted run may have copied blocks that have been erased since.
   await dropErased(store, from.ledger);
   await store.compact({ signal: work.signal });
   return { blocks: await countBlocks(store, blockCopyOptions(work)), missing };

@@ -20,7 +20,10 @@ import { countMissing, describeCoverage } from './records.ts';
 
 export const INTERVAL_SECONDS_DEFAULT = 60;
 
-/** Runs beside the node and not in it, so that a backup disk that hangs cannot stall consensus. */
+/**
+ * Runs the continuous backup in a separate process from the node, so that a hanging backup disk cannot stall
+ * consensus.
+ */
 export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
   const { config, genesis } = readNodeStartInputs(options.requiredPath('config'));
   const directory = options.requiredPath('backup');
@@ -47,13 +50,13 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
       const { height, missing } = await withProgress(io, false, (work) =>
         updateContinuousBackup({ ...init, nowMs, supply, onDamage }, work),
       );
-      // This backup replaces any earlier one.
+      // A new continuous backup replaces the earlier one, so that backup's failures are cleared.
       if (note.atMs === null) forgetFailedBackups(config.dataDir, ({ isContinuous }) => isContinuous);
       note = { ...note, atMs: nowMs, missing: countMissing(missing), error: null };
       io.out(`${time} backup at height ${height}, ${describeCoverage(missing)}\n`);
     } catch (error) {
       if (io.signal.aborted) break;
-      // A mistyped command must not replace the note of the real backup.
+      // A mistyped command must not overwrite the status of the real backup.
       if (error instanceof UsageError && note.atMs === null) throw error;
       note = { ...note, error: reasonOf(error) };
       io.err(`${time} backup failed: ${note.error}\n`);
@@ -84,7 +87,9 @@ function prepareTarget({ directory, isGone }: ContinuousBackupNote): void {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
 }
 
-/** The innermost cause is the one that says "no space left on device". */
+/**
+ * Describes an error by its innermost cause, which has the useful text, such as "no space left on device".
+ */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return 'an unknown error';
   return error.cause instanceof Error ? reasonOf(error.cause) : error.message;

@@ -30,14 +30,14 @@ const snapshotSchema = z.strictObject({
   /** Null for a node that has no accounts. */
   accounts: z.nullable(fileSchema),
   blocks: z.strictObject({ count: z.int(), bytes: z.int() }),
-  /** Earlier releases did not count. */
+  /** Absent in manifests from earlier releases, which did not count missing data. */
   missing: z.optional(missingSchema),
 });
 /** See time-jump.ts. */
 const jumpSchema = z.strictObject({
   /** The last block before the jump. */
   height: z.int(),
-  /** In block time. */
+  /** The block time until which the data from before the jump is kept. */
   keptUntilMs: z.int(),
   /** The base of the backup's ledger, if the node has installed a snapshot since the jump. */
   snapshotHeight: z.optional(z.int()),
@@ -49,7 +49,7 @@ const continuousSchema = z.strictObject({
   missing: missingSchema,
   /** The heights at which something is missing; each update tries them again. */
   gaps: z.array(z.int()),
-  /** Changes when the node's accounts do; empty if it has none. */
+  /** A stamp that changes whenever the node's accounts change. Empty if it has no accounts. */
   accountsStamp: z.string(),
   /** The pack and the ledger block that were reread last. */
   reread: z.optional(z.strictObject({ pack: z.string(), height: z.int() })),

@@ -9,7 +9,10 @@ import type { BlockSupplier } from './records.ts';
 
 const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 const TIMEOUT_MS = 90_000;
-/** After this many failures in a row the node is not asked again, so that a backup of a frozen node ends. */
+/**
+ * Consecutive failures after which the node is no longer called, so that the backup of a frozen node still
+ * finishes.
+ */
 const FAILURES_MAX = 3;
 
 /** Fetches blocks from the other members through the running node. Supplies nothing if the node does not answer. */

@@ -21,7 +21,7 @@ import type { Missing } from './manifest.ts';
 const BATCH_LINKS = 128;
 const IDS_MAX = 10_000;
 
-/** Stores whichever of the blocks it can get. */
+/** Fetches as many of the blocks as it can, and stores them. */
 export type BlockSupplier = (cids: readonly CID[], store: BlockStore) => Promise<void>;
 
 /** Takes blocks from `local`, and asks `supply` for the rest. */
@@ -48,7 +48,7 @@ export interface Coverage {
 interface Collection {
   readonly ledger: LedgerReader;
   readonly store: BlockStore;
-  /** Without it, blocks are only counted. */
+  /** Fetches missing blocks. If unset, they are only counted. */
   readonly supply?: BlockSupplier | undefined;
   /** Collects every block that the ledger needs. */
   readonly needed?: BlockSet | undefined;
@@ -87,7 +87,10 @@ export function* heightsAfter(
   for (let height = after + 1; height <= last; height += 1) yield height;
 }
 
-/** Completes the store for the ledger blocks at these heights, as far as it can. What was erased is not needed. */
+/**
+ * Fetches the missing records of the ledger blocks at these heights, where possible. Erased records are
+ * skipped.
+ */
 export async function collectRecords(
   collection: Collection,
   heights: Iterable<number>,
@@ -127,8 +130,8 @@ export async function collectRecords(
 }
 
 /**
- * As `collectRecords`, for all of a copied ledger. The gaps are tried again against the ledger in `original`, which knows what
- * has been erased since the copy was made.
+ * Like `collectRecords`, for a whole copied ledger. Gaps are retried against the ledger in `original`, which
+ * lists the records erased since the copy was made.
  */
 export async function collectAllRecords(
   { copy, original, ...rest }: Omit<Collection, 'ledger'> & { copy: string; original?: string | undefined },
@@ -142,7 +145,7 @@ export async function collectAllRecords(
     try {
       return (newer ?? ledger).get(namespace, key);
     } catch {
-      // The original may be damaged where the copy has been repaired.
+      // Fall back to the copy, which has been repaired, if the original is damaged.
       return ledger.get(namespace, key);
     }
   };

@@ -13,8 +13,9 @@ const LEDGER_BYTES_MAX = 2 * 1024 * 1024;
 export type RereadPosition = NonNullable<ContinuousManifest['reread']>;
 
 /**
- * Hashes the next pack, whose damage the store reports, and looks for the records of the next ledger blocks. The new position
- * has height 0 at the end of a round, when the databases are due.
+ * Hashes the next pack, so that the store reports any damage, and checks that the records of the next ledger
+ * blocks are present. At the end of a round the new position has height 0, which means that the databases are
+ * due for a check.
  */
 export async function rereadNextPart(
   ledger: LedgerReader,
@@ -38,7 +39,7 @@ export async function rereadNextPart(
   };
 }
 
-/** Afterwards the store has only intact blocks. */
+/** Rereads every pack and drops damaged blocks from the store. */
 export async function rereadAllPacks(store: BlockStore, { signal, show }: ProgressContext): Promise<void> {
   let count = 0;
   for await (const blocks of store.scan({ withIndex: true })) {

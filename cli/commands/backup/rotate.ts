@@ -19,7 +19,7 @@ interface DatedBackup {
   readonly manifest: SnapshotManifest | undefined;
 }
 
-/** Names the next backup, and hands it the work of an interrupted one. */
+/** Returns the directory for the next backup, and moves the partial files of an interrupted backup there. */
 export function nextBackupIn(folder: string, nowMs: number): string {
   const directory = join(folder, new Date(nowMs).toISOString().replaceAll(':', ''));
   const [part, ...older] = readdirSync(folder)
@@ -31,7 +31,10 @@ export function nextBackupIn(folder: string, nowMs: number): string {
   return directory;
 }
 
-/** This node's backups, newest first. Those that a wrong clock dated in the future come last, so that they do not stay for ever. */
+/**
+ * Lists this node's backups, newest first. Backups that a wrong clock dated in the future come last, so that
+ * they are pruned eventually.
+ */
 export function listBackupsIn(folder: string, { dataDir, name }: Owner, nowMs: number): DatedBackup[] {
   const failed = readBackupLog(dataDir).flatMap((one) => (one.isWhole === false ? one.createdAtMs : []));
   const now = new Date(nowMs).toISOString().replaceAll(':', '');
@@ -48,14 +51,14 @@ export function listBackupsIn(folder: string, { dataDir, name }: Owner, nowMs: n
 }
 
 /**
- * Deletes all but the first `keep` intact backups, and returns their directories. It goes by number and never by age, so a
- * clock that jumps cannot empty the folder. The newest complete backup always stays.
+ * Deletes all but the first `keep` intact backups, and returns the deleted directories. Pruning is by count
+ * and never by age, so a clock jump cannot empty the folder. The newest complete backup is always kept.
  */
 export function pruneBackups(backups: readonly DatedBackup[], keep: number): string[] {
   const intact = backups.filter(({ manifest }) => manifest !== undefined);
   const complete = intact.find(({ manifest }) => manifest?.missing && countMissing(manifest.missing) === 0);
   const kept = new Set([...intact.slice(0, keep), complete]);
-  // A damaged backup may still hold what an incomplete one lacks.
+  // Without a complete backup, damaged ones are kept: they may hold data that the incomplete ones lack.
   const unwanted = (complete ? backups : intact).filter((one) => !kept.has(one));
   for (const { directory } of unwanted) rmSync(directory, { recursive: true });
   return unwanted.map(({ directory }) => directory);

@@ -1,4 +1,7 @@
-/** Copies a backup's ledger and accounts to a work directory, verifies them there, and reduces them to what is intact. */
+/**
+ * Copies a backup's ledger and accounts to a work directory, verifies them there, and discards any damaged
+ * parts.
+ */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -119,7 +122,7 @@ function ledgerFinding(fault: string, height: number, wanted: number): BackupFin
   };
 }
 
-/** Returns what is wrong with each database, as far as copying shows. */
+/** Copies the databases, and returns the faults that were found while copying each. */
 async function copyDatabases(
   { directory, list }: BackupVerification,
   databases: readonly Database[],
@@ -144,7 +147,10 @@ async function copyDatabases(
   return faults;
 }
 
-/** Returns whether the file has its hash. A copy of an earlier run is kept, with the work that was done on it. */
+/**
+ * Copies a file, and returns whether it matches its recorded hash. An earlier run's copy is kept, with any
+ * work done on it.
+ */
 async function copyFile(
   from: string,
   copy: string,
@@ -170,7 +176,10 @@ async function copyFolder(from: string, to: string, { signal, show }: ProgressCo
   syncDirectoryNow(to);
 }
 
-/** Returns the function that lets updates resume. A read-only backup is used without locking. */
+/**
+ * Pauses updates of the backup, and returns a function that resumes them. A read-only backup is used without
+ * locking.
+ */
 async function pauseUpdates(directory: string, { signal, show }: ProgressContext): Promise<() => void> {
   for (;;) {
     try {
@@ -204,7 +213,10 @@ async function reduceLedger(directory: string, heightMax: number, work: Progress
   if (height > 0) renameSync(reduced, directory);
 }
 
-/** Returns how many wraps are intact. Without any, nothing is staged, so that a restore leaves the node's accounts alone. */
+/**
+ * Keeps the intact wraps and returns their number. If there are none, nothing is staged, so a restore keeps
+ * the node's accounts.
+ */
 function reduceAccounts(file: string): number {
   const reduced = `${file}.part`;
   rmSync(reduced, { force: true });

@@ -1,7 +1,8 @@
 /**
- * A block dated in the future stops the network, and the way out is a restore to the block before it. No clock can tell such a
- * block from the first one after an outage, since the backup's clock may have jumped too. So after any long gap between two
- * blocks, a continuous backup keeps what that restore needs, until the chain has run on for some days.
+ * A block dated in the future stops the network, and the remedy is to restore to the block before it. Such a
+ * block looks the same as the first block after an outage, since the backup's clock may have jumped too. So
+ * after any long gap between two blocks, a continuous backup keeps the data for that restore until the chain
+ * has run for a few more days.
  */
 import { DAY_MS, MINUTE_MS } from '#base';
 import { decodeBlock } from '#consensus';
@@ -12,10 +13,15 @@ import type { ContinuousManifest, TimeJump } from './manifest.ts';
 const GAP_MS_MAX = 10 * MINUTE_MS;
 const KEPT_MS = 3 * DAY_MS;
 
-/** The backup's ledger as it was before its node installed a snapshot, which cannot be cut back to an earlier block. */
+/**
+ * Holds the backup's ledger from before the node installed a snapshot. A snapshot cannot be rolled back to an
+ * earlier block.
+ */
 export const EARLIER_LEDGER_DIRECTORY = 'ledger-before-jump';
 
-/** The jump that is still kept once the backup has the node's newest block. */
+/**
+ * Returns the time jump whose data must still be kept after the backup has reached the node's newest block.
+ */
 export function trackTimeJump(
   ledger: LedgerReader,
   last: ContinuousManifest | undefined,

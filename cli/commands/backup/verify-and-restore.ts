@@ -56,15 +56,15 @@ export async function verifyBackup(
 }
 
 interface RestoreOptions extends Partial<StageOptions> {
-  /** Goes on even if something in the backup is lost. */
+  /** Continues the restore even if the backup has lost data. */
   readonly despiteDamage?: boolean;
 }
 
 /**
- * Copies whatever verifies into the data directory, which the caller has locked. What was there is set aside, unless the backup
- * has nothing to replace it. The journal stays, so that no vote is forgotten, unless `heightMax` gives up later blocks. If a
- * finding is `failed`, nothing was changed.
- * @returns also the height of the restored ledger, which is 0 if the backup has no usable one
+ * Copies the verified parts of a backup into the data directory, which the caller has locked. Existing data
+ * is moved aside, unless the backup has no replacement for it. The journal is kept so that no vote is
+ * forgotten, unless `heightMax` discards later blocks. If a finding is `failed`, nothing was changed.
+ * @returns the findings and the height of the restored ledger, which is 0 if the backup has no usable ledger
  */
 export async function restoreBackup(
   verification: BackupVerification,
@@ -95,8 +95,8 @@ export async function restoreBackup(
     const parts = PARTS.filter(
       (part) => existsSync(join(place, part)) && (withAccounts || part !== ACCOUNTS),
     );
-    // The journal holds the node's votes for the blocks that are given up, and the members would decide them again.
-    // Without it, the node stays silent until a restart by agreement.
+    // The journal holds the node's votes for the discarded blocks, so the members would decide those blocks
+    // again. Without the journal, the node does not vote until a restart by agreement.
     const dropped = heightMax === undefined ? [] : [basename(dataLayout(dataDir).journal)];
     aside = swapIntoPlace(place, dataDir, parts, dropped);
   }
@@ -126,7 +126,9 @@ async function examine(
   return { findings: [...files, chain, ...ledger], height };
 }
 
-/** An interrupted run finds its work again by this name, and never takes that of another backup. */
+/**
+ * The name is specific to one backup, so an interrupted run resumes its own work and never another backup's.
+ */
 function workDirectoryName({ list, genesis }: BackupVerification): string {
   return list === undefined || isContinuous(list)
     ? toHex(chainIdOf(genesis)).slice(0, 16)
@@ -134,8 +136,9 @@ function workDirectoryName({ list, genesis }: BackupVerification): string {
 }
 
 /**
- * After a chain was cut: no erasure could ever reach the records of the later blocks, so they go. The node derives the erased
- * blocks from the remaining chain, since the list includes keys that only later blocks replaced.
+ * Deletes the records of the blocks that were cut from the chain, because they could never be erased later.
+ * The node rebuilds the list of erased blocks from the remaining chain, since the old list includes keys that
+ * only later blocks replaced.
  */
 async function dropLaterRecords(ledger: string, store: BlockStore, work: ProgressContext): Promise<void> {
   clearNamespaces(ledger, ['erased-blocks']);
@@ -178,7 +181,7 @@ function createWorkDirectory(directory: string, name: string): string {
   }
 }
 
-/** Returns the folder that holds what was there before. */
+/** Moves the restored parts into place, and returns the folder that holds the previous data. */
 function swapIntoPlace(
   place: string,
   dataDir: string,

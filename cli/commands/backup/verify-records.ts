@@ -9,7 +9,10 @@ import { collectAllRecords, countMissing, describeCoverage, type Coverage } from
 
 const NAMED_MAX = 10;
 
-/** Hashes every encrypted block, copies it if `copy` is given, and says whether the ledger in `place` needs others. */
+/**
+ * Hashes every encrypted block, copies it if `copy` is given, and reports any blocks that the ledger in
+ * `place` still needs.
+ */
 export async function verifyRecords(
   { directory, list }: BackupVerification,
   place: string,
@@ -60,7 +63,7 @@ function coverageText(coverage: Coverage | undefined, isDamaged: boolean): strin
   return describeCoverage(coverage.missing);
 }
 
-/** Whether the backup lacks more than it did when it was written. */
+/** Whether the backup has lost records since it was written. */
 function hasLostRecords(list: BackupManifest, { missing, gaps }: Coverage, gone: number): boolean {
   if (isContinuous(list)) return gaps.some((height) => height <= list.height && !list.gaps.includes(height));
   return gone > 0 && countMissing(missing) > (list.missing ? countMissing(list.missing) : 0);

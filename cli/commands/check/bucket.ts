@@ -52,7 +52,7 @@ export async function checkBucket(
   );
 }
 
-/** Gives up the packs of a bucket that will never answer again. */
+/** Marks the packs in a permanently unavailable bucket as lost. */
 export async function forgetBucket(dataDir: string): Promise<void> {
   await using store = await openBlockstore(dataLayout(dataDir).blocks);
   for (const { name } of store.packs()) await store.forgetRemoteCopy(name);

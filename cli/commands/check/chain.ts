@@ -19,7 +19,7 @@ interface ChainCheck {
   readonly genesis: Genesis;
   readonly store: ChainSource;
   readonly head: StoredBlock;
-  /** Empty, or as left by an interrupted check of the same ledger. */
+  /** Scratch pages for rebuilding the state: empty, or left by an interrupted check of the same ledger. */
   readonly pages: StatePages;
 }
 

@@ -106,7 +106,7 @@ certificate needs attention.`,
     const findings = await withProgress(io, options.flag('json'), async (work) => {
       if (options.flag('repair'))
         await repairNode(readNodeStartInputs(file).config.dataDir, { bucket, forgetsBucket }, work);
-      // After a repair, the only remedy for what is missing is to start the node.
+      // After a repair, missing data is only a warning, because the node fetches it when it starts.
       return checkNode(file, backend, work, bucket, options.flag('repair') ? 'warning' : 'failed');
     });
     if (options.flag('json')) io.out(jsonLine(findings));
@@ -317,8 +317,8 @@ async function checkLedger(
 }
 
 /**
- * Works beside the ledger, because temporary directories are often in memory and a state may have many
- * gigabytes.
+ * Checks the chain with scratch files next to the ledger. Temporary directories are often in memory, and the
+ * state may be many gigabytes.
  */
 async function checkBeside(
   directory: string,

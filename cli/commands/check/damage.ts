@@ -36,8 +36,9 @@ export const DAMAGE_REMEDIES: Readonly<Record<Damage['part'], string>> = {
 };
 
 /**
- * Verifies the checksums of a stopped node's ledger, state pages, encrypted blocks and accounts, and changes nothing.
- * @param view the caller's, if it has opened one
+ * Verifies the checksums of a stopped node's ledger, state pages, encrypted blocks and accounts. It changes
+ * nothing.
+ * @param view a ledger view that the caller has already opened
  */
 export async function findDamage(
   dataDir: string,
@@ -65,7 +66,7 @@ export async function findDamage(
   return found;
 }
 
-/** Runs a verification, and returns the damage that ended it. */
+/** Runs a verification, and returns the damage that stopped it, if any. */
 export async function runSteps(
   steps: Iterable<string> | AsyncIterable<string>,
   { signal, show }: ProgressContext,

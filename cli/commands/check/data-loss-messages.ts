@@ -1,8 +1,8 @@
 import type { LostPart } from '#client/sdk';
 
 /**
- * What is lost, what is safe and what to do. Used both to check a stopped node and to report on a running
- * one.
+ * Messages that say what is lost, what is safe and what to do. They are used for both stopped and running
+ * nodes.
  */
 export const DATA_LOSS_MESSAGES: Readonly<Record<LostPart, string>> = {
   ledger:

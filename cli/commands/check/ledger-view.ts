@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { dataLayout } from '#node/config';
 import { DATABASE_FILE, isLedgerOutdated } from '#storage';
 
-/** Where a check reads a stopped node's ledger. */
+/** A stopped node's ledger, opened for a check. */
 export interface LedgerView extends Disposable {
   readonly directory: string;
 }

@@ -56,7 +56,10 @@ function tryRebuildIndexes(dataDir: string, log: DamageLog): boolean {
   }
 }
 
-/** The journal stays, so the node signs nothing until it is past the blocks that it has given up. */
+/**
+ * Cuts the chain back to its intact part. The journal is kept, so the node signs nothing until it is past the
+ * discarded blocks.
+ */
 async function shortenChain(dataDir: string, work: ProgressContext): Promise<void> {
   const { ledger } = dataLayout(dataDir);
   const shortened = join(dataDir, 'ledger-copy');

@@ -10,7 +10,10 @@ import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic
 
 const TIMEOUT_MS = 20_000;
 
-/** Only lists the bucket. A running node also tries writing and deleting, and reports that in its status. */
+/**
+ * Checks only that the bucket can be listed. A running node also tests writing and deleting, and reports that
+ * in its status.
+ */
 export async function diagnoseBucket(
   configFile: string,
   { bucket: settings }: Config,

@@ -28,7 +28,7 @@ export function describeCertificateExpiry(expiresAtMs: number): {
   }
 }
 
-/** The certificate that the node itself serves, if it does. */
+/** Checks the TLS certificate, if the node serves TLS itself. */
 export function diagnoseCertificate({ api }: Config): Diagnostic[] {
   if (api.tls === undefined) return [];
   const host = new URL(api.publicOrigin ?? '').hostname;

@@ -87,7 +87,7 @@ function bindFault(host: string, port: number): Promise<string | undefined> {
   });
 }
 
-/** Checks that the names that users type lead to this node. */
+/** Checks that the dashboard's host names resolve to this node. */
 export async function diagnoseDashboard(config: Config, self: string): Promise<Diagnostic[]> {
   const { port, publicOrigin, behindProxy } = config.api;
   const own = `${config.name}.localhost:${port}`;

@@ -8,7 +8,10 @@ const TEST_MAIL = {
 };
 const TEST_MAIL_MS_MAX = 60_000;
 
-/** Connects and signs in to the mail server. Only a message to `recipient` shows that it also relays for the node. */
+/**
+ * Connects and signs in to the mail server. With `recipient` it also sends a message, which tests that the
+ * server relays mail.
+ */
 export async function diagnoseMail({ mail }: Config, recipient: string | undefined): Promise<Diagnostic[]> {
   if (mail === undefined)
     return recipient === undefined

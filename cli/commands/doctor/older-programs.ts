@@ -7,7 +7,10 @@ import {
 } from '#node/monitoring/older-programs.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
-/** The programs from before release 0.3.0 that use this node. @param rulesInForce undefined if the node does not answer */
+/**
+ * Reports the programs older than release 0.3.0 that use this node.
+ * @param rulesInForce undefined if the node does not respond
+ */
 export function diagnoseOlderPrograms(dataDir: string, rulesInForce: number | undefined): Diagnostic[] {
   const programs = readOlderPrograms(dataDir, Date.now());
   const isVoteAhead = rulesInForce !== undefined && rulesInForce < LASTING_CLIENT_RULES;

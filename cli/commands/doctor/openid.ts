@@ -76,7 +76,8 @@ async function diagnoseAuthorization(
       if (!(error instanceof OpenIdError)) throw error;
       return error.reason;
     });
-  // Some providers show their refusal on an ordinary page, and a sign-in needs a person's password.
+  // The result is inconclusive: some providers show errors on an ordinary page, and a real sign-in needs a
+  // password.
   if (refusal === undefined)
     return okDiagnostic(
       'openid',

@@ -61,7 +61,10 @@ function clockDiagnostic(status: NodeStatus): Diagnostic {
   return okDiagnostic('clock', `${describeOffset(-othersAheadMs)} the others`);
 }
 
-/** A stopped network cannot vote, so this must be put right before a disaster. */
+/**
+ * Checks that the network could be restarted after a disaster. This must be fixed in advance, because a
+ * stopped network cannot vote.
+ */
 function recoveryDiagnostics(status: NodeStatus): Diagnostic[] {
   if (allowsRestart(status)) return [];
   const needed = RULES.networkRestart;

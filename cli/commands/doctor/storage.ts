@@ -8,7 +8,7 @@ import { DAMAGE_REMEDIES } from '../check/damage.ts';
 import { describeBackup } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
-/** Damaged files and backups, from the notes in the node's directory. */
+/** Reports damaged files and backups, from the status files in the node's directory. */
 export function diagnoseStorage(config: Config, hasKey: boolean): Diagnostic[] {
   return [
     ...damageDiagnostics(config),

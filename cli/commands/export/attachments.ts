@@ -29,9 +29,8 @@ const countsOf = ({ found, bytes, missing }: AttachedFiles): AttachmentCounts =>
 });
 
 /**
- * Writes one FHIR bundle with each file as a Binary, whose full URL is the URL that the record uses for it.
- *
- * @throws UsageError if the files are too large for one JSON text
+ * Writes one FHIR bundle with each file as a Binary, under the URL that the record uses for it.
+ * @throws UsageError if the files are too large for one JSON document
  */
 export async function writeBundleWithAttachments(
   run: ExportRun,
@@ -69,7 +68,7 @@ export async function writeTarArchive(
     run.write(part);
     size += part.length;
   }
-  // Its size is known only now.
+  // Rewrite the bundle's tar header, now that its size is known.
   run.write(header(), 0);
   const attached = await exported.openFiles();
   run.write(tarPadding(size));

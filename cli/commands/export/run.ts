@@ -30,7 +30,7 @@ export interface ExportRun {
   readonly client: PhrClient;
   readonly format: ExportFormat;
   readonly patient: Uint8Array;
-  /** The grant to export under. Without it, the user's own records or her patient's are exported. */
+  /** The grant to export under. If unset, the export reads with the user's own keys. */
   readonly grant?: Uint8Array | undefined;
   /** `YYYY-MM` values and `all`; every month if omitted. */
   readonly months?: readonly string[];
@@ -72,7 +72,7 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
   const received = await chart.receivedShare(options);
   if (run.format === 'research' && received?.terms && purposeOf(received.terms.purpose)?.code !== 'HRESCH')
     throw new UsageError('the grant is not for research: its purpose is not HRESCH');
-  // The command has no use for the receipts, which would grow with the record.
+  // Discard the receipts: the command does not use them, and they would grow with the size of the record.
   const { share } = chart.records;
   share?.watchers.add(() => share.openings.splice(0));
   const exported = await chart.export(months ? { months } : {}, { ...options, spool, timeMs });
@@ -80,7 +80,7 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
   if (gaps.includes('partial')) throw new UsageError('too many records for one export; choose fewer months');
   const written = await writeFormat(run, exported);
   const { count: records, unresolved } = exported;
-  // The issuer wrote this text, and it goes to a terminal.
+  // The issuer controls this text and it is printed to a terminal, so accept only a hex id.
   const partOf = /^[0-9a-f]{64}$/.exec(received?.letter.partOf ?? '')?.[0];
   const notes = { ...(unresolved > 0 && { unresolved }), ...(partOf !== undefined && { partOf }) };
   return { records, consents: 0, auditEvents: 0, gaps, ...written, ...notes };

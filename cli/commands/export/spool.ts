@@ -27,8 +27,9 @@ const PIECE_BYTES = DRAFT_BYTES_MAX - 1;
 export const exportSpoolPath = (file: string): string => `${file}.phr-export`;
 
 /**
- * Stores what an export has opened so far, by name, so that an interrupted export fetches only the rest. It
- * is encrypted like the user's drafts, so no plaintext is left behind and no other user's run can read it.
+ * Stores the records that an export has opened so far, by name, so that an interrupted export fetches only
+ * the rest. It is encrypted like the user's drafts, so no plaintext is left behind and no other user's run
+ * can read it.
  */
 export class FileSpool implements ExportSpool {
   readonly batchSize = REPORT_RECORDS_MAX;
@@ -125,7 +126,10 @@ export class FileSpool implements ExportSpool {
 
 const spoolKey = ({ header }: Hit): string => `record/${toHex(header.bytes)}`;
 
-/** u16 length and a head, then the resource. The head is the media type, with the origin on a second line. */
+/**
+ * Encodes a u16 header length, the header, then the resource. The header is the media type, with the origin
+ * on a second line.
+ */
 function encodeRecord({ mediaType, resource, origin }: RecordContent): Uint8Array {
   const type = utf8(
     mediaType.replaceAll('\n', ' ') + (origin === undefined ? '' : `\n${JSON.stringify(origin)}`),

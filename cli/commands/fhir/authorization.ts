@@ -6,7 +6,7 @@ import { readFirstLine, readSmallFile } from '../../files/small-file.ts';
 
 const SETTINGS_BYTES_MAX = 4 * 1024 * 1024;
 
-/** @throws UsageError that names what is wrong in a file */
+/** @throws UsageError that describes the problem in either file */
 export async function readAuthorization({
   options,
   io,

@@ -231,7 +231,7 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
   );
   return {
     account: new EnrolledAccount(patients, numberSystems[0]),
-    // Without a system, the names of the enrolments are identifiers that have none.
+    // If no identifier system is configured, enrolment names are matched as identifiers without a system.
     numberSystems: [numberSystems[0] ?? ''],
     scopes: ENROLLED_SCOPES,
   };

@@ -81,7 +81,10 @@ interface Hl7Options {
 interface Hl7Listener {
   readonly page: StaffPage;
   readonly monitor: Monitored;
-  /** @param base the FHIR server's address @returns the listener's */
+  /**
+   * @param base the FHIR server's address
+   * @returns the listener's address
+   */
   start(base: string): Promise<string>;
   stop(): Promise<void>;
 }
@@ -142,7 +145,7 @@ function readTls({ options }: CommandArgs): Hl7Options['tls'] {
   if (certificate === undefined || key === undefined)
     throw new UsageError('TLS needs both --hl7-tls-cert and --hl7-tls-key');
   const ca = authority && new TextDecoder().decode(readSmallFile(authority, PEM_BYTES_MAX, '--hl7-tls-ca'));
-  // Given no usable certificate, TLS would trust the public authorities instead.
+  // Without a usable certificate, TLS would fall back to the public certificate authorities.
   if (ca !== undefined && !isCertificate(ca))
     throw new UsageError('--hl7-tls-ca takes a file of PEM certificates');
   const { expiresAtMs, cert, key: secret } = readCertificate({ certificate, key });

@@ -53,7 +53,8 @@ export async function openRegistrar(
   return new PatientRegistration({
     doctor,
     administrator,
-    // A new patient starts from the members that the doctor's client has verified, which may have changed since the start.
+    // A new patient's client inherits the member list that the doctor's client has verified, which may have
+    // changed since startup.
     clientOf: (keys) =>
       createClient({ ...place, keys, vault: { ...emptyVault(), trust: doctor.vault.trust } }),
     keep: (patient) => writeNewPrivateFile(join(codes, fileNameOf(patient)), letterOf(patient)),

@@ -6,14 +6,14 @@ import { jsonLine, type CliIo } from '../../command.ts';
 const POLL_MS = 30_000;
 
 /**
- * Logs what each restart of the network has lost, once for each run of the server, so that the sending systems can be asked
- * to send it again. The lines have ids and times only. Resolves when the server stops.
+ * Logs the writes lost in each network restart, once per server run, so that the sending systems can be asked
+ * to resend them. The lines contain only ids and times. Resolves when the server stops.
  */
 export async function logRestarts(clients: readonly PhrClient[], io: CliIo): Promise<void> {
   const { signal } = io;
   const loggedTerms = new Map<PhrClient, number>();
   while (!signal.aborted) {
-    // A node that is down is asked again in the next round.
+    // If the node is down, retry at the next poll.
     await clients[0]?.head({ signal }).catch(() => undefined);
     const term = clients[0]?.vault.term ?? 0;
     for (const client of clients.filter((one) => (loggedTerms.get(one) ?? 0) < term))

@@ -22,7 +22,7 @@ const checkpointSchema = z.strictObject({
     items: z.number().int().min(0),
     fingerprint: z.string().regex(/^[0-9a-f]{16}$/),
   }),
-  /** The options for reading the file. Other options would give other records. */
+  /** The options used to read the file. Different options would produce different records. */
   answers: z
     .strictObject({
       zone: z.string(),

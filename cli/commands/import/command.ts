@@ -154,7 +154,7 @@ async function undoFiles(
   let isFound = false;
   for (const file of files) {
     const journal = await openJournalFile(file, patientId, io);
-    // In a folder, only some files have stored anything.
+    // Skip the files of a folder that have no import to undo.
     if ((await readLastImport(journal)) === undefined) continue;
     isFound = true;
     rmSync(checkpointPath(options, file), { force: true });
@@ -260,9 +260,9 @@ async function resolveFileOptions(
     : { ...givenOptions, ...before };
   if (answered === undefined) return undefined;
   const own = selectPeople(people, answered.people);
-  // Scripts of earlier releases rely on a file about one person being stored, however the name is spelt.
+  // Existing scripts rely on a file about one person being imported, however the name is spelt.
   const isOnlyPerson = !isAsked && answered.people === undefined && people.length === 1;
-  // No such program sends HL7 v2, so its patient is always checked.
+  // Those scripts predate HL7 v2 imports, so the patient of an HL7 message is always checked.
   const taken = isOnlyPerson && !people[0]?.id.startsWith(HL7_ID_PREFIX) ? people : own;
   if (isOnlyPerson && taken[0]?.isOther === true)
     io.err(

@@ -1,4 +1,4 @@
-/** How the command line describes the files that an import or an upload keeps as they are. */
+/** Descriptions of the files that an import or an upload stores unparsed, as documents. */
 import type { DocumentPreview, TextCoverage } from '#client/clinical';
 
 export const TEXT_COVERAGE_NOTES: Readonly<Record<TextCoverage, string>> = {

@@ -6,11 +6,11 @@ import { localFile } from '../../files/local-file.ts';
 
 /** One input of an import, with the name that reports use for it. */
 export interface ImportInputFile {
-  /** The journal and the checkpoint are named after it. */
+  /** The input's path, from which the names of the journal and the checkpoint are derived. */
   readonly path: string;
   readonly name: string;
   readonly size: number;
-  /** Set for the files of a folder that hold no data: its documents, and what is skipped. */
+  /** Set for the input that groups a folder's non-data files: its documents and the skipped files. */
   readonly rest?: SortedFolder;
 }
 
@@ -43,7 +43,8 @@ export async function listImportInputs(cwd: string, names: readonly string[]): P
       if (names.length > 1) named.push(file);
     }
   }
-  // A file that is named is never skipped: if it is not a document, the import says what is wrong with it.
+  // A file named on the command line is never skipped: if it is not a document, the import reports the
+  // problem.
   const { documents } = await sortFolder(named);
   const kept = new Set<object>(documents.flatMap(({ files }) => files));
   const first = named.find((file) => kept.has(file));

@@ -45,7 +45,7 @@ export async function openImportFile(
   return await (rest ? openFolder(rest, options) : openRecords(localFile(path, size), options));
 }
 
-/** Decides whose steps count where several of these files have the same hours or days. */
+/** Chooses which step counts to use where several files cover the same hours or days. */
 export const surveySteps = (
   files: readonly ImportInputFile[],
   answers: ImportAnswers,
@@ -80,7 +80,7 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
   }
 }
 
-/** Whether a whole file was left out, so that there is no line to name. */
+/** Whether a whole file was skipped, in which case there is no line number. */
 const isAboutFiles = ({ code, about }: SkippedImportItem): boolean =>
   about?.column !== undefined && (/^file-|-file$/.test(code) || about.limit !== undefined);
 
@@ -185,7 +185,7 @@ function skippedLines(leftOut: readonly SkippedImportItem[]): string[] {
   ];
 }
 
-/** What people should know about records that are not plain FHIR R4. */
+/** Warnings about records that are not plain FHIR R4. */
 export function readabilityLines(
   { converted, unsafe }: ImportOverview['readability'] = { converted: 0, unsafe: 0 },
 ): string[] {
@@ -239,7 +239,7 @@ function failureText({ code, line, limit }: NonNullable<ImportOverview['failure'
 export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
   `about ${name ?? `Patient/${id}`}${born === undefined ? '' : `, born ${born}`}`;
 
-/** Says whom records were about, and whether they were imported. */
+/** Describes one person in the file, and whether that person's records were imported. */
 export function formatPersonOutcome(person: FilePerson): string {
   const { id, records, isOther, isTaken } = person;
   const explanation = isOther === true ? 'is not the patient of this record' : 'may not be the patient';

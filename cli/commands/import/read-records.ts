@@ -19,20 +19,20 @@ import { UsageError, type CliIo } from '../../command.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
 import { fileErrorAsSkipped, openImportFile, surveySteps, type ImportFileOptions } from './preview.ts';
 
-/** Tables and devices name nobody, so an import gives their readings the account as subject. */
+/** Placeholder subject for readings from tables and devices, which name no patient. */
 const NO_ACCOUNT = `Patient/${'0'.repeat(64)}`;
 const RECORDS_MAX = 500_000;
 
-/** What one file or folder holds. */
+/** The parsed contents of one file or folder. */
 export interface ReadRecords {
   readonly resources: Resource[];
-  /** Resources that its source has deleted, and that another file may still have. */
+  /** Resources that the source has deleted. Another file may still contain them. */
   readonly deleted: Resource[];
   /** The lines that an import would leave out, by reason. */
   readonly leftOut: Map<RejectCode, number[]>;
   /** Why a file, or the rest of it, could not be read. */
   readonly faults: string[];
-  /** What was wrong with an HL7 message, by its line. */
+  /** Problems in HL7 messages, with their line numbers. */
   readonly problems: string[];
 }
 
@@ -61,7 +61,7 @@ export async function readRecords(
   return read;
 }
 
-/** @returns what is wrong with the file */
+/** @returns the problems found in the file */
 async function readFile(
   file: ImportInputFile,
   options: ImportFileOptions,
@@ -83,7 +83,7 @@ async function readFile(
   }
 }
 
-/** The record by which an import lists a PDF or a picture. */
+/** Builds the record that an import would store for a PDF or a picture. */
 async function listingOf(document: ImportDocument): Promise<Resource> {
   const { day, title, contentType } = await document.describe();
   const [date, period] = [`${day}T12:00:00Z`, { start: day, end: day }];
@@ -109,7 +109,7 @@ function take(item: ImportItem, { resources, deleted, leftOut, problems }: ReadR
   }
 }
 
-/** The resources of these files, as after importing them in this order. */
+/** Merges the resources of these files, as if they were imported in this order. */
 export const joinRecords = (files: readonly ReadRecords[]): Resource[] =>
   files.reduce<Resource[]>((before, { resources, deleted }) => {
     const gone = new Set(deleted.flatMap((one) => retractedAmong(before, one)));

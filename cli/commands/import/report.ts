@@ -17,7 +17,7 @@ import { formatPersonOutcome, formatSkippedItem, placeOf } from './preview.ts';
 
 const LISTED_MAX = 200;
 
-/** The report under the names that `--json` prints. */
+/** Converts the report to the field names that `--json` prints. */
 export function reportJson(report: ImportReport) {
   const { format, duplicates, withdrawn, documents, skipped, height, people, urgent, unchecked, unmapped } =
     report;

@@ -36,7 +36,7 @@ export async function openJournalFile(
       if (!isWritable) return;
       const isNew = !existsSync(path) || statSync(path).size === 0;
       try {
-        // The leading line break ends a line that a crash has torn.
+        // The leading line break terminates any partial line left by a crash.
         appendFileSync(path, `${isNew ? patientId : ''}\n${lines.join('\n')}\n`, {
           mode: 0o600,
           flush: true,

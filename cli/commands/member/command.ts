@@ -157,7 +157,8 @@ const pluralize = (n: number): string => (n === 1 ? '1 grant or deposit is' : `$
 async function vote(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
   const id = args.options.requiredId('proposal');
   const before = await findOpenProposal(client, id, args);
-  // A node that shows an older state must not get a vote past the comparison.
+  // Fail if the proposal is not found, or a node that serves an older state could bypass the fingerprint
+  // check.
   if (before === undefined && args.options.text('fingerprint') !== undefined)
     throw new UsageError('--proposal is not open: see "phr member list"');
   checkFingerprint('proposal', before?.fingerprint ?? null, args);

@@ -1,10 +1,10 @@
-/** Finds what the options of `phr member` name. */
+/** Resolves the options of `phr member` to members and proposals. */
 import { equalBytes, toHex } from '#crypto';
 import type { InstitutionEntry } from '#consensus/ledger';
 import { matchesFingerprint, type OpenProposal, type PhrClient } from '#client/sdk';
 import { UsageError, type CommandContext } from '../../command.ts';
 
-/** True for an id and for its start, as long as `phr member list` prints it or longer. */
+/** Whether the text is the id, or a prefix at least as long as the one that `phr member list` prints. */
 export const isIdOf = (text: string, id: Uint8Array): boolean =>
   text.length >= 16 && toHex(id).startsWith(text);
 

@@ -33,7 +33,7 @@ export async function createNextKey({ options, io }: CommandArgs): Promise<ExitC
   const genesis = decodeGenesis(readGenesisFile(config.genesisFile));
   const [keyFile, out] = [`${config.nodeKeyFile}.next`, options.requiredPath('out')];
   if (existsSync(out)) throw new UsageError('--out names a file that exists: choose another name');
-  // An existing next key may already be under vote, so it is kept and its request is written again.
+  // A vote on an existing next key may be in progress, so keep the key and write its request again.
   const isNew = !existsSync(keyFile);
   if (isNew) {
     const lineage = lineageOf(config, genesis, options);
@@ -81,7 +81,7 @@ function lineageOf(config: Config, genesis: Genesis, options: Options): KeyLinea
   };
 }
 
-/** The ledger checks the signature. @throws EntryError */
+/** Reads a key request. Its signature is checked later, by the ledger. @throws EntryError */
 export function readKeyRequest(file: string): MembershipUpdateBody {
   const { institution, validatorKey, sealKey, signature, peerId, isLost } = readJsonFile(file, requestSchema);
   return {

@@ -9,7 +9,7 @@ export const plural = (count: number, noun: string): string => `${count} ${noun}
 export const minuteText = (timeMs: number): string =>
   `${new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
-/** An applicant chooses its own name, and must not be able to forge the lines below it. */
+/** Collapses white space, so that an applicant cannot forge output lines through its chosen name. */
 const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
 export function proposalTitle(proposal: OpenProposal): string {

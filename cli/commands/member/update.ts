@@ -105,7 +105,10 @@ export async function finish(client: PhrClient, args: CommandContext): Promise<E
   );
 }
 
-/** The other members must certify the next blocks alone, and hold enough shares without a lost key. */
+/**
+ * Checks that the other members can certify the next blocks alone, and hold enough shares if this member's
+ * key is lost.
+ */
 async function checkKeyChange(
   client: PhrClient,
   { institution, change }: MemberUpdate,

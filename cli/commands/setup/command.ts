@@ -17,7 +17,7 @@ import { NGINX_SITE, PROMETHEUS_CONFIG, serviceFiles, type ServiceOptions } from
 import { ENABLED_UNITS, NODE_UNIT } from './systemd-units.ts';
 import { Options, type OptionValues } from '../../options.ts';
 
-/** These describe the node itself, which `--config` already does. */
+/** Options that describe a new node, and so conflict with `--config`. */
 const NEW_NODE_OPTIONS = [
   'name',
   'dir',
@@ -162,7 +162,7 @@ async function completeExistingNode(
     (name) => options.text(name) !== undefined || options.list(name).length > 0 || options.flag(name),
   );
   if (given !== undefined) throw new UsageError(`--${given} is for a new node, and cannot go with --config`);
-  // A wrong file is reported before any question.
+  // Report an invalid configuration before prompting.
   loadConfig(known.configFile);
   const backupDirectory = await promptForBackupDirectory(io, options, dirname(known.configFile));
   const services = { ...known, backupDirectory };
@@ -170,7 +170,7 @@ async function completeExistingNode(
   return EXIT.ok;
 }
 
-/** @returns the names of the node's service files, including those that it had before */
+/** @returns the names of the node's service files, including those that already existed */
 function writeServiceFiles(io: CliIo, options: ServiceOptions): string[] {
   const files = serviceFiles(loadConfig(options.configFile), options);
   for (const [name, text] of Object.entries(files)) {

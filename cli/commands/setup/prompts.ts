@@ -26,7 +26,7 @@ export interface SetupAnswers {
 
 interface Question {
   option: string;
-  /** One line: what it is for, and what to know before answering. */
+  /** One line that explains the setting and what to know before answering. */
   text: string;
   /** The default for an empty answer. Without it, an answer is required. */
   otherwise?: string;

@@ -1,4 +1,7 @@
-/** The files that run a node in production. They follow from its configuration, so none needs editing. */
+/**
+ * Generates the files that run a node in production. They are derived from its configuration, so none needs
+ * editing.
+ */
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import process from 'node:process';
 import type { Config } from '#node/config';
@@ -13,7 +16,7 @@ export interface ServiceOptions {
   readonly configFile: string;
   readonly backupDirectory: string;
   readonly user: string;
-  /** For the nginx site. */
+  /** The TLS certificate of the nginx site. */
   readonly certificate: string;
   readonly certificateKey: string;
 }
@@ -34,7 +37,9 @@ export function serviceFiles(config: Config, options: ServiceOptions): Record<st
   };
 }
 
-/** The rules are read from the installed package, so that an update brings those for its own metrics. */
+/**
+ * The alert rules are read from the installed package, so that an update keeps them in step with the metrics.
+ */
 function prometheusConfig(name: string, { host, port }: NonNullable<Config['monitor']>): string {
   const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[host] ?? host;
   const target = `${address.includes(':') ? `[${address}]` : address}:${port}`;

@@ -16,7 +16,7 @@ export interface SystemdOptions {
 }
 
 export const NODE_UNIT = 'phr-node.service';
-/** What an operator enables. The timers start their own services. */
+/** The units that an operator enables. The timers start their own services. */
 export const ENABLED_UNITS = ['phr-node', 'phr-backup', 'phr-backup-rotate.timer', 'phr-backup-verify.timer'];
 
 const DAILY_BACKUPS = 7;
@@ -42,7 +42,10 @@ export function systemdUnits(options: SystemdOptions): Record<string, string> {
   };
 }
 
-/** The node cannot write to the backup disk, so that a fault in it cannot destroy the backups. */
+/**
+ * The node's unit. It has no write access to the backup disk, so that a faulty node cannot destroy the
+ * backups.
+ */
 function nodeUnit(options: SystemdOptions): string {
   const [node, script] = options.program;
   const capabilities = options.isTls ? 'CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE' : '';
@@ -63,7 +66,10 @@ WantedBy=multi-user.target
 `;
 }
 
-/** It starts, stops and restarts with the node, so that an update or a restore cannot leave the old program running. */
+/**
+ * The continuous backup starts, stops and restarts with the node, so an update or a restore cannot leave the
+ * old process running.
+ */
 const continuousBackupUnit = (options: SystemdOptions, directory: string): string => `[Unit]
 Description=PHR Mesh continuous backup
 PartOf=${NODE_UNIT}
@@ -88,8 +94,8 @@ ${backupService(options, words)}
 `;
 
 /**
- * A run that was missed while the machine was off is run later. The members do not all start in the same
- * minute.
+ * A timer that catches up on runs missed while the machine was off. A random delay staggers the members'
+ * runs.
  */
 const timer = (description: string, calendar: string): string => `[Unit]
 Description=${description}
@@ -105,7 +111,8 @@ WantedBy=timers.target
 
 function backupService(options: SystemdOptions, words: readonly string[]): string {
   const { program, configFile, directories, backupDirectory } = options;
-  // With "-", the command starts although the disk is absent, and can report that to the node's status.
+  // The "-" prefix lets the command start without the disk, so that it can report the missing disk in the
+  // node's status.
   return `ExecStart=${commandLine([...program, 'backup', ...words, '--config', configFile])}
 ${sandbox(options, [...directories, `-${backupDirectory}`])}
 CapabilityBoundingSet=
@@ -114,7 +121,7 @@ IOSchedulingPriority=7`;
 }
 
 function sandbox({ program, user }: SystemdOptions, writable: readonly string[]): string {
-  // If these folders were hidden, the service would find neither its program nor its data.
+  // Home directories must stay visible to the service if its program or data is in one.
   const isAtHome = [...program, ...writable].some((path) => /^-?\/(?:home|root)\b/.test(path));
   return `User=${user}
 ReadWritePaths=${writable.map(quoted).join(' ')}

@@ -48,7 +48,7 @@ export interface CredentialInfo {
   readonly kind: WrapKind;
   /** The owner's name for it, such as an account name or a device. Empty if it cannot be decrypted. */
   readonly label: string;
-  /** True if it was stored under other keys and does not unlock this client's. */
+  /** True if the credential was stored under other keys, and does not unlock the current ones. */
   readonly isStale: boolean;
   readonly createdAtMs: number;
 }
@@ -144,8 +144,8 @@ export class Account {
   }
 
   /**
-   * Returns what `keepView` stored under this name, or undefined if these keys stored nothing. Nothing proves that it
-   * is the newest, so show it only until you have rebuilt the view.
+   * Returns the view that `keepView` stored under this name, or undefined if these keys stored none. It may
+   * be stale, so show it only until you have rebuilt the view.
    */
   async lastView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
     const secrets = this.#viewSecrets(name);
@@ -230,7 +230,8 @@ export class Account {
       { kind: 'passphrase', secrets: legacy.secrets, label: legacy.name },
       options,
     );
-    // The former wrap still opens with the help of a replaced node key. Among several of one name it cannot be told apart.
+    // Remove the old wrap, which a replaced node key could still open. Skip this if several wraps share the
+    // name, because the old one cannot be identified.
     if (before.length !== 1 || before[0]?.lookup === lookup) return;
     const former = (await named()).find((wrap) => wrap.lookup === before[0]?.lookup);
     if (former !== undefined) await this.removeWrap(former.lookup, options);

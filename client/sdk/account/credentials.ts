@@ -30,7 +30,7 @@ export interface NewCredential {
   /** For a passphrase, the account name. */
   readonly label: string;
   readonly labelKey: Uint8Array;
-  /** What to wrap instead of the root and the account's id. */
+  /** Contents to wrap instead of the root and the account's id. */
   readonly contents?: Uint8Array;
 }
 

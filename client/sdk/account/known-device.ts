@@ -18,7 +18,7 @@ function entryName({ chainId, nodeId, name }: DeviceAccount): string {
   return toHex(hash(DOMAIN.accountHardening, utf8('device'), chainId, nodeId, account));
 }
 
-/** A store that fails leaves the device unknown, and does not fail the sign-in. */
+/** Saves the hardening on this device. A storage error is ignored, so that it does not fail the sign-in. */
 export async function rememberHardening(
   account: DeviceAccount,
   secrets: AccountSecrets,
@@ -28,7 +28,10 @@ export async function rememberHardening(
   await account.offlineStore?.put(entryName(account), concatBytes(publicKey, tag)).catch(() => undefined);
 }
 
-/** Undefined on a device that does not know the account. A wrong passphrase gives a hardening that opens nothing. */
+/**
+ * Returns undefined if this device does not know the account. A wrong passphrase yields a hardening that
+ * unlocks nothing.
+ */
 export async function recallHardening(
   account: DeviceAccount,
   secrets: AccountSecrets,

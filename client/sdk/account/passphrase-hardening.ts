@@ -21,7 +21,7 @@ import { readRoster, type RosterEntry } from '../consortium/roster.ts';
 /** The number of institutions that a node asks during a sign-in. */
 const RENEWAL_ANSWERS_MIN = 3;
 
-/** The hardenings of a passphrase, one for each other institution that evaluated it. */
+/** The results of hardening a passphrase: one from each other institution that evaluated it. */
 export interface HardenedSecrets {
   readonly hardened: readonly [Hardening, ...Hardening[]];
   /**
@@ -113,7 +113,10 @@ export async function hardenPassphrase(
 
 const noOtherInstitution = (): ClientError => errorFor('other-institutions');
 
-/** A node that could claim another member's id would pass off its own evaluation as that of another institution. */
+/**
+ * Verifies the node's id. Otherwise a node could claim another member's id and pass off its own evaluation as
+ * that member's.
+ */
 function verifyNodeId(
   { backend, chainId, nodeId, hostToProve }: Connection,
   roster: readonly RosterEntry[],

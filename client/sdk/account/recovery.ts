@@ -125,7 +125,7 @@ export class Recoveries {
   /** Links a former root to the present keys, and seals a patient's own record again. */
   async #restore(root: Uint8Array, startAnew: boolean, options: CallOptions): Promise<Resealed> {
     const { backend, keys, state } = this.#connection;
-    // A copy, because the caller may wipe its root.
+    // Copy the root, because the caller may wipe it.
     const former = keysUnderId(derivePersonKeys(backend, root.slice()), keys.id);
     const { get } = await state.read([stateKeys.person(keys.id), stateKeys.keyHistory(keys.id)], options);
     const history = readFormerKeys(get, keys.id).map(({ sign }) => sign);
@@ -183,7 +183,7 @@ export class Recoveries {
   }
 
   /**
-   * Signs the present keys with those that the latest recovery replaced, which makes this person a reader
+   * Signs the current keys with the keys that the latest recovery replaced, which makes this person a reader
    * again.
    */
   async #prove(former: PersonKeys, options: CallOptions): Promise<void> {
@@ -198,7 +198,7 @@ export class Recoveries {
   }
 
   /**
-   * Seals everything that the former keys open, and a new generation, to the patient's readers. Rejected keys
+   * Seals every generation that the former keys open, and a new one, to the patient's readers. Rejected keys
    * are not stored.
    */
   async #reseal(
@@ -231,7 +231,8 @@ export class Recoveries {
 
     const { seeds } = await this.#keyrings.load(id, options, linked.seal);
     const { serial, outage } = this.#keyrings.status(id);
-    // Sealing replaces her own box, which may be the only way to the generations that these keys did not open.
+    // Sealing replaces the patient's own box, which may hold the only copy of the generations that these keys
+    // did not open.
     if (serial < ownSerial && (outage || !startAnew)) {
       this.#keyrings.forget(id);
       throw outage ?? outdated;
@@ -249,8 +250,8 @@ export class Recoveries {
   }
 
   /**
-   * Says for each pair whether the patient's keys are still sealed to the holder's former keys. If so, somebody who has
-   * them must give them again.
+   * Returns, for each pair, whether the patient's keys are still sealed to the holder's former keys. If so,
+   * another key holder must give them again.
    */
   async outdated(
     pairs: readonly { readonly patient: Uint8Array; readonly holder: Uint8Array }[],
@@ -330,7 +331,8 @@ export class Recoveries {
    */
   async finish(person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const submitted = await this.#connection.submission.submit('recovery.finish', { person }, options);
-    // The recovery has succeeded either way, and `rotation.remaining` tells her if this did not.
+    // The recovery has succeeded even if resealing the profile fails. `rotation.remaining` reports that
+    // failure.
     await this.#resealProfile(person, options).catch((error: unknown) => {
       if (!(error instanceof ClientError)) throw error;
     });

@@ -69,9 +69,10 @@ export async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock):
 }
 
 /**
- * Returns the keys that a credential unlocks. `connect` calls this by itself. A passphrase takes about a second of one
- * core.
- * @throws CryptoError `open-failed` when nothing opens here, `recovery-code-invalid`; ClientError when the node fails
+ * Returns the keys that a credential unlocks. `connect` calls this automatically. A passphrase takes about a
+ * second of CPU time.
+ * @throws CryptoError `open-failed` if the credential unlocks no account at this node,
+ * `recovery-code-invalid`; ClientError when the node fails
  */
 export async function unlockAccount(
   node: AccountNode,
@@ -199,9 +200,9 @@ async function connectionTo(
 }
 
 /**
- * Gives keys derived from a recovery code the id of the account that was recovered to them. They are returned
- * unchanged if the node knows of no such account. No proof is needed, because the keys cannot start a session
- * under a wrong id.
+ * Looks up the id of the account that was recovered to these keys, which were derived from a recovery code.
+ * The keys are returned unchanged if the node knows no such account. No proof is needed, because they cannot
+ * start a session under a wrong id.
  */
 async function resolveRecoveredKeys(
   api: NodeHttpClient,

@@ -30,7 +30,7 @@ import { keysUnderId } from '../key-rotation/former-keys.ts';
 import { decodeKeyringContents, encodeKeyringContents, type KeyringContents } from '../keyring/contents.ts';
 import type { MemberTrust } from '../ledger/member-history.ts';
 
-/** What the client remembers of one patient's keyring. */
+/** The client's cached copy of one patient's keyring. */
 export interface VaultKeyring extends KeyringContents {
   /**
    * CIDs, as strings, of the newest entries that were read or written. There is at most one for each keyring
@@ -184,7 +184,7 @@ function parseMemberTrust(value: unknown): MemberTrust | null {
   };
 }
 
-/** Encrypts the keys and the vault under a passphrase, for storage. It takes about a second of one core. */
+/** Encrypts the keys and the vault under a passphrase, for storage. It takes about a second of CPU time. */
 export async function sealVault(
   backend: Backend,
   init: { keys: PersonKeys; vault: Vault; passphrase: string; kdf?: PassphraseKdf },

@@ -21,7 +21,7 @@ import type { Hit, SearchResult } from '../search/search.ts';
 import type { Sharing } from '../sharing/sharing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Opened records whose results are kept, so that a list that is refreshed opens only what is new. */
+/** Maximum number of records whose results are cached, so that refreshing a list opens only new records. */
 const RESULTS_KEPT_MAX = 10_000;
 /** Results stay on the list for review this long, unless a doctor acknowledges them. */
 const REVIEW_MS = 7 * DAY_MS;
@@ -41,7 +41,10 @@ export interface Alert {
   readonly resource: Resource;
   /** When that value was measured. */
   readonly timeMs: number;
-  /** The record that holds it. If its `amendedBy` is set and it is not `upheld`, it has been corrected or withdrawn since. */
+  /**
+   * The record with that value. If its `amendedBy` is set and it is not `upheld`, it has since been corrected
+   * or withdrawn.
+   */
   readonly hit: Hit;
   /** All records of the run, oldest first; pass their ids to `acknowledge`. */
   readonly hits: readonly Hit[];
@@ -54,7 +57,7 @@ export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
   readonly alerts: readonly Alert[];
 }
 
-/** Narrows or widens `alerts.list`. */
+/** Filters for `alerts.list`. */
 export interface AlertQuery {
   /** Lists only records written since this time. Default: all, however old. */
   readonly sinceMs?: number;
@@ -66,7 +69,7 @@ export class AlertLister {
   readonly #connection: Connection;
   readonly #records: Records;
   readonly #sharing: Sharing;
-  /** By record (hex). */
+  /** Cached results, by hex record id. */
   readonly #results = new Map<string, readonly UrgentResult[]>();
 
   constructor(parts: { connection: Connection; records: Records; sharing: Sharing }) {
@@ -96,7 +99,7 @@ export class AlertLister {
     const results = listed.flatMap((one) =>
       (this.#results.get(toHex(one.hit.recordId)) ?? []).map((result) => ({ ...one, ...result })),
     );
-    // A corrected value must not stand for a run of values that still hold.
+    // Group corrected values separately, so that one never represents a run of values that are still current.
     const runs = Map.groupBy(
       results,
       ({ run, hit, acknowledgement }) => `${run}/${isReplaced(hit)}/${acknowledgement?.timeMs}`,

@@ -23,11 +23,14 @@ import { followState } from '../ledger/follow-state.ts';
 
 const MONITORED_CATEGORY = 'vital-signs';
 
-/** Whether a patient's urgent values lead to e-mails, and to whom they went. */
+/** Whether e-mails are sent about a patient's urgent values, and who received them. */
 export interface NoticeStatus extends Notices {
-  /** False until the patient has turned them on or off for the first time. */
+  /** False until the patient first turns these e-mails on or off. */
   readonly isChosen: boolean;
-  /** The doctors in charge and those who cover. Each gets an e-mail only if he gave his institution an address. */
+  /**
+   * The doctors in charge and covering doctors. Only those who gave their institution an address get an
+   * e-mail.
+   */
   readonly responders: readonly Uint8Array[];
 }
 
@@ -75,8 +78,9 @@ export class Alerts {
   }
 
   /**
-   * Records on the ledger that this doctor has seen these records, which ends their alerts for everybody. A doctor in charge,
-   * one who covers and one with a running grant can call it. It is safe to repeat.
+   * Records on the ledger that this doctor has seen these records, which closes their alerts for everybody.
+   * The caller must be a doctor in charge, a covering doctor or a doctor with a running grant. The call is
+   * idempotent.
    * @throws ClientError `refused` (`not-permitted`) for anybody else
    */
   async acknowledge(
@@ -138,7 +142,10 @@ export class Alerts {
     return await this.#parts.connection.submission.submit('alert.consent', { patient, isOn }, options);
   }
 
-  /** Whether e-mails are on, who would get them, and whose institution has reported sending one about the open notices. */
+  /**
+   * Returns whether e-mails are on, who would get them, and which recipients' institutions reported sending
+   * one for the open notices.
+   */
   async notices(patient: Uint8Array, options: CallOptions = {}): Promise<NoticeStatus> {
     const { state, clock } = this.#parts.connection;
     const nowMs = clock.now();

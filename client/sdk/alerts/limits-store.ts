@@ -1,6 +1,6 @@
 /**
- * Brings a patient's limits to every writer. A doctor stores them as a record, which the ledger names, so a reader opens it
- * without a search. A device cannot open records, so it gets a copy in a box of one fixed size.
+ * Distributes a patient's limits to every writer. A doctor stores them as a record that the ledger links to,
+ * so a reader opens it without a search. A device cannot open records, so it gets a copy in a fixed-size box.
  */
 import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
@@ -39,13 +39,16 @@ import { resourceRecord, tryParseResource } from '../records/resource-record.ts'
 import { findNoteSender, messageContext, openNote, sealTo } from '../sharing/sealed-note.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Twice the time for which a gateway holds readings back while nobody looks. */
+/** Twice as long as a gateway buffers readings when nobody is viewing them. */
 export const SILENCE_HOURS_DEFAULT = 12;
 /** Every box has this size, so that it shows neither how many limits there are nor whether the patient is a child. */
 const BOX_TEXT_LENGTH = 2048;
-/** From 18 years on the limits are an adult's, so a device is not told the date of birth of anybody older. */
+/** Adult limits apply from the age of 18, so a device is not given an adult's date of birth. */
 const CHILD_MS = 18 * 366 * DAY_MS;
-/** A device of release 0.3.0 drops all of a patient's limits if they name a measure beyond these, so the others travel apart. */
+/**
+ * The measures that release 0.3.0 knows. Its devices drop all limits if they see any other measure, so those
+ * go in a separate field.
+ */
 const FIRST_MEASURES = new Set(
   '8867-4 8480-6 8462-4 2708-6 9279-1 8310-5 15074-8 2823-3 2951-2 2000-8 718-7 777-3 751-8 6301-6'.split(
     ' ',
@@ -56,7 +59,7 @@ const FIRST_MEASURES = new Set(
 export interface AlertLimits extends WriterLimits {
   /** The patient's own limits, by LOINC code. Other measures use the defaults for her age. */
   readonly limits: PatientLimits;
-  /** After this long without data a device is listed as silent. 0: never. */
+  /** Hours without data after which a device is listed as silent. 0 disables this. */
   readonly silenceHours: number;
   /** Active devices that were not given these limits, because a client of an earlier release enrolled them. */
   readonly unreached: readonly Uint8Array[];
@@ -68,7 +71,7 @@ export class LimitsStore {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #client: () => LimitsClient;
-  /** By patient (hex), with the block of the ledger's entry that they came from. */
+  /** Cached limits by hex patient id, with the height of the ledger entry that they came from. */
   readonly #loaded = new Map<string, WriterLimits & { readonly height: number }>();
 
   constructor(connection: Connection, keyrings: Keyrings, client: () => LimitsClient) {
@@ -131,7 +134,8 @@ export class LimitsStore {
     if (!Number.isInteger(hours) || hours < 0 || hours > SILENCE_HOURS_MAX)
       throw new ClientError('input-invalid', { what: 'silenceHours' });
     const { keys, clock, state } = this.#connection;
-    // Checked before the record is written: one that the ledger does not name would show limits that no writer uses.
+    // Check the role before writing the record. A record that the ledger does not link to would show limits
+    // that no writer uses.
     if ((await this.#keyrings.person(keys.id, options)).role !== 'doctor')
       throw new ClientError('no-access', { what: 'only a doctor sets limits' });
     const { entry, isInForce } = await this.#entryToWrite(patient, options);
@@ -202,7 +206,7 @@ export class LimitsStore {
     return all.filter(({ status }) => status === 'active');
   }
 
-  /** A box that does not open leaves the defaults in force: it must not keep a device from writing. */
+  /** Falls back to the default limits if the box cannot be opened, so that the device can still write. */
   async #openBox(entry: LimitsEntry | undefined, options: CallOptions): Promise<WriterLimits> {
     const connection = this.#connection;
     const me = connection.keys.id;

@@ -1,4 +1,7 @@
-/** Screens every upload for urgent values, and applies the institution's local codes, so that no writer has to remember to. */
+/**
+ * Screens every upload for urgent values and applies the institution's local codes, so that callers need not
+ * do either.
+ */
 import { DAY_MS } from '#base';
 import { readLimits, readNotices, RECORD_TAGS_MAX, stateKeys } from '#consensus/ledger';
 import {
@@ -30,7 +33,10 @@ import type { LimitsStore } from './limits-store.ts';
 const SCREENED_MS = 62 * DAY_MS;
 const RESULT_CATEGORIES = new Set(['laboratory', 'other']);
 
-/** The upload with its urgent records marked: by keywords for readers and, if the patient agreed, in the anchor for nodes. */
+/**
+ * Marks an upload's urgent records: with keywords for readers and, if the patient agreed, in the anchor for
+ * nodes.
+ */
 export async function screenUpload(
   { state, clock, onUnmappedCode }: Connection,
   store: LimitsStore,
@@ -50,7 +56,7 @@ export async function screenUpload(
     )
   )
     return { ...init, records };
-  // Both are read for any measurement, so that the read does not tell the node that one is urgent.
+  // Read both entries for every measurement, so that the request does not reveal an urgent value to the node.
   const { get } = await state.read([stateKeys.limits(patient), stateKeys.notices(patient)], options);
   const entry = readLimits(get, patient);
   const needsLimits = assumed.some((one) => one?.isNew && (Boolean(entry?.record) || one.dependsOnAge));
@@ -75,7 +81,7 @@ export async function screenUpload(
       raisesNotice: isUrgent && isOn,
     };
   });
-  // A record on a doctor's list must outlast the day, until somebody acknowledges it.
+  // A record on a doctor's list must be kept until it is acknowledged, not only until the end of the day.
   const isListed = marked.some(({ keywords }) => keywords.some(isAlertKeyword));
   return { ...init, records: marked, ...(isListed && { isProvisional: false }) };
 }
@@ -97,7 +103,10 @@ export async function hasUrgentValue(
   return screenBatch(batch, records, limits).some((one) => one !== undefined && one.findings.length > 0);
 }
 
-/** The records of an upload as one whole, because a result may take its date and specimen from a report beside it. */
+/**
+ * All records of an upload, screened together because a result may take its date and specimen from an
+ * accompanying report.
+ */
 interface Batch {
   /** For each record, its resource if that holds results. */
   readonly results: readonly (Resource | undefined)[];

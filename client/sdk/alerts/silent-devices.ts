@@ -1,4 +1,4 @@
-/** Finds devices that used to send vital signs and have stopped. Nothing is opened for it. */
+/** Finds devices that used to send vital signs and have stopped. It opens no records. */
 import { HOUR_MS } from '#base';
 import { readAcknowledgement, readLane, STATE, stateKeys } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
@@ -14,7 +14,7 @@ const FILED_DAYS_BEFORE = [-1, 0, 16, 32];
 /** A device whose last record nobody has acknowledged. It is silent once `silentFromMs` has passed. */
 export interface SilentDevice {
   readonly device: Uint8Array;
-  /** Its last record. Acknowledging it takes the device off the list until it writes again. */
+  /** The device's last record. Acknowledging it takes the device off the list until it writes again. */
   readonly record: Uint8Array;
   readonly lastMs: number;
   readonly silentFromMs: number;
@@ -52,7 +52,8 @@ export async function findSilentDevices(
       nextMs = Math.min(nextMs ?? silentFromMs, silentFromMs);
       continue;
     }
-    // An acknowledgement from before the silence was about the record's value.
+    // An acknowledgement from before the device went silent referred to the record's value, so it does not
+    // count.
     const isAcknowledged = (readAcknowledgement(get, id)?.lastMs ?? 0) >= silentFromMs;
     if (isAcknowledged || record.erasedHeight !== null) continue;
     // A laboratory is enrolled as a device too, and is not expected to write every day.

@@ -17,15 +17,15 @@ const REMEMBERED_MAX = 200_000;
 /** The fields of a hit that an audit line needs. */
 export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;
 
-/** What a server is about to tell one of its clients about a patient. */
+/** Data about a patient that a server is about to disclose to one of its clients. */
 export interface Disclosure {
   readonly patient: Uint8Array;
   /** Empty if the answer only counts records or says that there are none. */
   readonly records: readonly Uint8Array[];
   readonly recipient: DisclosureRecipient;
-  /** Tells apart callers that have the same `recipient`. It stays in this process. */
+  /** Distinguishes callers that have the same `recipient`. It never leaves this process. */
   readonly session?: string;
-  /** An export always gets its lines, and they are never queued. */
+  /** An export always gets its own audit lines, and they are never queued. */
   readonly isExport?: boolean;
 }
 
@@ -33,7 +33,10 @@ export interface Disclosure {
 const OWN_RECORDS = Symbol('own records');
 type OwnRecordOptions = CallOptions & { readonly [OWN_RECORDS]?: ReadonlySet<string> };
 
-/** For upkeep that shows nothing to anybody: reading back what this client wrote needs no audit line. */
+/**
+ * Options for background upkeep that displays nothing. Reading back this client's own writes needs no audit
+ * line.
+ */
 export function withOwnRecords(options: CallOptions, written: readonly Pick<Hit, 'recordId'>[]): CallOptions {
   const extended: OwnRecordOptions = {
     ...options,
@@ -53,7 +56,7 @@ export class AccessReports {
   readonly #sender: ReportSender;
   /** When a search (by patient) or an opening (by record) was last reported; hex ids, oldest first. */
   readonly #reportedMs = new Map<string, number>();
-  /** Search lines that are under way, by patient. */
+  /** Audit lines for searches that are being submitted, by patient. */
   readonly #searching = new Map<string, Promise<void>>();
 
   constructor(connection: Connection, keyrings: Keyrings) {
@@ -78,7 +81,7 @@ export class AccessReports {
     );
   }
 
-  /** Reports those of the records that this client has not reported within the last hour. @throws ClientError */
+  /** Reports the records that this client has not reported within the last hour. @throws ClientError */
   async reopened(records: readonly ReportedRecord[], options: CallOptions): Promise<void> {
     const due = records.filter(({ recordId }) => !this.#isRecent(toHex(recordId)));
     await this.opened(due, options);
@@ -104,11 +107,15 @@ export class AccessReports {
     this.#remember(due.map(nameOf), nowMs);
   }
 
-  /** One line an hour, without a keyword or a count, as for a delegate's searches. @throws ClientError */
+  /**
+   * Reports a search at most once an hour, without a keyword or a count, as for a delegate's searches.
+   * @throws ClientError
+   */
   async searched(patient: Uint8Array, options: CallOptions): Promise<void> {
     if (options.reports === 'on-disclosure') return;
     const name = toHex(patient);
-    // If another search fails to write the line, for example because it was aborted, this one tries for itself.
+    // Wait for a concurrent search's audit line. If that fails, for example because it was aborted, write the
+    // line here.
     while (this.#searching.has(name)) await this.#searching.get(name)?.catch(() => undefined);
     if (this.#isOwn(patient) || this.#isRecent(name)) return;
     const reporting = this.#reportSearch(patient, options).finally(() => this.#searching.delete(name));
@@ -124,7 +131,8 @@ export class AccessReports {
     } catch (error) {
       if (isLedgerRefusal(error, 'person-not-active') && (await this.queue.isErased(patient, options)))
         return;
-      // A former custodian can still match the tags of her old keys. She opens nothing, and the patient sees the search.
+      // A former custodian can still search with old keys, but cannot open records. Report it late, so that
+      // the patient sees the search.
       if (!isLedgerRefusal(error, 'not-permitted') || !(await this.queue.takesLateReports(options)))
         throw error;
       await this.#sender.commit({ ...report, accessedAtMs }, options);
@@ -132,7 +140,10 @@ export class AccessReports {
     this.#remember([toHex(patient)], accessedAtMs);
   }
 
-  /** A print cannot be held back, so its line is queued before anything is asked of the network. @throws ClientError */
+  /**
+   * Reports a print. Printing cannot be delayed, so the line is queued before any network request. @throws
+   * ClientError
+   */
   async printed(patient: Uint8Array, records: readonly Uint8Array[], options: CallOptions): Promise<void> {
     if (this.#isOwn(patient)) return;
     const reports = buildAccessReports(patient, records, 'print');
@@ -181,7 +192,7 @@ export class AccessReports {
   }
 }
 
-/** As many lines as it takes to name each record once; one line for no record. */
+/** Splits the records over as many audit lines as needed. An empty list produces one line. */
 export function buildAccessReports(
   patient: Uint8Array,
   ids: readonly Uint8Array[],

@@ -1,10 +1,13 @@
-/** The real act behind an audit line that carries the nearest kind which release 0.3.0 knows. */
+/**
+ * Resolves the actual action of an audit line whose kind was mapped to the closest one that release 0.3.0
+ * knows.
+ */
 import { mayHaveDetail, STATE, type AuditLine, type Get } from '#consensus/ledger';
 
 /** An audit line. `act` is present where `kind` is only the nearest older kind, such as `care.wake` for `care.extend`. */
 export type DetailedAuditLine = AuditLine & { readonly act?: string };
 
-/** The state keys under which the acts of these lines may be. */
+/** The state keys that may hold the actual actions of these lines. */
 export const auditActKeys = (lines: readonly AuditLine[]): Uint8Array[] =>
   lines
     .filter(({ kind }) => mayHaveDetail(kind))

@@ -54,7 +54,7 @@ export interface VerifiedAudit {
   readonly grantsHeight: number;
 }
 
-/** What an audit file proves, with the number of lines in place of the lines. */
+/** The facts that an audit file proves, with a line count instead of the lines. */
 export interface AuditFileSummary extends Omit<VerifiedAudit, 'lines' | 'grants'> {
   readonly total: number;
 }
@@ -72,7 +72,10 @@ const SEGMENT_LINES_MAX = 512;
 /** The file's fields in canonical order. `changes` is present only if the membership has changed. */
 const FILE_FIELDS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
 
-/** The acts that a segment proves beside its lines. Verifiers of release 0.3.0 ignore these further keys of the proof. */
+/**
+ * Maximum number of acts that a segment proves besides its lines. Verifiers of release 0.3.0 ignore these
+ * extra proof keys.
+ */
 const SEGMENT_ACTS_MAX = 63;
 /** Lines that one request proves, with keys left for the count and the acts. */
 export const AUDIT_SEGMENT_LINES = STATE_KEYS_MAX - 1 - SEGMENT_ACTS_MAX;
@@ -179,7 +182,8 @@ export function verifyPartialAudit(
     const file: AuditFileContext = { patient, history: historyOf(backend, genesis, changes), bytes: 0 };
     for (const _stretch of verifyGrantSegments(file, grants));
     for (const { first, lines, total, timeMs } of verifyLineSegments(file, segments)) {
-      // Release 0.3.0 wrote longer segments, so the number that its preamble announces would not match.
+      // Do not resume a file from release 0.3.0: its segments are longer, so the segment count in its
+      // preamble would be wrong.
       if (lines.length > AUDIT_SEGMENT_LINES) return undefined;
       const bytes = segments.reader.at;
       begun = { patient, bytes, lines: first + lines.length, total, timeMs, changes: changes.length };

@@ -30,9 +30,9 @@ export interface AuditList {
 }
 
 /**
- * Says who vouches for an audit line of this kind. `ledger`: the action cannot happen without the line. `client`: the
- * reader's software reported that she opened, searched, exported or printed something with her own keys, which no node
- * can see. An `unknown` kind gets the weaker answer.
+ * Returns who vouches for an audit line of this kind. `ledger`: the action cannot happen without the line.
+ * `client`: the reader's software reported an opening, search, export or print with the reader's own keys,
+ * which no node can see. An `unknown` kind is treated as `client`.
  */
 export function recordedBy(kind: AuditLine['kind']): 'ledger' | 'client' {
   return kind === 'unknown' || kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';

@@ -11,7 +11,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 export interface DisclosureRecipient {
   /** The name of the person who was signed in. */
   readonly user: string;
-  /** Her id at the institution's sign-in provider. */
+  /** The user's id at the institution's sign-in provider. */
   readonly userId: string;
   readonly client: string;
   /** A code of HL7's PurposeOfUse value set, such as `TREAT`. */
@@ -65,7 +65,7 @@ export async function encryptRecipient(
   return sealRecipient(backend, { seed, sender: keys.id }, concatBytes(...fields));
 }
 
-/** The history must stay readable for a patient whose keys no longer open. */
+/** Ignores undecryptable keys, so that the access history stays readable without them. */
 function unlessUnopenable(error: unknown): undefined {
   if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
 }

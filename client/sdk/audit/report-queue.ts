@@ -12,8 +12,9 @@ import { followState } from '../ledger/follow-state.ts';
 export type ReportStore = OfflineStore;
 
 /**
- * Audit lines that wait on this device until the network commits again. A line leaves the queue when it is committed or its
- * patient is proven erased, never on a node's word that it was refused. A crash between commit and removal sends it twice.
+ * Audit lines queued on this device until the network commits again. A line is removed when it is committed
+ * or its patient is proven erased, never because a node claims that it was refused. After a crash between
+ * commit and removal it is sent twice.
  */
 export class ReportQueue {
   readonly #connection: Connection;
@@ -46,7 +47,7 @@ export class ReportQueue {
     return await followState(
       state,
       (get, { timeMs, height }) => {
-        // Block time stands still without a quorum, but a cover, a guardianship or a care period still runs out.
+        // Block time stands still without a quorum, but cover, guardianships and care periods still expire.
         const now = { timeMs: Math.max(clock.now(), timeMs), height };
         const entitled = patients.filter((patient) => {
           const ownStanding = standing(get, patient, keys.id, now);
@@ -59,7 +60,7 @@ export class ReportQueue {
     );
   }
 
-  /** @returns whether the lines are durable; false without a store, and when it fails */
+  /** @returns whether the lines were stored durably; false if there is no store or the write fails */
   async add(reports: readonly AccessReport[]): Promise<boolean> {
     const accessedAtMs = Math.floor(this.#connection.clock.now());
     const written = await Promise.all(
@@ -70,18 +71,21 @@ export class ReportQueue {
     return written.every(Boolean);
   }
 
-  /** Number of records in the queued lines. A line that names none, or does not open, counts as one. */
+  /**
+   * Number of records in the queued lines. A line that names no record, or cannot be decrypted, counts as
+   * one.
+   */
   async size(): Promise<number> {
     const reports = [...(await this.#lines.list()).values()];
     return reports.reduce((sum, report) => sum + Math.max(1, report?.records.length ?? 0), 0);
   }
 
   /**
-   * Sends every queued line; one that fails holds up no other.
-   * @throws ClientError when a line stays queued, `record-invalid` if it does not open with the present keys
+   * Sends every queued line. A failed line does not block the others.
+   * @throws ClientError when a line stays queued, `record-invalid` if the current keys cannot decrypt it
    */
   flush(options: CallOptions): Promise<void> {
-    // Two at once would send each line twice.
+    // Concurrent flushes would send each line twice.
     return this.#flushes.run(() => this.#flush(options));
   }
 

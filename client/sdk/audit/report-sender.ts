@@ -70,13 +70,13 @@ export class ReportSender {
 
   async #sendAll(): Promise<void> {
     this.#isSending = true;
-    // The other lines of the same call join the first batch.
+    // Yield once, so that the other lines of the same call join the first batch.
     await Promise.resolve();
     while (this.#waiting.size > 0) await this.#send(this.#takeBatch());
     this.#isSending = false;
   }
 
-  /** Lines for lists of many patients go last: opening one record does not wait for them. */
+  /** Lines for multi-patient lists go last, so that opening one record does not wait for them. */
   #takeBatch(): PendingReport[] {
     const all = [...this.#waiting];
     const urgent = all.filter(({ options }) => (options.reports ?? 'now') === 'now');
@@ -104,7 +104,7 @@ export class ReportSender {
       if (outcome?.status === 'fulfilled') resolve();
       else reject(outcome?.reason);
     }
-    // While the network commits nothing, the other lines need not wait for a timeout each.
+    // If the network is not committing, fail the remaining lines now instead of waiting for each to time out.
     const [outcome] = outcomes;
     if (outcome?.status !== 'rejected' || outcomes.some(({ status }) => status === 'fulfilled')) return;
     if (!isTransientError(outcome.reason)) return;

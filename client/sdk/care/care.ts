@@ -40,14 +40,17 @@ export interface EnrolDeviceInit extends DeviceAnswer {
   readonly months: readonly string[];
 }
 
-/** Somebody in charge of a patient. */
+/** A person in charge of a patient. */
 export interface KeyringReader {
   readonly id: Uint8Array;
   /** False until the patient or another reader has called `giveKeys` for this person. */
   readonly hasKeys: boolean;
 }
 
-/** The number of recent questions for which `standing` remembers the state keys, to answer again with one request. */
+/**
+ * The number of recent `standing` queries whose state keys are cached, so that repeating one takes a single
+ * request.
+ */
 const HINTED_STANDINGS_MAX = 32;
 
 type Pair = Pick<Assignment, 'patient' | 'doctor'>;
@@ -175,7 +178,7 @@ export class Care {
       ],
       options,
     );
-    // Boxes from before a recovery count again only when the doctor has got her former keys back.
+    // Boxes from before a recovery count only after the doctor's former keys have been restored.
     const recoveredHeight = readRecoveredHeight(get, doctor);
     return assignments.map((one) => ({
       ...one,
@@ -226,9 +229,10 @@ export class Care {
   }
 
   /**
-   * Gives the keys of the whole record to a guardian, a doctor or a recovered patient, who gets every later generation
-   * too. Call it only when the user has chosen this person and knows who holds the account: administrators can appoint a
-   * guardian and recover an account, and nothing else stands between them and the record.
+   * Gives the keys of the whole record to a guardian, a doctor or a recovered patient, who gets every later
+   * generation too. Call it only when the user has chosen this person and knows who holds the account.
+   * Administrators can appoint a guardian and recover an account, so this is the only check that keeps them
+   * out of the record.
    * @throws ClientError `no-access` without the keys, or when the recipient is not in charge of the patient
    */
   async giveKeys(patient: Uint8Array, recipient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
@@ -249,7 +253,8 @@ export class Care {
     const submit = (given: CallOptions): Promise<Submitted> =>
       submission.submit('assignment.end', { patient, doctor }, given);
     const isOwn = equalBytes(keys.id, patient);
-    // Her keys must be loaded for the new generation anyway. If she has all of them, nobody else's need checking.
+    // The patient's keys must be loaded for the new generation anyway. If they are complete, no other holder
+    // needs checking.
     if (isOwn && (await this.#keyrings.loadsCompletely(patient, options))) {
       await submit(options);
       return { ...(await this.#keyrings.startGeneration(patient, [], options)), wasLastKeyHolder: false };
@@ -279,9 +284,8 @@ export class Care {
   }
 
   /**
-   * Lists what is wrong with a patient's keys, and who can repair it. It repairs nothing, so call `renewKeys` first. For a
-   * member of a team it gets the keys like any other reading, with an audit line.
-   *
+   * Lists the problems with a patient's keys, and who can repair them. It repairs nothing, so call
+   * `renewKeys` first. A team member's call unlocks the keys like any other read, which adds an audit line.
    * @example
    * await doctor.care.renewKeys(patient);
    * for (const { kind, people } of await doctor.care.keyFindings(patient)) show({ kind, people });
@@ -291,8 +295,9 @@ export class Care {
   }
 
   /**
-   * Enrols a device and seals writer kits to it: it can write, and neither open nor search. It also gets the patient's urgent
-   * limits. A guardian, a doctor in charge, cover or a doctor of a caring team passes `patient`.
+   * Enrols a device and seals writer kits to it. The device can write, but cannot open or search records. It
+   * also gets the patient's urgent limits. A guardian, a doctor in charge, a covering doctor or a doctor of a
+   * caring team passes `patient`.
    */
   async enrolDevice(
     init: EnrolDeviceInit,
@@ -322,7 +327,10 @@ export class Care {
     return await this.#keyrings.publish(patient, { renewed: false }, options);
   }
 
-  /** Revokes a device permanently, as anybody who could enrol it. Its kits do not work for the next generation of keys. */
+  /**
+   * Revokes a device permanently. Anybody who may enrol it can do this. Its kits do not work for the next
+   * generation of keys.
+   */
   async revokeDevice(device: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const { keys, submission } = this.#connection;
     await submission.submit('device.revoke', { device }, options);
