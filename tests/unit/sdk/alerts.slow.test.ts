@@ -51,7 +51,7 @@ const labResult = (more: object) => ({
 });
 
 describe('an urgent value', () => {
-  it('is one alert for a run, with its worst value, until a doctor acknowledges it, however old', async () => {
+  it('raises one alert for consecutive readings, showing the worst value, which stays until a doctor acknowledges it', async () => {
     const { network, maria, alice, patient, pulse } = await ward();
     const records = [72, 140, 192, 150].map((value) => resourceRecord(pulse(value)));
     await maria.records.upload({ patient, records });
@@ -72,7 +72,7 @@ describe('an urgent value', () => {
     expect((await maria.audit.whoHasSeen(patient)).lines.at(-1)).toMatchObject({ kind: 'alert.acknowledge' });
   });
 
-  it("includes a laboratory's critical flag on words, and leaves out history and what is not hers", async () => {
+  it('includes text results that a laboratory flagged as critical, but not historical values or other people’s', async () => {
     const { maria, alice, patient, pulse, context } = await ward();
     const culture = labResult({
       code: { text: 'Blood culture' },
@@ -101,7 +101,7 @@ describe('an urgent value', () => {
     expect(alerts.map(({ resource }) => resource)).toEqual(expect.arrayContaining([culture, potassium]));
   });
 
-  it("follows a doctor's limits at every writer, a device that is enrolled later included", async () => {
+  it('is judged against the doctor’s limits by every writer, including a device that is enrolled later', async () => {
     const clinic = await ward();
     const { maria, alice, patient, pulse } = clinic;
     const early = await enrol(clinic, 'early watch');
@@ -119,7 +119,7 @@ describe('an urgent value', () => {
     expect((await maria.alerts.limits(patient)).unreached).toEqual([]);
   });
 
-  it("follows a child's age, and tells nodes neither that nor the limits by the size of a device's box", async () => {
+  it('is judged by a child’s age, and the size of a device’s box reveals neither the age nor the limits', async () => {
     const clinic = await ward();
     const { network, maria, alice, patient, pulse, get } = clinic;
     const boxBytes = (): number =>
@@ -144,7 +144,7 @@ describe('an urgent value', () => {
 });
 
 describe('a notice', () => {
-  it('reaches the ledger only while the patient agrees, and is bounded', async () => {
+  it('is flagged on the ledger only with the patient’s consent, and only a limited number of times', async () => {
     const { network, maria, alice, patient, pulse, get } = await ward();
     const marked = (): number =>
       network.chain
@@ -163,7 +163,7 @@ describe('a notice', () => {
     expect(readNotices(get, patient).open).toEqual([]);
   });
 
-  it("is mailed by each doctor's own node, whose report the patient sees, until it is acknowledged or erased", async () => {
+  it('is emailed by each doctor’s own node until it is acknowledged or erased, and the patient sees the node’s report', async () => {
     const { network, maria, alice, bob, patient, pulse, get, share } = await ward();
     await share(bob);
     await share(await registerAndApprove(network, 'rita', 'researcher', 1));
@@ -197,7 +197,7 @@ describe('a notice', () => {
 });
 
 describe('access', () => {
-  it('lets a covering colleague see and acknowledge, and nobody else', async () => {
+  it('can also be seen and acknowledged by a covering doctor, but not by anyone else', async () => {
     const clinic = await ward();
     const { network, maria, bob, administrators, patient, pulse, share } = clinic;
     const watch = await enrol(clinic, 'watch');
@@ -229,7 +229,7 @@ describe('access', () => {
     expect(await maria.alerts.acknowledgements([recordId])).toMatchObject([{ doctor: bob.keys.id }]);
   });
 
-  it('lets only a doctor with the keys change limits, and never back to older ones', async () => {
+  it('has limits that only a doctor with the keys can change, and that cannot be rolled back', async () => {
     const { maria, alice, bob, patient, get } = await ward();
     const limits = { '8867-4': { low: 50, high: 100 } };
     for (const who of [maria, bob])
@@ -252,7 +252,7 @@ describe('access', () => {
 });
 
 describe('a silent device', () => {
-  it('is listed until it is acknowledged or writes again, and a laboratory is not', async () => {
+  it('is listed until it is acknowledged or writes again, unless it is a laboratory', async () => {
     const clinic = await ward();
     const { network, alice, bob, patient, pulse, share } = clinic;
     const [watch, laboratory] = [

@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { openClinic, type Clinic } from './support/clinic.ts';
 
-describe('the methods of a client’s parts', () => {
+describe('the methods of a client’s sub-APIs', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
   });
 
-  it('work when they are detached, inherited ones too', async () => {
+  it('work when detached from their object, including inherited methods', async () => {
     const { myself } = clinic.maria.people;
     const { block } = clinic.maria.chain;
     expect((await myself())?.role).toBe('patient');

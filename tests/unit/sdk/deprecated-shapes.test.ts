@@ -67,7 +67,7 @@ describe('a wire shape', () => {
     const named = object({ constructor: optional(text()), toString: optional(bool()) });
     expect(named.parse({})).toEqual({});
     expect(faultOf(object({ valueOf: bytes() }), {})).toEqual(['valueOf', 'invalid_type']);
-    // Nor any other inherited property.
+    // Other inherited properties are not treated as fields either.
     expect(faultOf(person, Object.create(good) as unknown)).toEqual(['id', 'invalid_type']);
   });
 

@@ -4,7 +4,7 @@ import { CallError } from '../../../dashboard/app/worker/rpc/call-error.ts';
 import { serializeError } from '../../../dashboard/app/worker/rpc/serialize-error.ts';
 import texts from '../../../dashboard/app/i18n/en/errors.json' with { type: 'json' };
 
-it('keeps the released code and facts beside a reason', () => {
+it('keeps the released error code and facts alongside a reason', () => {
   expect(errorFor('card-blocked')).toMatchObject({
     reason: 'card-blocked',
     code: 'no-access',
@@ -13,7 +13,7 @@ it('keeps the released code and facts beside a reason', () => {
   });
 });
 
-it('explains an error on the pages by its reason, whatever its text', () => {
+it('chooses a page’s error message by the reason, not by the error’s text', () => {
   const explained = Object.entries(CLIENT_ERROR_REASONS).filter(
     ([reason, [code]]) => texts[`error.${code}.${reason}.message`],
   );
@@ -30,6 +30,6 @@ it.each([
   ['input-invalid', 'profile.given', 'The value of "profile.given" is not valid.'],
   ['input-invalid', 'constructor', 'The value of "constructor" is not valid.'],
   ['input-invalid', 'limit must be a positive integer', 'limit must be a positive integer'],
-] as const)('explains %s for "%s" in its message, and leaves the fact as it is', (code, what, sentence) => {
+] as const)('explains %s for "%s" in its message, and leaves the fact unchanged', (code, what, sentence) => {
   expect(new ClientError(code, { what })).toMatchObject({ message: `${code}: ${sentence}`, facts: { what } });
 });

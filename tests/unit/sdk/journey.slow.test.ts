@@ -15,13 +15,13 @@ import {
 
 const HOUR_MS = 3_600_000;
 
-describe('a journey of a patient and her doctor', () => {
+describe('the end-to-end journey of a patient and her doctor', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
   });
 
-  it('gives an applicant no rights until she is approved, and a refused one none at all', async () => {
+  it('gives an applicant no rights before approval or after refusal', async () => {
     const { network, administrators } = clinic;
     const eve = network.client(network.person('eve'));
     const home = network.nodes[0]!.id;
@@ -259,7 +259,7 @@ describe('a journey of a patient and her doctor', () => {
     expect(readKeyring(proven.get, patient, gateway.keys.id, 'custodian')?.kitSerial).toBe(1);
   });
 
-  it('ends an assignment so that later records are out of the former doctor’s reach', async () => {
+  it('ends an assignment so that the former doctor cannot read later records', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     const dana = await registerAndApprove(network, 'dana', 'doctor');
@@ -286,7 +286,7 @@ describe('a journey of a patient and her doctor', () => {
     ).toHaveLength(1);
   });
 
-  it('announces a delegate’s searches once an hour, before the first, and refuses them after the grant has ended', async () => {
+  it('logs a delegate’s searches once an hour, starting before the first, and refuses them after the grant has ended', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const terms = {
@@ -332,7 +332,7 @@ describe('a journey of a patient and her doctor', () => {
     expect(verified.lines.map((line, position) => ({ ...line, position }))).toEqual(lines);
   });
 
-  it('signs in again by itself when the node has ended the session', async () => {
+  it('signs in again automatically when the node has ended the session', async () => {
     const { network, maria } = clinic;
     network.endSessions();
     expect((await maria.people.myself())?.status).toBe('active');

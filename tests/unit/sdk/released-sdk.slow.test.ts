@@ -1,6 +1,7 @@
 /**
- * The SDK that release 0.3.0 built, beside today's, on patients and teams that use what rules version 5 added. It must go on
- * working, and never call an answer complete that is not. tests/e2e/installed-programs.test.ts runs it against real nodes.
+ * Runs the SDK of release 0.3.0 alongside the current one, on patients and teams that use features of rules
+ * version 5. The old SDK must keep working, and must never mark an incomplete result as complete.
+ * tests/e2e/installed-programs.test.ts runs it against real nodes.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -56,7 +57,7 @@ const refusalOf = (call: Promise<unknown>): Promise<string> =>
 const serialOf = ({ network, patient }: World): number =>
   readKitSerial((key) => network.state.get(key), patient);
 
-/** Both releases find exactly these records, and say that nothing is missing. */
+/** Checks that both releases find exactly these records, and report the result as complete. */
 async function expectAllRead(
   world: World,
   readers: readonly string[],
@@ -87,7 +88,9 @@ async function expectStableKeys(world: World, oldWriter: string, newWriter: stri
   expect(await takeTurns()).toBe(second);
 }
 
-/** The real acts in the patient's audit list, after checking that each release verifies the other's file. */
+/**
+ * The real actions in the patient's audit log, after checking that each release verifies the other's file.
+ */
 async function auditedActs(world: World, reader: string): Promise<string[]> {
   const { patient, network } = world;
   const [earlier, today] = [(await old(world, reader)).audit, (await world.as(reader)).audit];
@@ -154,7 +157,7 @@ describe('a patient who was enrolled for one stay', () => {
     expect(await auditedActs(world, 'gp')).toEqual(['person.enrol-stay']);
   });
 
-  it('is read by the woken team, which is told if it lacks what an old client wrote last', async () => {
+  it('can be read by the reactivated team, which is told if an old client’s latest records are missing', async () => {
     using world = await openStay();
     const [{ patient, card }, ward, practice] = [
       world,
@@ -184,7 +187,7 @@ describe('a patient who was enrolled for one stay', () => {
 });
 
 describe('a home team’s new rights', () => {
-  it('cover that a home doctor named gets the keys that an old client starts, or is told that it lacks them', async () => {
+  it('a covering doctor named by a home doctor gets an old client’s new keys, or is told that they are missing', async () => {
     using world = await openPractice();
     const [{ patient }, locum] = [world, await world.id('locum')];
     await (
@@ -206,7 +209,7 @@ describe('a home team’s new rights', () => {
     expect(serialOf(world)).toBe(serial + 1);
   });
 
-  it('a wearable that a doctor enrolled writes with the old SDK, across keys that an old client starts', async () => {
+  it('a wearable that a doctor enrolled can write with the old SDK after an old client renews the keys', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'practice');
@@ -226,7 +229,7 @@ describe('a home team’s new rights', () => {
     expect(serialOf(world)).toBe(serial + 1);
   });
 
-  it('a wearable of a patient without an account needs today’s SDK, and old clients keep it supplied', async () => {
+  it('a wearable of a patient without an account needs the current SDK, and still gets keys from old clients', async () => {
     using world = await openPractice();
     const watch = await world.device('gp');
     expect(await refusalOf(world.write(await old(world, watch), 'pulse', 'zqlost'))).toBe('role-not-allowed');
@@ -262,8 +265,8 @@ describe('a suspended patient', () => {
   });
 });
 
-describe('a right that ends with its ground', () => {
-  it('a bar by an old client ends the team’s share, and the delegate’s old client says so', async () => {
+describe('a right that ends when its basis ends', () => {
+  it('a bar by an old client ends the team’s share, and the delegate’s old client reports that', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'ward');
@@ -276,7 +279,7 @@ describe('a right that ends with its ground', () => {
     expect(await auditedActs(world, 'pat')).toEqual([]);
   });
 
-  it('an old client’s erasure takes the merged duplicate too', async () => {
+  it('an old client’s erasure also erases the merged duplicate', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.assign('gp');
@@ -290,7 +293,7 @@ describe('a right that ends with its ground', () => {
 });
 
 describe('cards and guardians', () => {
-  it('a card that an administrator’s old client issued is refused by name for a week, and then admits', async () => {
+  it('a card issued by an administrator’s old client is refused with card-on-hold for a week, and then works', async () => {
     using world = await openPractice();
     const [{ patient }, team] = [world, await world.team('ward')];
     const office = oldClient(world, world.network.administrators[0]![0]!, 0);
@@ -304,7 +307,7 @@ describe('cards and guardians', () => {
     await expectAllRead(world, ['nurse'], ['zqlatex']);
   });
 
-  it('a guardian whose time was renewed goes on with an old client', async () => {
+  it('a guardian whose appointment was renewed can keep using an old client', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.assign('alice');
@@ -318,7 +321,7 @@ describe('cards and guardians', () => {
 });
 
 describe('jobs in a team', () => {
-  it('an old lead renews the team’s key without giving it to the receptionist', async () => {
+  it('a lead on an old client renews the team key without giving it to the receptionist', async () => {
     using world = await openPractice();
     const [team, desk, locum] = [
       await world.team('practice'),
@@ -336,7 +339,7 @@ describe('jobs in a team', () => {
       expect(await refusalOf(world.read(client))).toBe('no-access');
   });
 
-  it('an old member reads past a link to an earlier team key', async () => {
+  it('a member on an old client can read despite a link to an earlier team key', async () => {
     using world = await openPractice();
     const [team, gp] = [await world.team('practice'), await world.as('gp')];
     await world.hire('gp', 'practice', 'locum', 'carl');
@@ -346,7 +349,7 @@ describe('jobs in a team', () => {
     await expectAllRead(world, ['partner'], ['zqlatex', 'zqasthma']);
   });
 
-  it('an old program works for a patient whom a receptionist admitted', async () => {
+  it('a program on the old SDK can write for a patient whom a receptionist admitted', async () => {
     using world = await openPractice();
     const [team, chief] = [await world.team('ward'), await world.as('chief')];
     await chief.teams.addMembers(team, [await world.id('trainee')], { job: 'receptionist' });
@@ -358,7 +361,7 @@ describe('jobs in a team', () => {
   });
 });
 
-describe('a block that also holds new kinds', () => {
+describe('a block that also contains new transaction kinds', () => {
   it('leaves an old client’s revocations, receipts and searches intact', async () => {
     using world = await openPractice();
     const { network, patient } = world;

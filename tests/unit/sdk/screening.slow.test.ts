@@ -47,7 +47,7 @@ const bundleFile = (...resources: object[]): File =>
   );
 
 describe("a doctor's lists", () => {
-  it('have every urgent value, however it is spelt', async () => {
+  it('include every urgent value, however it is written', async () => {
     const { write, alerts } = await ward();
     const urgent = [
       result('777-3', [8, 'x10E3/uL']),
@@ -63,7 +63,7 @@ describe("a doctor's lists", () => {
     expect(new Set(await alerts())).toEqual(new Set(urgent));
   });
 
-  it('have the unchecked results that stand out, until a doctor has reviewed them', async () => {
+  it('include notable results that could not be checked, until a doctor has reviewed them', async () => {
     const { alice, patient, write, alerts, toReview } = await ward();
     const [, ...notable] = await write([
       result('Ammonia', [30, 'umol/L'], range('10-50')),
@@ -78,7 +78,7 @@ describe("a doctor's lists", () => {
     expect(await toReview()).toEqual([]);
   });
 
-  it('have a value that a correction made urgent, and not a second time for a label', async () => {
+  it('include a value that a correction made urgent, and do not repeat it when a label is added', async () => {
     const { maria, alice, patient, write, alerts } = await ward();
     const [first] = await write([result('2823-3', [4.5, 'mmol/L'])]);
     await maria.records.upload({
@@ -92,7 +92,7 @@ describe("a doctor's lists", () => {
     expect(await alerts()).toEqual([]);
   });
 
-  it('follow the age of a newborn whose Patient arrives with the values', async () => {
+  it('use the age of a newborn whose Patient resource arrives with the values', async () => {
     const { write, alerts } = await ward();
     await write([
       { resourceType: 'Patient', birthDate: '2026-11-20' },
@@ -130,7 +130,7 @@ it("reports an import's alerts and unchecked results, and raises none for an und
 });
 
 describe('local codes', () => {
-  it('mean the same to a reader without the file, and survive her correction', async () => {
+  it('are interpreted the same way by a reader without the mapping file, and survive that reader’s correction', async () => {
     const { network, maria, alice, patient, write, alerts } = await ward();
     const unmapped: UnmappedCode[] = [];
     const laboratory = network.client(maria.keys, {
@@ -175,7 +175,7 @@ describe('local codes', () => {
   });
 });
 
-it("leaves programs of release 0.3.0 their alerts, and their devices the patient's limits", async () => {
+it('keeps alerts working for programs of release 0.3.0, and the patient’s limits for their devices', async () => {
   const { network, maria, alice, patient, write } = await ward();
   const folder = mkdtempSync(join(tmpdir(), 'phr-released-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -213,7 +213,7 @@ describe('a node that lies', () => {
   it.each([
     ['of the same session', true],
     ['of an earlier session', false],
-  ])('cannot commit something %s that it withheld in place of a later transaction', async (_what, isSame) => {
+  ])('cannot substitute a withheld transaction %s for a later one', async (_what, isSame) => {
     const { network, maria, bob } = await openClinic();
     const [what, untilMs] = [{ categories: ['vital-signs'], months: [NOVEMBER] }, network.timeMs + 3_600_000];
     const share = { patient: maria.keys.id, delegate: bob.keys.id, expiresAtMs: untilMs, purpose: 'TREAT' };
@@ -259,7 +259,7 @@ describe('a node that lies', () => {
     expect(await failureCode(maria.records.report(maria.keys.id, [], 'export'))).toBe('proof-invalid');
   });
 
-  it('cannot claim that there is no block yet to a new client that has seen one', async () => {
+  it('cannot claim an empty chain to a new client that has already seen a block', async () => {
     const { network } = clinic;
     const client = newcomer();
     await client.people.myself();

@@ -44,7 +44,8 @@ async function createScene(size = 4) {
   const { publicKey, seal } = await createNetworkKey(network);
   const alice = await registerAndApprove(network, 'alice', 'doctor');
   const { keys } = alice;
-  // Nodes check her rights when they answer, so she needs a team's care and an open emergency.
+  // Nodes check the doctor's rights when they answer, so she needs a team's care period and an open
+  // emergency.
   const team = await createTeam(network, 'Ward', 0, [
     alice,
     await registerAndApprove(network, 'bob', 'doctor'),
@@ -99,7 +100,7 @@ async function createScene(size = 4) {
     network,
     request,
     store,
-    /** Which items open. */
+    /** Returns which items can be opened. */
     run: async (fetch = network.fetchOf()) => {
       const connection = new Connection({
         baseUrl: 'http://node.test',
@@ -153,7 +154,7 @@ const swapPoints = ({ answer }: OpenedUnlockAnswer) => ({
 });
 
 describe('a client that unlocks', () => {
-  test('needs one round whichever node is dead, and fails if two are', async () => {
+  test('needs one round when any one node is down, and fails if two are down', async () => {
     const { network, run, rounds } = await createScene();
     for (const dead of network.nodes) {
       network.tampering.isLate = (node) => node === dead;
@@ -164,7 +165,7 @@ describe('a client that unlocks', () => {
     expect(await failureCode(run())).toBe('not-enough-conversions');
   });
 
-  test('replaces and reports a liar while another node is dead, and never blames the box for a lie', async () => {
+  test('replaces and reports a lying node while another is down, and never blames the box for a false answer', async () => {
     const { network, run, lie, evidence } = await createScene(5);
     network.tampering.isLate = (node) => node === network.nodes[2];
     lie(0, swapPoints);
@@ -258,7 +259,7 @@ describe('a node that is asked to unlock', () => {
     await expect(ask({ fetchBlock })).rejects.toThrow('not-unlockable');
   });
 
-  test('collects three answers although a holder is dead, one is a block behind and a box never arrives', async () => {
+  test('collects three answers although one holder is down, one is a block behind and a box never arrives', async () => {
     const { network, request: earlier, store } = await createScene();
     const before = network.view();
     const request = { ...earlier, id: id32('later'), height: network.height + 1 };

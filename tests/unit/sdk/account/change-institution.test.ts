@@ -68,7 +68,7 @@ describe('a patient who moves', () => {
     expect(identityInputs(PIA)).toHaveLength(1);
   });
 
-  test('can request, be listed and be accepted with phr move', async () => {
+  test('supports requesting, listing and accepting a move with phr move', async () => {
     const [, , south] = administrators as [PhrClient, PhrClient, PhrClient];
     const nameOf = (node: number): string =>
       network.genesis.institutions.find(({ id }) => toHex(id) === toHex(network.nodes[node]!.id))!.name;

@@ -23,7 +23,7 @@ const create = (init) =>
 const applications = async () =>
   (await clinic.administrators[0]!.people.waiting(clinic.network.nodes[0]!.id)).length;
 
-/** Loses the answer to the next request for this path. */
+/** Drops the response to the next request for this path. */
 function loseAnswer(lost: string): void {
   accountNode.intercept = (path, moment) => {
     if (path !== lost || moment !== 'after') return;
@@ -55,7 +55,7 @@ describe('createAccount', () => {
   });
 
   it.each(['/transactions', '/session', '/wraps'])(
-    'continues with the same account after %s lost its answer',
+    'resumes with the same account after the response to %s was lost',
     async (path) => {
       const init = { profile: { given: 'Ida', family: path } };
       const before = await applications();
@@ -82,7 +82,7 @@ describe('createAccount', () => {
     expect(await applications()).toBe(before + 1);
   });
 
-  it('gives namesakes accounts of their own', async () => {
+  it('gives people with the same name separate accounts', async () => {
     const init = { profile: { given: 'John', family: 'Smith' } };
     loseAnswer('/transactions');
     await expect(create(init)).rejects.toMatchObject({ code: 'unreachable' });
@@ -100,7 +100,7 @@ describe('createAccount', () => {
     ['account name', { profile, credential: { name: ' ', passphrase: 'long enough to be used' } }],
     ['passphrase', { profile, credential: { name: 'ann' } }],
     ['recovery', { profile, recoveryCode: 'not a code' }],
-  ])('says "%s" before it registers anything', async (message, init) => {
+  ])('fails with "%s" before it registers anything', async (message, init) => {
     const { height } = clinic.network;
     await expect(create(init)).rejects.toThrow(message);
     expect(clinic.network.height).toBe(height);

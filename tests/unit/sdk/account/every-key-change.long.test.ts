@@ -1,4 +1,7 @@
-/** Every role goes through every kind of key change, has the helpers do what is reported as remaining, and does its daily work. */
+/**
+ * Each role goes through every kind of key change. Helpers then complete the remaining tasks, and the role's
+ * everyday work must succeed.
+ */
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { KeyChangeTask, PhrClient } from '#client/sdk';
@@ -9,7 +12,7 @@ interface Role {
   /** The ledger accepts no recovery deposit from a team's member. */
   readonly isInTeam?: boolean;
   readonly setUp?: (world: World) => Promise<unknown>;
-  /** What remains for somebody who has her former keys, and for somebody who has lost them. */
+  /** The tasks that remain if the user still has the former keys, and if those keys are lost. */
   readonly remaining: readonly [kept: string[], lost: string[]];
   readonly work: (world: World, client: PhrClient) => Promise<unknown>;
 }
@@ -174,7 +177,7 @@ const CHANGES: Record<string, (world: World, name: string) => Promise<unknown>> 
   'a recovery without the old keys': (world, name) => world.recover(name),
 };
 
-/** The first helper does what the task asks. */
+/** Completes the task as its first listed helper. */
 async function help(world: World, { name }: Role, task: KeyChangeTask): Promise<void> {
   const id = toHex(task.helpers[0]!);
   const known = [...world.people].find(([, person]) => toHex(person.id) === id)?.[0];

@@ -19,7 +19,7 @@ it('gives an institution one daily allowance for corrections, however many patie
   const pia = await registerAndApprove(network, 'pia', 'patient');
   const rows = rowsInMemory();
   const blinded = [blindIdentity(backend, utf8('a guess')).blinded];
-  /** Asks a freshly started node until it refuses. */
+  /** Sends requests to a freshly started node until it refuses one. */
   const guesses = (from: number, applicant: Uint8Array): number => {
     const clock = { now: () => network.timeMs };
     const oracle = new IdentityOracle({
@@ -36,14 +36,14 @@ it('gives an institution one daily allowance for corrections, however many patie
     return count;
   };
   expect([guesses(0, maria.keys.id), guesses(0, pia.keys.id)]).toEqual([IDENTITY_SEARCHES_PER_DAY, 0]);
-  // Her home cannot use up what the institution to which she moves needs.
+  // The old institution cannot exhaust the allowance of the one that the patient is moving to.
   await maria.submit('person.move', { patient: maria.keys.id, home: nodes[1]!.id, profile: null });
   expect(guesses(1, maria.keys.id)).toBe(IDENTITY_EVALUATIONS_MAX);
   network.timeMs += 30 * 86_400_000;
   expect(guesses(0, pia.keys.id)).toBe(IDENTITY_SEARCHES_PER_DAY);
 });
 
-it('lets neither searches nor an hour of enrolments use up a doctor’s emergency searches', async () => {
+it('keeps a doctor’s emergency search allowance separate from ordinary searches and enrolments', async () => {
   const { network } = await openClinic();
   const { backend, nodes, identity } = network;
   const doctor = (await registerAndApprove(network, 'rescuer', 'doctor')).keys.id;
@@ -62,7 +62,10 @@ it('lets neither searches nor an hour of enrolments use up a doctor’s emergenc
       { kind, sender, body: { identifiers: [sender, sender] } } as unknown as Transaction,
       nowMs,
     );
-  /** Asks until the node refuses. The point is invalid, so that it counts without the cost of an evaluation. */
+  /**
+   * Sends requests until the node refuses one. The point is invalid, so each request counts without the cost
+   * of an evaluation.
+   */
   const exhaust = (applicant: Uint8Array, purpose: IdentityPurpose, after = (): void => undefined) => {
     const request = IdentityOracle.request({ applicant, blinded: [new Uint8Array(32).fill(0xff)], purpose });
     for (let count = 0; ; count += 1) {

@@ -19,7 +19,7 @@ const backend = await createNativeBackend();
 let network: FakeNetwork;
 let administrators: PhrClient[];
 
-/** A pending application of somebody at an institution. */
+/** Creates a pending application at an institution. */
 async function apply(name: string, home: number): Promise<Uint8Array> {
   const client = network.client(network.person(name), { node: home });
   await client.people.register({ role: 'patient', home: network.nodes[home]!.id });
@@ -39,7 +39,7 @@ beforeEach(async () => {
   for (const administrator of administrators) await administrator.identities.publishKey();
 });
 
-describe('one person, several institutions', () => {
+describe('identity matching across institutions', () => {
   test('finds a second registration at another institution, however the name is spelt', async () => {
     const pia = await approveChecked('pia', 0, PIA);
     const again = await apply('pia in the east', 1);
@@ -211,7 +211,7 @@ describe('the tags of an identity', () => {
     expect(pairs).toEqual([0, 0]);
   });
 
-  test('are removed from the state by an erasure, so that she is not found and can register again', async () => {
+  test('are removed by an erasure, so the patient is no longer found and can register again', async () => {
     const pia = await approveChecked('pia', 0, identity);
     const approval = network.chain.map(({ block }) => block).at(-1)!;
     const { identifiers } = await administrators[0]!.identities.check(await apply('pia again', 0), identity);
@@ -226,8 +226,8 @@ describe('the tags of an identity', () => {
     for (const identifier of identifiers) {
       expect(isIn(state, identifier)).toBe(false);
       expect(isIn(state, stateKeys.identifier(network.nodes[0]!.id, identifier))).toBe(false);
-      // The block with her approval still has them, and the keys of her institution and a witness together
-      // can match them.
+      // The block with the approval still contains the tags, and the keys of the home institution and a
+      // witness together can match them.
       expect(isIn([Buffer.from(approval)], identifier)).toBe(true);
     }
     const after = await administrators[1]!.identities.check(await apply('pia once more', 1), identity);
@@ -287,7 +287,7 @@ describe('guessing', () => {
     expect(await failureCode(administrators[0]!.identities.check(applicant, PIA))).toBe('forbidden');
     await administrators[1]!.people.approve(applicant);
     await administrators[1]!.people.suspend(applicant);
-    // Her home can still correct her details.
+    // The home institution can still correct a suspended patient's details.
     expect((await administrators[1]!.identities.check(applicant, PIA)).identifiers).not.toEqual([]);
     expect(await failureCode(administrators[0]!.identities.check(applicant, PIA))).toBe('forbidden');
   });

@@ -8,20 +8,23 @@ const everything = (...tokens: string[]) => ({ tokens, complete: true });
 const stateOf = (world: World) => (key: Uint8Array) => world.network.state.get(key);
 
 describe('a recovered doctor', () => {
-  it.each([4, RULES_KNOWN])('gets her patients back from her deposit, under rules %i', async (rules) => {
-    using world = await World.open(rules);
-    await world.assign('alice');
-    await world.write('alice', 'allergy', 'zqpenicillin');
-    await (await world.as('alice')).recoveries.deposit({ passphrase: null });
-    const alice = await world.recover('alice');
-    expect(await alice.care.patients(alice.keys.id)).toMatchObject([{ hasKeys: false }]);
-    expect(await outcomeOf(world.read(alice))).not.toBe('ok');
-    expect(await alice.recoveries.regain(null)).toMatchObject({ pending: [], remaining: [] });
-    expect(await alice.care.patients(alice.keys.id)).toMatchObject([{ hasKeys: true }]);
-    // Also with the new keys alone, because the record was sealed to them.
-    for (const reader of [alice, world.clientOf(world.person('alice').keys!, 0)])
-      expect(await world.read(reader)).toMatchObject(everything('zqpenicillin'));
-  });
+  it.each([4, RULES_KNOWN])(
+    'regains access to her patients from her recovery deposit, under rules %i',
+    async (rules) => {
+      using world = await World.open(rules);
+      await world.assign('alice');
+      await world.write('alice', 'allergy', 'zqpenicillin');
+      await (await world.as('alice')).recoveries.deposit({ passphrase: null });
+      const alice = await world.recover('alice');
+      expect(await alice.care.patients(alice.keys.id)).toMatchObject([{ hasKeys: false }]);
+      expect(await outcomeOf(world.read(alice))).not.toBe('ok');
+      expect(await alice.recoveries.regain(null)).toMatchObject({ pending: [], remaining: [] });
+      expect(await alice.care.patients(alice.keys.id)).toMatchObject([{ hasKeys: true }]);
+      // The new keys also work on their own, because the record was sealed to them.
+      for (const reader of [alice, world.clientOf(world.person('alice').keys!, 0)])
+        expect(await world.read(reader)).toMatchObject(everything('zqpenicillin'));
+    },
+  );
 
   it('is told to ask for the keys under rules 3, where no recovery can be proven', async () => {
     using world = await World.open(3);
@@ -37,7 +40,7 @@ describe('a recovered doctor', () => {
     expect(await alice.rotation.remaining()).toEqual([]);
   });
 
-  it('keeps a deposit that she has not used yet, however often she signs in', async () => {
+  it('keeps an unused recovery deposit across repeated sign-ins', async () => {
     using world = await World.open();
     await (await world.as('alice')).recoveries.deposit({ passphrase: null });
     const alice = await world.recover('alice');
@@ -75,26 +78,29 @@ it.each(['pat', 'alice'])(
 it.each([
   ['pat', 'alice'],
   ['alice', 'pat'],
-])('gives %s what %s wrote while she was locked out, and says so until then', async (name, other) => {
-  using world = await World.open();
-  await world.assign('alice');
-  await world.write('alice', 'allergy', 'zqbefore');
-  const code = (await world.as(name)).keys.root.slice();
-  const client = await world.recover(name);
-  await world.write(other, 'allergy', 'zqmeanwhile');
-  const { remaining } = await client.recoveries.regainWith(code);
-  expect(remaining).toEqual([
-    { kind: 'newer-records', patient: world.patient, helpers: [await world.id(other)] },
-  ]);
-  expect(await world.read(name)).toMatchObject({ tokens: ['zqbefore'], complete: false });
-  await world.signIn(other);
-  expect(await client.rotation.remaining()).toEqual([]);
-  await world.write(client, 'allergy', 'zqafter');
-  for (const reader of [name, other])
-    expect(await world.read(reader)).toMatchObject(everything('zqafter', 'zqbefore', 'zqmeanwhile'));
-});
+])(
+  'restores to %s the records that %s wrote during the lockout, and reports them as missing until then',
+  async (name, other) => {
+    using world = await World.open();
+    await world.assign('alice');
+    await world.write('alice', 'allergy', 'zqbefore');
+    const code = (await world.as(name)).keys.root.slice();
+    const client = await world.recover(name);
+    await world.write(other, 'allergy', 'zqmeanwhile');
+    const { remaining } = await client.recoveries.regainWith(code);
+    expect(remaining).toEqual([
+      { kind: 'newer-records', patient: world.patient, helpers: [await world.id(other)] },
+    ]);
+    expect(await world.read(name)).toMatchObject({ tokens: ['zqbefore'], complete: false });
+    await world.signIn(other);
+    expect(await client.rotation.remaining()).toEqual([]);
+    await world.write(client, 'allergy', 'zqafter');
+    for (const reader of [name, other])
+      expect(await world.read(reader)).toMatchObject(everything('zqafter', 'zqbefore', 'zqmeanwhile'));
+  },
+);
 
-it('gives a patient who claims her account her record and her own details', async () => {
+it('restores the record and personal details of a patient who claims her account', async () => {
   using world = await World.open();
   await world.enrol();
   await world.write('gp', 'allergy', 'zqpenicillin');
@@ -111,7 +117,7 @@ it('gives a patient who claims her account her record and her own details', asyn
   expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
 });
 
-it('sends a recovered patient on a ward to its doctor, who gives her the keys', async () => {
+it('lets the ward’s doctor restore the keys of an inpatient whose account was recovered', async () => {
   using world = await World.open();
   await world.write('pat', 'allergy', 'zqpenicillin');
   await world.refer('pat', 'ward');
@@ -125,7 +131,7 @@ it('sends a recovered patient on a ward to its doctor, who gives her the keys', 
   expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
 });
 
-it('does not offer a new record to a recovered patient on a ward, under rules 4', async () => {
+it('does not offer a recovered inpatient a new record, under rules 4', async () => {
   using world = await World.open(4);
   await world.write('pat', 'allergy', 'zqpenicillin');
   await world.refer('pat', 'ward');
@@ -167,7 +173,7 @@ describe('a patient who started a new record', () => {
 });
 
 it.each([3, RULES_KNOWN])(
-  'keeps an emergency by deposit open when she replaces her keys, under rules %i',
+  'keeps a deposit-based emergency open when the patient replaces her keys, under rules %i',
   async (rules) => {
     using world = await World.open(rules);
     await world.write('pat', 'allergy', 'zqpenicillin');
@@ -183,7 +189,7 @@ it.each([3, RULES_KNOWN])(
 );
 
 it.each(['replaceKeys', 'recover'] as const)(
-  'ends a share at its delegate’s %s, and says so to both sides',
+  'ends a share after its delegate’s %s, and tells both sides',
   async (change) => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqpenicillin');
@@ -205,7 +211,7 @@ it.each(['replaceKeys', 'recover'] as const)(
   },
 );
 
-it('seals no new application to the keys that an administrator has replaced', async () => {
+it('does not seal new applications to an administrator’s replaced keys', async () => {
   using world = await World.open();
   const first = world.administrator(0).keys;
   await world.replaceAdministratorKeys(0, 0);
@@ -233,7 +239,7 @@ describe('a sealed note', () => {
       'Join?',
       'No',
     ]);
-    // The sender's keys of another time do not count.
+    // The note does not open with the keys that the sender had at another height.
     expect(await pat.sharing.message({ ...request, height: world.network.height + 1 })).toBeUndefined();
   });
 

@@ -30,7 +30,7 @@ it('an interrupted replacement of keys never locks the person out and can be res
     isDone = (await failureCode(old.rotation.replaceKeys({ recoveryCode }))) === 'nothing thrown';
     node.intercept = () => undefined;
 
-    // Only what the person has on paper or on her phone is used from here on.
+    // From here on, only the credentials that the user has on paper or on a phone are used.
     const found = await node.connect(recoveryCodeUnlock(recoveryCode));
     const hasOld = await node.opens(passkey(code));
     const isNew = found.keys.former !== undefined && toHex(found.keys.id) === toHex(patient);

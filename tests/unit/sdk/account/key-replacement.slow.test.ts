@@ -47,7 +47,9 @@ async function open(rules = RULES_KNOWN): Promise<Clinic & { node: FakeAccountNo
   return { ...clinic, node, recoveryCode: newRecoveryCode(clinic.network.backend) };
 }
 
-/** The newest generation in any box that these keys open, for somebody who gets the blocks without an account. */
+/**
+ * The newest generation that these keys open in any box, for an attacker who has the blocks but no account.
+ */
 async function newestGeneration({ network }: Clinic, keys: PersonKeys, patient: Uint8Array): Promise<number> {
   const headers = { authorization: `Bearer ${network.tokenOf(keys.id)}` };
   const thief = network.clientOver(keys, (input, init) => network.fetchOf(0)(input, { ...init, headers }));
@@ -80,7 +82,7 @@ describe('taking over an account that a registrar made', () => {
       await network.client(before.keys).signIn();
       const patient = before.keys.id;
       await alice.records.upload({ patient, records: wearableReadings(2) });
-      // The control: until the takeover the letter opens everything.
+      // Control: until the takeover, the code in the registrar's letter opens everything.
       expect(await countReadable(await node.connect(recoveryCodeUnlock(letter)))).toBe(2);
       expect(await newestGeneration(clinic, before.keys, patient)).toBe(0);
 
@@ -97,7 +99,7 @@ describe('taking over an account that a registrar made', () => {
     },
   );
 
-  it('shows what the holder of the old code set up, withdraws his recovery deposit and renews the emergency deposit', async () => {
+  it('lists what the old code’s holder set up, withdraws that recovery deposit and renews the emergency deposit', async () => {
     const { network, node, maria, alice, bob, recoveryCode } = await open();
     const patient = maria.keys.id;
     const allergy = { resource: utf8('{}'), category: 'emergency', month: 'all', keywords: ['allergy'] };
@@ -134,7 +136,7 @@ describe('taking over an account that a registrar made', () => {
     await network.client(network.administrators[1]![0], { node: 1 }).emergencies.countersign(emergency);
     expect((await bob.emergencies.open(emergency)).records).toHaveLength(1);
 
-    // A deposit of the new root stays, and nothing is done twice.
+    // A deposit of the new root key is kept, and no step is repeated.
     await client.recoveries.deposit({ passphrase: null });
     const { height } = network;
     await client.rotation.resume();
@@ -149,7 +151,7 @@ describe('replacing keys', () => {
     const oldCode = old.account.recoveryCode();
     await old.account.addPassphrase(OLD);
     await old.account.addRecoveryCode();
-    // Whoever else has the keys can fill the list.
+    // Anyone else who has the keys can fill the list of credentials.
     for (let i = 0; i < 14; i += 1) await old.account.addPasskey({ ...passkey(`phone ${i}`), label: '' });
     const credentials = () => [
       { kind: 'passphrase', ...OLD } as const,
@@ -234,7 +236,7 @@ describe('replacing keys', () => {
     }
   });
 
-  it('leaves a vault, the profile of a move and the code at another node working', async () => {
+  it('keeps a vault, a pending move’s profile and another node’s recovery code working', async () => {
     const { network, node, maria, recoveryCode } = await open();
     const { client } = await (await node.connect(maria.keys)).rotation.replaceKeys({ recoveryCode });
     const { keys, vault, backend } = client;

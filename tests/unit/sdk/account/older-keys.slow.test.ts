@@ -22,7 +22,7 @@ async function setUp(rules = 4) {
   return { ...clinic, tom, patient, read, loseKeys, get: (key) => network.state.get(key) };
 }
 
-/** Tom writes a second record under new keys, and loses those too. */
+/** Tom writes a second record under new keys, and then loses those keys too. */
 async function loseTwice({ tom, loseKeys }) {
   const second = await loseKeys();
   await second.recoveries.regainWith(tom.keys.root);
@@ -45,7 +45,7 @@ it.each([3, 4])('refuses an older code, and then accepts the latest, under rules
   expect(await world.read(third)).toEqual(['first', 'second']);
 });
 
-it('starts a new record with what an older code opens, when asked to', async () => {
+it('starts a new record from the data that an older code opens, on request', async () => {
   const world = await setUp();
   const { older, latest, third } = await loseTwice(world);
   await third.recoveries.regainWith(older, { startAnew: true });
@@ -70,7 +70,7 @@ it('lets a recovered patient who never had a record write her first', async () =
   expect((await ute.searchResources({ patient: keys.id })).resources).toHaveLength(1);
 });
 
-it('waits for a box that is unavailable, instead of restoring a part of the record', async () => {
+it('waits for an unavailable box instead of restoring only part of the record', async () => {
   const { network, tom, patient, loseKeys, read, get } = await setUp();
   await tom.care.startGeneration(patient);
   await write(tom, 'second');
@@ -86,7 +86,7 @@ it('waits for a box that is unavailable, instead of restoring a part of the reco
   expect(await read(again)).toEqual(['first', 'second']);
 });
 
-it('renews a deposit that was used, so that it serves a second recovery', async () => {
+it('renews a used deposit, so that a second recovery is possible', async () => {
   const { tom, patient, loseKeys, read, get } = await setUp();
   await tom.recoveries.deposit({ passphrase: null, threshold: 4 });
   const second = await loseKeys();

@@ -72,7 +72,7 @@ describe('replaced keys', () => {
       expect(shown.delegate).toEqual(keys.id);
     }
     expect(after.receipts).toHaveLength(1);
-    // The former key can no longer sign, so it cannot request a new access.
+    // The former key can no longer sign, so it cannot request access again.
     const late = bob.submit('access.request', { grant, items, purpose });
     expect(await failureCode(late)).toBe('signature-invalid');
   });

@@ -120,7 +120,7 @@ describe('a record that is sealed to lost keys', () => {
   });
 });
 
-it('a patient who loses her keys a second time gets the new record back from her doctor, and chooses its readers again', async () => {
+it('restores the new record from the doctor after a second key loss, and the patient chooses its readers again', async () => {
   const clinic = await openClinic();
   const { network, alice, administrators } = clinic;
   const first = await recover(clinic, await registerAndApprove(network, 'tom', 'patient'));

@@ -19,7 +19,7 @@ async function opened(client: PhrClient, patient: Uint8Array): Promise<number> {
   return (await client.records.openAll(hits)).length;
 }
 
-it('lets a guardian whom only administrators chose neither read nor erase, until the patient accepts him', async () => {
+it('does not let a guardian appointed only by administrators read or erase until the patient accepts him', async () => {
   const { network, maria, administrators } = await openClinic();
   const patient = maria.keys.id;
   await maria.records.upload({ patient, records: wearableReadings(5) });
@@ -36,7 +36,7 @@ it('lets a guardian whom only administrators chose neither read nor erase, until
     await administrators[1]!.guardians.confirm(patient, keys.id);
   };
   await appoint(straw, 90);
-  // This one runs out, which makes the patient's client start a new generation by itself.
+  // This guardianship expires, which makes the patient's client start a new generation automatically.
   await appoint(brief, 7.5);
   expect(await failureCode(straw.erasure.request(patient, 'person'))).toBe('not-permitted');
   network.timeMs += OBJECTION_WINDOW_MS + DAY_MS;
@@ -78,7 +78,7 @@ it('accepts a suspended patient’s veto of a recovery, and gives the new keys n
   expect(await opened(recovered, patient)).toBe(5);
 });
 
-it('gives a guardian the keys by acceptance under the earlier rules too', async () => {
+it('gives a guardian the keys on acceptance under the earlier rules too', async () => {
   const { network, maria, administrators } = await openClinic(3);
   const patient = maria.keys.id;
   await maria.records.upload({ patient, records: wearableReadings(1) });

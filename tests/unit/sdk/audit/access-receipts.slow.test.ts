@@ -144,7 +144,7 @@ describe('a receipt', () => {
     const again = await clinic.bob.sharing.openShared({ grant, hits: hits.slice(1, 2) });
     const others = decode(fromBase64Url(partsOf(again.receipts[0]!).proof), 1 << 23) as ReceiptProof;
     expect(() => verify(remade((proof) => proof))).not.toThrow();
-    // The facts match the answers, so that only the answers themselves are wrong.
+    // The facts are updated to match, so that only the proxy answers are wrong.
     const { proxies } = partsOf(receipt).facts as { proxies: string[] };
     const parts = (which: readonly number[]): Uint8Array => {
       const file = partsOf(
@@ -226,7 +226,7 @@ describe('a receipt', () => {
           .toSorted(),
       );
       expect(opened.liars).toHaveLength(1);
-      // The false conversion is reported on the ledger. A second one causes no further transaction.
+      // The false conversion is reported on the ledger. A repeat causes no further transaction.
       const get = (key: Uint8Array) => network.state.get(key);
       expect(readCount(get, 'evidence-of', network.nodes[0]!.id)).toBe(1);
       await bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });

@@ -25,7 +25,7 @@ describe('audit lines of concurrent callers', () => {
     return { batches, commit, sent, commitNext: () => blocks.shift()?.() };
   };
 
-  it('share blocks, and the line of one record does not wait for those of a whole list', async () => {
+  it('share blocks, and a single record’s line does not wait for a long list’s lines', async () => {
     const { batches, commit, sent, commitNext } = senderOf();
     const list = [1, 2, 3, 4].map((patient) => commit(patient, { reports: 'openings', together: 2 }));
     await sent(1);

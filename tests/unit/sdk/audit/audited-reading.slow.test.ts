@@ -9,7 +9,7 @@ import { memoryReportStore } from '../support/memory-report-store.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** Maria with three records that Alice has found; `start` begins a new run of a program on the same disk. */
+/** Sets up Maria with three records that Alice has found. `start` restarts the program on the same disk. */
 async function scene(rules = RULES_KNOWN) {
   const clinic = await openClinic(rules);
   const { network, maria, alice } = clinic;
@@ -31,7 +31,7 @@ async function scene(rules = RULES_KNOWN) {
 
 describe('reading somebody else’s record', () => {
   it.each(['now', 'later', 'openings'] as const)(
-    'returns it only after its line is committed (%s)',
+    'returns the record only after its audit line is committed (%s)',
     async (reports) => {
       const { doctor, hits, ids, opened } = await scene();
       expect(await opened()).toEqual([]);
@@ -40,13 +40,13 @@ describe('reading somebody else’s record', () => {
     },
   );
 
-  it('commits the line before the first of several records is yielded', async () => {
+  it('commits the audit line before the first of several records is yielded', async () => {
     const { doctor, hits, ids, opened } = await scene();
     expect((await doctor.records.openEach(hits).next()).done).toBe(false);
     expect(await opened()).toEqual(ids);
   });
 
-  it('leaves its line while the patient is suspended', async () => {
+  it('is audited while the patient is suspended', async () => {
     const { administrators, patient, doctor, hits, ids, opened } = await scene();
     await administrators[0]!.people.suspend(patient);
     expect(await doctor.records.openAll(hits)).toHaveLength(3);
@@ -65,7 +65,7 @@ describe('reading somebody else’s record', () => {
     expect(await doctor.records.openAll(hits)).toHaveLength(3);
   });
 
-  it('gets a new line when a page shows it from memory more than an hour later', async () => {
+  it('is audited again when a page shows the record from memory more than an hour later', async () => {
     const { network, patient, doctor, ids, opened } = await scene();
     const show = () =>
       recordCalls['record.recordView'](benchWorkerContext(doctor), {
@@ -82,7 +82,7 @@ describe('reading somebody else’s record', () => {
 });
 
 describe('reading without a quorum', () => {
-  it('keeps the line sealed on the device, and the next run sends it once, even after the assignment has ended', async () => {
+  it('stores the audit line encrypted on the device, and sends it once on the next run, even after the assignment has ended', async () => {
     const { network, maria, alice, patient, reportStore, doctor, start, hits, ids, opened } = await scene();
     network.tampering = { isStopped: true };
     expect(await doctor.records.openAll(hits)).toHaveLength(3);
@@ -100,7 +100,7 @@ describe('reading without a quorum', () => {
     expect(await failureCode(doctor.records.openAll(hits))).toBe('not-permitted');
   });
 
-  it('sends a line that was stored before the doctor replaced her keys', async () => {
+  it('sends an audit line that was stored before the doctor replaced her keys', async () => {
     const { network, alice, reportStore, doctor, hits, ids, opened } = await scene();
     network.tampering = { isStopped: true };
     await doctor.records.openAll(hits);
@@ -113,7 +113,7 @@ describe('reading without a quorum', () => {
     expect(await opened()).toEqual(ids);
   });
 
-  it('reports a covering doctor after the cover has run out, and opens nothing more for him', async () => {
+  it('reports a covering doctor’s reads after the cover has expired, and opens no further records for him', async () => {
     const { network, maria, bob, patient, start, search, ids, opened } = await scene();
     await maria.guardians.cover({ patient, doctors: [bob.keys.id], untilMs: network.timeMs + HOUR_MS });
     const { records } = start(bob);
@@ -143,7 +143,7 @@ describe('reading without a quorum', () => {
     expect(await maria.records.openAll(hits)).toHaveLength(3);
   });
 
-  it('is refused under earlier rules, which might never accept the line', async () => {
+  it('is refused under earlier rules, which might never accept the audit line', async () => {
     const { network, patient, doctor, hits } = await scene(3);
     const late = { patient, records: [], action: 'open' as const, accessedAtMs: network.timeMs };
     expect(await failureCode(doctor.submit('access.report', late))).toBe('rules-not-in-force');
@@ -151,7 +151,7 @@ describe('reading without a quorum', () => {
     expect(await failureCode(doctor.records.openAll(hits))).toBe('no-quorum');
   });
 
-  it('keeps a line that is refused or does not open, and sends the others', async () => {
+  it('keeps an audit line that is refused or cannot be decrypted, and sends the others', async () => {
     const { network, administrators, patient, reportStore, doctor, lines } = await scene(3);
     await administrators[0]!.people.suspend(patient);
     expect(await failureCode(doctor.records.printed(patient, []))).toBe('person-not-active');
@@ -166,7 +166,7 @@ describe('reading without a quorum', () => {
     expect([(await lines('print')).length, await doctor.records.pendingReports()]).toEqual([1, 1]);
   });
 
-  it('drops a line only when its patient is erased', async () => {
+  it('drops an audit line only when its patient is erased', async () => {
     const { network, maria, patient, doctor, hits } = await scene();
     network.tampering = { isStopped: true };
     await doctor.records.openAll(hits);

@@ -1,4 +1,4 @@
-/** The table of rights as the SDK's callers meet it: suspensions, home doctors, cover, guardians, wearables and bars. */
+/** Tests access rights through the SDK: suspensions, home doctors, cover, guardians, wearables and bars. */
 import { describe, expect, it } from 'vitest';
 import { emptyProfile } from '#client/sdk';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
@@ -20,7 +20,7 @@ const bar = async (world: World, by: string, team: string) =>
 const readingOf = (world: World, name: string, grant: Uint8Array) => outcomeOf(world.read(name, { grant }));
 
 describe('a standing', () => {
-  it('names the grounds and acts of the caller or of somebody else, and follows changes', async () => {
+  it('lists the grounds and permitted actions of the caller or another person, and reflects changes', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();
     await world.admit('nurse', 'ward');
@@ -36,7 +36,7 @@ describe('a standing', () => {
 });
 
 describe('while a patient is suspended', () => {
-  it('her ward and her wearable write, and she does not', async () => {
+  it('the ward and the wearable can write, but the patient cannot', async () => {
     using world = await World.open();
     await world.as('pat');
     await world.refer('pat', 'ward');
@@ -62,7 +62,7 @@ describe('while a patient is suspended', () => {
     expect(tokens).toContain('zqpenicillin');
   });
 
-  it('her doctor stops a share and bars a team', async () => {
+  it('the doctor can revoke a share and bar a team', async () => {
     using world = await World.open();
     await world.assign('alice');
     const grant = await world.share('pat', 'bob');
@@ -97,7 +97,7 @@ describe('a guardian', () => {
     expect(await world.read('dad')).toMatchObject(everything('zqegg', 'zqlatex'));
   });
 
-  it('moves her ward, whose new institution reads the profile', async () => {
+  it('can move the patient to a new institution, which can then read the profile', async () => {
     using world = await World.open();
     await world.appoint('dad');
     const [{ patient }, home, office] = [world, world.network.nodes[1]!.id, world.administrator(1)];
@@ -113,7 +113,7 @@ describe('a guardian', () => {
 });
 
 describe('cover', () => {
-  it.each(['alice', 'gp'])('that %s named reads and refers', async (by) => {
+  it.each(['alice', 'gp'])('arranged by %s allows reading and referring', async (by) => {
     using world = await World.open();
     await (by === 'gp' ? world.enrol() : world.assign(by));
     await world.write(by, 'allergy', 'zqegg');
@@ -125,7 +125,7 @@ describe('cover', () => {
 });
 
 describe('the home doctors of a patient who has only a card', () => {
-  it('read, decline and grant the requests that are sent to her', async () => {
+  it('can read, decline and grant access requests that are sent to the patient', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();
     await world.hire('gp', 'practice', 'desk');
@@ -144,7 +144,7 @@ describe('the home doctors of a patient who has only a card', () => {
     expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqegg'] });
   });
 
-  it('stop seeing her requests once she has claimed her account', async () => {
+  it('no longer see the patient’s requests once she has claimed her account', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();
     const [pat, bob, gp] = [await world.claim(), await world.as('bob'), await world.as('gp')];
@@ -154,7 +154,7 @@ describe('the home doctors of a patient who has only a card', () => {
     expect([await gp.sharing.requests(), await gp.sharing.message(request!)]).toEqual([[], undefined]);
   });
 
-  it('read why an emergency was opened, which a ward does not', async () => {
+  it('can read the reason for an emergency access, while a ward cannot', async () => {
     using world = await World.open();
     await world.enrol();
     await world.admit('nurse', 'ward');
@@ -166,7 +166,7 @@ describe('the home doctors of a patient who has only a card', () => {
     expect([await listedFor('partner'), await listedFor('chief')]).toMatchObject([[{ duty: 'know' }], []]);
   });
 
-  it('object to a takeover after an administrator removed them from the team', async () => {
+  it('can object to a takeover even after an administrator removed them from the team', async () => {
     using world = await World.open();
     const { patient, card } = await world.enrol();
     await world.hire('gp', 'practice', 'desk', 'locum');
@@ -181,24 +181,27 @@ describe('the home doctors of a patient who has only a card', () => {
 });
 
 describe('a wearable of a patient who has only a card', () => {
-  it.each(['gp', 'chief'])('that %s enrolled alerts her doctor, also after a discharge', async (by) => {
-    using world = await World.open();
-    const { patient } = await world.enrol();
-    await world.admit('nurse', 'ward');
-    const watch = await world.device(by);
-    await world.write(watch, 'pulse', 'zqfirst');
-    await (await world.as('nurse')).carePeriods.end(patient, await world.team('ward'));
-    world.wait(100);
-    await world.write('gp', 'allergy', 'zqegg');
-    await world.write(await world.fresh(watch), 'urgent', 'zqracing');
-    expect(await world.read('partner')).toMatchObject(everything('zqegg', 'zqfirst', 'zqracing'));
-    const partner = await world.as('partner');
-    expect((await partner.alerts.list({ patient })).alerts).toHaveLength(1);
-    await partner.care.revokeDevice(await world.id(watch));
-    expect(await outcomeOf(world.write(watch, 'pulse', 'zqlate'))).not.toBe('ok');
-  });
+  it.each(['gp', 'chief'])(
+    'alerts the patient’s doctor when enrolled by %s, even after a discharge',
+    async (by) => {
+      using world = await World.open();
+      const { patient } = await world.enrol();
+      await world.admit('nurse', 'ward');
+      const watch = await world.device(by);
+      await world.write(watch, 'pulse', 'zqfirst');
+      await (await world.as('nurse')).carePeriods.end(patient, await world.team('ward'));
+      world.wait(100);
+      await world.write('gp', 'allergy', 'zqegg');
+      await world.write(await world.fresh(watch), 'urgent', 'zqracing');
+      expect(await world.read('partner')).toMatchObject(everything('zqegg', 'zqfirst', 'zqracing'));
+      const partner = await world.as('partner');
+      expect((await partner.alerts.list({ patient })).alerts).toHaveLength(1);
+      await partner.care.revokeDevice(await world.id(watch));
+      expect(await outcomeOf(world.write(watch, 'pulse', 'zqlate'))).not.toBe('ok');
+    },
+  );
 
-  it('is enrolled by her guardian, but not by a nurse or a stranger', async () => {
+  it('can be enrolled by a guardian, but not by a nurse or a stranger', async () => {
     using world = await World.open();
     await world.enrol();
     await world.admit('nurse', 'ward');
@@ -216,7 +219,7 @@ describe('a wearable of a patient who has only a card', () => {
 });
 
 describe('a bar', () => {
-  it.each(['after', 'before', 'without'])('ends the shares that a team gave %s the vote', async (when) => {
+  it.each(['after', 'before', 'without'])('ends the shares that a team created %s the vote', async (when) => {
     using world = await World.open(when === 'after' ? undefined : 4);
     await world.enrol();
     await world.write('gp', 'allergy', 'zqegg');
@@ -230,7 +233,7 @@ describe('a bar', () => {
     expect(await world.read('alice', { grant: kept })).toMatchObject({ tokens: ['zqegg'] });
   });
 
-  it('keeps a share that a member gave as her doctor in charge', async () => {
+  it('keeps a share that a team member created as the patient’s doctor in charge', async () => {
     using world = await World.open(4);
     await world.assign('chief');
     await world.refer('pat', 'ward');
@@ -240,7 +243,7 @@ describe('a bar', () => {
     expect(await readingOf(world, 'bob', grant)).toBe('ok');
   });
 
-  it('leaves a ward that her own card admitted, although the barred team referred her there', async () => {
+  it('does not affect a ward that admitted the patient by card, even if the barred team also referred her there', async () => {
     using world = await World.open();
     await world.enrol();
     await world.write('gp', 'allergy', 'zqegg');
@@ -252,7 +255,7 @@ describe('a bar', () => {
   });
 
   it.each(['stands', 'was lifted'])(
-    'that %s ends its shares and referrals again after a restart',
+    'that %s is reapplied to the team’s shares and referrals after a restart',
     async (fate) => {
       using world = await World.open();
       await world.as('pat');

@@ -20,7 +20,10 @@ import { openClinic, registerAndApprove } from '../support/clinic.ts';
 import { createNetworkKey } from '../support/network-key.ts';
 import { administratorsAt, createTeam, DAY_MS, wait } from '../support/region.ts';
 
-/** Each case is the versions of one entry that began in 2010. Every version is written in another month, under new keys. */
+/**
+ * Each case lists the versions of one entry that began in 2010. Every version is written in a different
+ * month, under new keys.
+ */
 const CASES = {
   'an old allergy': { kind: 'allergy', versions: [{ name: 'penicillin' }] },
   'a corrected dose': { kind: 'drug', versions: [{ name: 'daily' }, { name: 'weekly' }] },
@@ -76,7 +79,7 @@ async function command(client, words) {
   expect(result.code, result.err).toBe(0);
 }
 
-/** A writer for whom a new version is the same id from the same server. */
+/** A writer that updates an entry by importing the same id from the same server again. */
 const importer =
   (store) =>
   async (entry, { id = entry.name.toLowerCase(), version = 0 } = {}) => {
@@ -209,7 +212,8 @@ async function correctImports() {
       await write(drug('corrected'), { ...hit, id: toHex(hit.recordId) });
       if (last === 'reimported') await WRITERS.chartImport(drug(last), second);
       expected.ended.push(drug(last).name);
-      // These two write as the guardian and the patient, whose corrections stand beside the doctor's import.
+      // These two front ends write as the guardian and the patient, whose corrections appear alongside the
+      // doctor's import.
       if (last === 'corrected' && ['chart', 'upload'].includes(writer))
         expected.ended.push(drug('corrected2').name);
     }

@@ -1,4 +1,7 @@
-/** A patient's version of a clinician's entry stands beside it for every reader, and clinical actions show in the lists. */
+/**
+ * A patient's correction appears alongside the clinician's entry for every reader, and clinical actions show
+ * in the lists.
+ */
 import { afterAll, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { bannerLines, buildPatientBanner, ENGLISH_DISPLAY_MESSAGES, LIST_CATEGORIES } from '#client/clinical';
@@ -64,7 +67,7 @@ const prescription = (id, text, dose, more = {}) => ({
   ...more,
 });
 
-/** The lines that name something, each after its section. */
+/** The summary lines that mention `name`, each prefixed with its section. */
 async function linesOf(chart, name) {
   const { sections } = await chart.keyInformation();
   return sections.flatMap(({ id, lines }) =>
@@ -94,7 +97,7 @@ const CORRECTORS = {
 };
 
 it.each(Object.entries(CORRECTORS))(
-  'keeps the doctor’s entry beside a correction by %s',
+  'keeps the doctor’s entry alongside a correction by %s',
   async (way, correct) => {
     const name = `Oxy${way.toLowerCase()}`;
     await doctor.import(bundleOf(drug(name, 'one at night', { id: name })));
@@ -216,7 +219,7 @@ it('warns of a note on the allergy line only if it may name an allergy', async (
   expect(await bannerAfter('Allergic to latex?')).toContain('not shown: contents of 1 document');
 });
 
-it('lets a doctor go on after the patient has erased her correction', async () => {
+it('lets a doctor keep editing an entry after the patient has erased her correction', async () => {
   const entry = await doctor.create(drug('Digoxin', 'one'));
   const [stop] = await own.stopMedication(entry, { reason: 'nausea' });
   expect((await linesOf(shared, 'Digoxin')).map((line) => line.slice(0, 14))).toEqual([
@@ -231,7 +234,7 @@ it('lets a doctor go on after the patient has erased her correction', async () =
   expect((await doctor.removedEntries()).entries).toEqual([]);
 });
 
-it('says that a clinician’s entry was removed, once for all versions and only within a share', async () => {
+it('reports a clinician’s removed entry once for all its versions, and only within a share’s scope', async () => {
   await doctor.update(await doctor.create(drug('Naltrexone', 'one')), drug('Naltrexone', 'two'));
   const note = {
     patient,
@@ -256,7 +259,7 @@ it('says that a clinician’s entry was removed, once for all versions and only 
   });
   expect((await shared.keyInformation()).removed.map(({ category }) => category)).toEqual(['medication']);
 
-  // The reviewer's way: correct the entry, then erase only the doctor's version.
+  // Another way to hide an entry: correct it, then erase only the doctor's version.
   const first = await doctor.create(drug('Morphine', 'one'));
   await own.update(first, drug('Morphine', 'ten'));
   await maria.erasure.erase(patient, [first.recordId]);
@@ -266,7 +269,7 @@ it('says that a clinician’s entry was removed, once for all versions and only 
   expect((await doctor.keyInformation()).removed.map(({ id }) => id)).toContainEqual(first.recordId);
 });
 
-it('stops every source of a merged medicine, and the old file does not bring it back', async () => {
+it('stops every source of a merged medicine, and importing the old file again does not reactivate it', async () => {
   const files = ['hospital', 'pharmacy'].map((host) =>
     bundleOf(prescription('m1', 'Spironolactone', host), host),
   );

@@ -1,4 +1,4 @@
-/** A long chart is read through its checkpoint, which must never change what a reader is told. */
+/** A long chart is read through its checkpoint, which must never change the result. */
 import { beforeEach, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
 import { readCheckpoint } from '#consensus/ledger';
@@ -50,7 +50,7 @@ const note = (writer, text) =>
     date: new Date(network.timeMs).toISOString(),
     isSummaryScope: false,
   });
-/** Writes as a program that knows nothing of summaries or checkpoints. */
+/** Writes like a program that does not support summaries or checkpoints. */
 const writePlainly = (writer, resources) =>
   writer.records.upload(
     { patient, records: resources.map((one) => resourceRecord(one)) },
@@ -90,7 +90,10 @@ const onLedger = () => readCheckpoint((key) => network.state.get(key), patient);
 const linesOf = ({ sections }) =>
   sections.flatMap(({ id, lines }) => lines.map((line) => `${id}: ${line}`)).toSorted();
 
-/** Reads on a new device, and requires what the whole chart says, with an audit line for every record that was opened. */
+/**
+ * Reads on a new device, and checks that the result matches the whole chart and that every opened record was
+ * audited.
+ */
 async function readOnNewDevice(person = consultant) {
   const [chart, before] = [chartOf(person), committedTransactions(network).length];
   const short = await chart.keyInformation();
@@ -125,7 +128,7 @@ async function openEmergency() {
   };
 }
 
-it('opens only what is shown, and still counts the history', async () => {
+it('opens only the displayed records, and still counts the history', async () => {
   expect(onLedger()?.author).toEqual(gp.keys.id);
   const { text, opened, isShort } = await readOnNewDevice();
   expect(text).toMatch(new RegExp(`Penicillin.*Asthma.*not shown: ${RESOLVED} ended`, 's'));
@@ -158,7 +161,7 @@ it('shows what a program without checkpoints writes afterwards, under any month'
   expect((await readOnNewDevice()).text).toContain('Latex');
 });
 
-it('follows a correction of a listed entry, and reads the whole chart for one of its history', async () => {
+it('applies a correction of a listed entry, and reads the whole chart if a historical entry is corrected', async () => {
   const chart = chartOf(gp);
   await chart.update(old[RESOLVED + 1], condition('Severe asthma', 'active'), { summary: 'later' });
   expect(await readOnNewDevice()).toMatchObject({
@@ -182,7 +185,7 @@ it('does not revive a resolved condition when an older version of it is imported
   expect((await readOnNewDevice()).text).not.toContain('Cold 3');
 });
 
-it('is renewed from the last one, with the summary, while notes are saved', async () => {
+it('is renewed incrementally, along with the summary, as notes are saved', async () => {
   const [writer, height] = [fresh(consultant), onLedger()?.height];
   const chart = writer.chart({ patient });
   await chart.keyInformation();
@@ -206,13 +209,13 @@ it('is renewed from the last one, with the summary, while notes are saved', asyn
   });
 });
 
-it('lets no node hide a record that was written after it', async () => {
+it('does not let a node hide a record that was written after the checkpoint', async () => {
   await writePlainly(fresh(gp), [allergy('Latex')]);
   network.tampering = { log: (anchors) => anchors.slice(1) };
   await expect(chartOf(consultant).keyInformation()).rejects.toMatchObject({ code: 'proof-invalid' });
 });
 
-it('is not needed: a reader does without one that no node gives out', async () => {
+it('is skipped if no node can supply it', async () => {
   network.blocks.delete(String(onLedger()?.block));
   expect(await readOnNewDevice()).toMatchObject({
     text: expect.stringContaining('Penicillin'),
@@ -242,7 +245,7 @@ it.each(['key', 'banner', 'summaries'])(
   },
 );
 
-it('takes a summary that was written from a false one with it', async () => {
+it('is repaired together with any summary that was written from its false contents', async () => {
   const author = fresh(dayNurse);
   const { checkpoint, erasures } = await author.checkpoints.load(patient);
   const key = checkpoint.lists.key.filter(({ compartment }) => compartment.category !== 'allergy');
@@ -270,7 +273,7 @@ it('is ignored if it claims to cover the future', async () => {
   });
 });
 
-it('leads an emergency doctor to the summary without the log, and to what the summary lacks', async () => {
+it('lets an emergency doctor find the summary, and entries missing from it, without reading the log', async () => {
   expect(await openEmergency()).toMatchObject({
     text: expect.stringContaining('Penicillin'),
     complete: true,
@@ -328,7 +331,7 @@ it('lists undated measurements and distant appointments', async () => {
   expect(upcoming.map(({ id }) => fromHex(id))).toEqual([old[RESOLVED + 3].recordId]);
 });
 
-it('gives the ward list the banner of the chart page, row by row', async () => {
+it('gives each row of the ward list the same banner as the chart page', async () => {
   const parts = [];
   const context = { ...fakeWorkerContext(fresh(dayNurse), 'staff'), part: (part) => parts.push(part) };
   await listPatients(context);

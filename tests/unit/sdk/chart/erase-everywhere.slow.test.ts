@@ -1,4 +1,7 @@
-/** Plants a word through each way of writing, erases the entries, and looks for the words as every rightful reader. */
+/**
+ * Writes a marker word through each front end, erases the entries, and searches for the words as every
+ * authorized reader.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -195,7 +198,7 @@ async function deliver(...messages) {
   await feed.fileDue();
 }
 
-/** All that a page is given, including what it shows while it loads. */
+/** Everything that a page receives, including partial results while it loads. */
 async function shown(client, role, call) {
   const parts = [];
   parts.push(
@@ -248,7 +251,7 @@ it('finds the planted words before the erasure', async () => {
   await until(async () => expect(plantedWords(await storedViews())).toEqual(atLeast(KEY_WORDS, 'hlresult')));
 });
 
-it('keeps and names the HL7 messages that hold other facts', async () => {
+it('keeps and reports the HL7 messages that also contain other data', async () => {
   const chart = maria.chart();
   const plan = async (type, text) => {
     const { entries } = await chart.search({ type, text });
@@ -260,7 +263,7 @@ it('keeps and names the HL7 messages that hold other facts', async () => {
   expect(await plan('AllergyIntolerance', 'zqhlallergy')).toEqual([0, 1]);
 });
 
-it('finds no word of an erased entry, as any reader', async () => {
+it('leaves no word of an erased entry visible to any reader', async () => {
   const { entries } = await maria.chart().search();
   for (const { id, resource } of entries) {
     const [word] = plantedWords([resource]);

@@ -67,7 +67,7 @@ beforeEach(async () => {
 afterEach(() => vi.useRealTimers());
 
 describe('chart.erase', () => {
-  it('takes all versions, across a change of keys and past erased ones', async () => {
+  it('erases all versions, across a key change and versions that are already erased', async () => {
     const versions = [await chart.create(condition('first'))];
     await maria.care.startGeneration(patient);
     for (const word of ['second', 'third', 'fourth'])
@@ -122,7 +122,7 @@ describe('chart.erase', () => {
     },
   );
 
-  it('also takes a summary that a doctor writes during the erasure', async () => {
+  it('also erases a summary that a doctor writes during the erasure', async () => {
     const entry = await chart.create(condition('private'));
     const { submit } = maria;
     vi.spyOn(maria as PhrClient, 'submit').mockImplementationOnce(async (...args) => {
@@ -136,7 +136,7 @@ describe('chart.erase', () => {
     ]);
   });
 
-  it('leaves a running emergency the only summary that it can open', async () => {
+  it('keeps a summary if it is the only one that an ongoing emergency can open', async () => {
     const entry = await chart.create(condition('private'));
     const { emergency } = await bob.emergencies.request({
       patient,
@@ -162,7 +162,7 @@ describe('chart.erase', () => {
     expect(await words()).toEqual(['kept']);
   });
 
-  it('leaves the Binary that has the same id at another hospital', async () => {
+  it('keeps a Binary with the same id from another hospital', async () => {
     const store = (name) =>
       importFrom(`https://${name}.example`, documentOf('Binary/1'), {
         resourceType: 'Binary',
@@ -174,7 +174,7 @@ describe('chart.erase', () => {
     expect(await words()).toEqual(['east', 'kept']);
   });
 
-  it('does not orphan a file that the node cannot get, unless told to', async () => {
+  it('does not orphan a file that the node cannot fetch, unless told to', async () => {
     const init = { id: 'a', subject: 'Patient/a', contentType: 'text/plain', title: 'Scan', date: DATE };
     const { reference, binary } = attach({ ...init, bytes: utf8('zqfile') });
     const entry = await chart.create(reference);
@@ -186,7 +186,7 @@ describe('chart.erase', () => {
     ]);
   });
 
-  it('makes a guardian wait, and again for a summary that was written meanwhile', async () => {
+  it('applies the waiting period to a guardian, and again to a summary that was written meanwhile', async () => {
     const entry = await chart.create(condition('private'));
     const gwen = await appointGuardian();
     const erase = async () => {
@@ -218,7 +218,7 @@ describe('chart.erase', () => {
     expect(await gwen.erasure.requests(patient)).toEqual([]);
   });
 
-  it('makes a recovered account without keys wait, and says that it cannot find the copies', async () => {
+  it('applies the waiting period to a recovered account without keys, and reports the result as incomplete', async () => {
     const entry = await chart.create(condition('private'));
     const recovered = await recover(network, patient, 'new maria');
     expect(await recovered.chart().erase(entry)).toMatchObject({
@@ -231,7 +231,7 @@ describe('chart.erase', () => {
     expect((await alice.records.anchored([entry.recordId]))[0].erasedHeight).not.toBeNull();
   });
 
-  it('names the duplicate from which an entry was copied', async () => {
+  it('reports the duplicate record from which an entry was copied', async () => {
     const { gp, desk, practice, join, write, network: region } = await openRegion();
     const erna = await join('erna', 'patient', 0);
     await erna.carePeriods.open({ patient: erna.keys.id, team: practice });
@@ -276,7 +276,7 @@ describe('DELETE over FHIR', () => {
     return createRouterCaller(router);
   }
 
-  it('names a shared file that remains, alone and in a Bundle', async () => {
+  it('reports a shared file that remains, for a single request and for a Bundle', async () => {
     const { file } = await uploadFile();
     for (const id of ['b', 'c']) await chart.create(documentOf(`urn:phr-mesh:file:${file}`, id));
     const call = serverOf(maria);
@@ -295,7 +295,7 @@ describe('DELETE over FHIR', () => {
     expect(await words()).toEqual(['kept']);
   });
 
-  it('answers 409 while the erasure has to wait', async () => {
+  it('returns 409 during the waiting period', async () => {
     const { recordId } = await chart.create(condition('private'));
     const waiting = [{ id: recordId, kind: 'version', fromMs: Date.parse(DATE) }];
     const erase = vi.spyOn(Object.getPrototypeOf(chart), 'erase').mockResolvedValue({ waiting });
@@ -308,30 +308,27 @@ describe('DELETE over FHIR', () => {
 });
 
 describe('erasure.erase', () => {
-  it('leaves the current version and its file', async () => {
+  it('keeps the current version and its file when an older version is erased', async () => {
     const first = await uploadFile();
     await chart.update(first, { ...documentOf(`urn:phr-mesh:file:${first.file}`), description: 'zqtitle' });
     await maria.erasure.erase(patient, [first.recordId]);
     expect(await words()).toEqual(['file', 'kept', 'title']);
   });
 
-  it.each(['now', 'later'])(
-    'brings back the version that an import replaced (summary: %s)',
-    async (summary) => {
-      const version = (word, versionId) =>
-        importFrom('https://east.example', { ...condition(word), id: '1', meta: { versionId } });
-      await version('old', '1');
-      const [{ recordId }] = await version('new', '2');
-      await maria.erasure.erase(patient, [recordId], { summary });
-      await maria.emergencies.refresh(patient);
-      expect([await words(), await summaryWords()]).toEqual([
-        ['kept', 'old'],
-        ['kept', 'old'],
-      ]);
-    },
-  );
+  it.each(['now', 'later'])('restores the version that an import replaced (summary: %s)', async (summary) => {
+    const version = (word, versionId) =>
+      importFrom('https://east.example', { ...condition(word), id: '1', meta: { versionId } });
+    await version('old', '1');
+    const [{ recordId }] = await version('new', '2');
+    await maria.erasure.erase(patient, [recordId], { summary });
+    await maria.emergencies.refresh(patient);
+    expect([await words(), await summaryWords()]).toEqual([
+      ['kept', 'old'],
+      ['kept', 'old'],
+    ]);
+  });
 
-  it('accepts the parts of a file that went with its document', async () => {
+  it('succeeds for file parts that were already erased with their document', async () => {
     const parts = [];
     const { recordId } = await uploadFile({ onPart: (id) => parts.push(id) });
     expect(await words()).toEqual(['file', 'kept']);

@@ -27,7 +27,7 @@ async function openEmergency(network, doctor, patient) {
 }
 
 describe('chart.export', () => {
-  it('gives the patient, her doctor and a delegate the current versions, after a change of keys too', async () => {
+  it('exports the current versions for the patient, her doctor and a delegate, even after a key change', async () => {
     const { maria, alice, bob } = await openClinic();
     const patient = maria.keys.id;
     await writeVersions(maria);
@@ -46,7 +46,7 @@ describe('chart.export', () => {
     expect(await failureCode(bob.chart({ patient }).export())).toBe('no-access');
   });
 
-  it('serves the team and the emergency doctor of a patient who has only a card', async () => {
+  it('exports a card-only patient’s chart for the care team and for an emergency doctor', async () => {
     const { network, gp, partner, consultant, patient } = await openRegion();
     await writeVersions(gp, patient);
     const whole = await partner.chart({ patient }).export();
@@ -58,7 +58,7 @@ describe('chart.export', () => {
     expect((await logged(gp, patient, 'export')).length).toBeGreaterThan(whole.count);
   });
 
-  it('gives an emergency doctor linked entries, and never calls them complete', async () => {
+  it('includes referenced entries for an emergency doctor, and never marks the export as complete', async () => {
     const { network, maria, bob } = await openClinic();
     const patient = maria.keys.id;
     await maria.emergencies.optIn({ patient });
@@ -79,7 +79,7 @@ describe('chart.export', () => {
     expect(await maria.chart().export({ months: ['2026-09'] })).toMatchObject({ count: 0 });
   });
 
-  it('tells a delegate what the share does not reach', async () => {
+  it('tells a delegate what the share does not cover', async () => {
     const { maria, bob } = await openClinic();
     await writeVersions(maria);
     const chart = bob.chart({ grant: await shareWith(maria, bob, { months: ['2026-09'] }) });
@@ -90,7 +90,7 @@ describe('chart.export', () => {
     expect(reasonsOf(await chart.export({ months: ['2026-09', '2026-10'] }))).toContain('not-shared');
   });
 
-  it('names a record that is not FHIR as it claims, and exports the rest', async () => {
+  it('reports a record that claims to be FHIR but is not, and exports the rest', async () => {
     const { maria } = await openClinic();
     const record = { category: 'document', month: '2026-11', keywords: [], resource: utf8('{ cut off') };
     const records = [record, { ...record, mediaType: 'text/plain' }];
@@ -113,7 +113,7 @@ describe('chart.export', () => {
     }
   });
 
-  it('refuses a scope that it would not obey', async () => {
+  it('rejects an unsupported scope', async () => {
     const { maria } = await openClinic();
     for (const scope of [{ type: 'Observation' }, { months: ['May'] }, { categories: ['labs'] }, 'ips'])
       expect(await failureCode(maria.chart().export(scope))).toBe('input-invalid');

@@ -63,7 +63,7 @@ describe('the filing rule', () => {
     expect(filingMonthOf(resource, { nowMs: NETWORK_START_MS })).toBe(month);
   });
 
-  it('files an end that was just recorded under today, unless it is imported', () => {
+  it('files an entry that has just ended under today’s date, unless it is imported', () => {
     const resolved = allergy({ ...status('resolved'), recordedDate: '2026-11-22' });
     expect(filingMonthOf(resolved, { nowMs: NETWORK_START_MS })).toBe('2026-11');
     expect(filingMonthOf(resolved, { nowMs: NETWORK_START_MS, isImported: true })).toBe('2010-05');
@@ -94,7 +94,7 @@ describe('filing in a chart', () => {
     (await chart.search(query)).entries.map(({ resource }) => resource[field]);
   const importAll = (client, ...records) => client.records.uploadOnce({ patient, records });
 
-  it('obeys an explicit month, and finds an entry by its clinical date wherever it is filed', async () => {
+  it('uses an explicit month, and finds an entry by its clinical date wherever it is filed', async () => {
     const shared = await share(['allergy'], ['2026-11']);
     await maria.chart().create(allergy({ id: 'chosen' }), { month: '2010-05' });
     await maria.records.upload({
@@ -107,7 +107,7 @@ describe('filing in a chart', () => {
     await expect(maria.chart().create(allergy(), { month: 'May' })).rejects.toThrow('month must be');
   });
 
-  it('files an entry that waited on a device under the month in which it arrives', async () => {
+  it('files an entry that was queued offline under the month in which it arrives', async () => {
     const record = resourceRecord(allergy({ id: 'late' }));
     wait(network, 20 * DAY_MS);
     const shared = await share(['allergy'], ['2026-12']);
@@ -115,7 +115,7 @@ describe('filing in a chart', () => {
     expect(await read(shared, 'id')).toEqual(['late']);
   });
 
-  it('gives every correction to the readers of the first version and of the present month', async () => {
+  it('makes every correction visible to readers of the first version and readers of the current month', async () => {
     const chart = alice.chart({ patient });
     let written = await chart.create(warfarin(), { month: '2010-05' });
     const first = await share(['medication'], ['2010-05']);
@@ -133,7 +133,7 @@ describe('filing in a chart', () => {
     ]);
   });
 
-  it('shares the drug that a new prescription refers to, but not that of an ended one', async () => {
+  it('shares the drug that a new prescription refers to, but not an ended prescription’s drug', async () => {
     const shared = await share(['medication'], ['2026-11']);
     const prescribed = (state) => [
       { resourceType: 'Medication', id: state, code: { text: `Drug ${state}` } },
@@ -148,7 +148,7 @@ describe('filing in a chart', () => {
     expect(await read(shared, 'code', { type: 'Medication' })).toEqual([{ text: 'Drug active' }]);
   });
 
-  it('keeps the readers of a result whose date and category are corrected', async () => {
+  it('keeps a result visible to its readers when its date and category are corrected', async () => {
     const amends = await alice.createResource(potassium('2019-03-01', { category: undefined }), { patient });
     const [before, after] = [await share(['other'], ['2019-03']), await share(['laboratory'], ['2020-03'])];
     await alice.createResource(potassium('2020-03-01'), { patient, amends });
@@ -159,7 +159,7 @@ describe('filing in a chart', () => {
     ).toEqual(['2020-03-01']);
   });
 
-  it('tells a delegate of a correction that was filed out of his reach', async () => {
+  it('tells a delegate about a correction that was filed outside the share', async () => {
     const written = await maria.chart().create(potassium('2019-03-01'));
     const shared = await share(['laboratory'], ['2019-03']);
     await maria.chart().update(written, potassium('2020-03-01'), { month: '2020-03' });
@@ -185,17 +185,20 @@ describe('filing in a chart', () => {
     ['after', [[active], [stopped]], ['stopped']],
     ['before', [[stopped], [active]], []],
     ['with', [[active, stopped]], []],
-  ])('shows nobody an active prescription whose stop is imported %s it', async (_, files, seen) => {
-    const shared = await share(['medication'], ['2026-11', '2026-12']);
-    for (const file of files) {
-      await importAll(maria, ...file.map((one) => imported(one)));
-      wait(network, 20 * DAY_MS);
-    }
-    expect(await read(shared, 'status')).toEqual(seen);
-    expect(await read(maria.chart(), 'status', { type: 'MedicationRequest' })).toEqual(['stopped']);
-  });
+  ])(
+    'never shows a prescription as active if its discontinuation is imported %s it',
+    async (_, files, seen) => {
+      const shared = await share(['medication'], ['2026-11', '2026-12']);
+      for (const file of files) {
+        await importAll(maria, ...file.map((one) => imported(one)));
+        wait(network, 20 * DAY_MS);
+      }
+      expect(await read(shared, 'status')).toEqual(seen);
+      expect(await read(maria.chart(), 'status', { type: 'MedicationRequest' })).toEqual(['stopped']);
+    },
+  );
 
-  it('does not return an imported version because only it matches the search', async () => {
+  it('does not return a superseded imported version, even if no other version matches the search', async () => {
     const named = (text, n) => imported(warfarin({ ...version(n), medicationCodeableConcept: { text } }));
     const result = (text, n) =>
       imported(potassium('2020-03-01', { ...version(n), id: 'k', valueCodeableConcept: { text } }));
@@ -212,22 +215,25 @@ describe('filing in a chart', () => {
   it.each([
     ['this release', () => ({})],
     ['an earlier release', (resource) => ({ month: clinicalMonthOf(resource) })],
-  ])('finds what %s imported, months later, under new keys and by another writer', async (_, filing) => {
-    const file = [
-      active,
-      allergy({ id: 'a' }),
-      { resourceType: 'Communication', id: 'c', sent: '2020-01-01' },
-    ];
-    await importAll(maria, ...file.map((one) => imported(one, filing(one))));
-    await share(['allergy'], ['2026-11']);
-    await maria.sharing.revoke((await bob.sharing.received())[0].id);
-    wait(network, 100 * DAY_MS);
-    for (const writer of [maria, alice])
-      expect(await importAll(writer, ...file.map((one) => imported(one)))).toEqual({
-        uploaded: [],
-        anchored: 3,
-      });
-  });
+  ])(
+    'finds entries imported by %s months later, after a key change and as a different writer',
+    async (_, filing) => {
+      const file = [
+        active,
+        allergy({ id: 'a' }),
+        { resourceType: 'Communication', id: 'c', sent: '2020-01-01' },
+      ];
+      await importAll(maria, ...file.map((one) => imported(one, filing(one))));
+      await share(['allergy'], ['2026-11']);
+      await maria.sharing.revoke((await bob.sharing.received())[0].id);
+      wait(network, 100 * DAY_MS);
+      for (const writer of [maria, alice])
+        expect(await importAll(writer, ...file.map((one) => imported(one)))).toEqual({
+          uploaded: [],
+          anchored: 3,
+        });
+    },
+  );
 
   it('serves nothing from its cache after an erasure or a revocation', async () => {
     const [one] = [

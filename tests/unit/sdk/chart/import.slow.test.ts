@@ -46,7 +46,7 @@ async function allergies(chart) {
 }
 
 describe('chart.import', () => {
-  it('takes a bundle in every form, and stores it once', async () => {
+  it('accepts a bundle in every input form, and stores it once', async () => {
     const chart = (await openClinic()).maria.chart();
     const input = bundle(allergy('Latex'), allergy('Latex'), allergy('Peanut'), { id: 'no type' });
     expect(await chart.import(input)).toMatchObject({
@@ -72,7 +72,7 @@ describe('chart.import', () => {
       expect(await failureCode(chart.import(wrong))).toBe('input-invalid');
   });
 
-  it('finds the rows that a release stored without their other cells', async () => {
+  it('recognises rows that an earlier release stored without their other cells', async () => {
     const chart = (await openClinic()).maria.chart();
     const imported = (name, ...rows) => chart.import(new File([rows.join('\n')], name));
     const [result, pulse] = ['2026-03-13,Potassium,4.2,mmol/L', '2026-03-13T08:00:00Z,61'];
@@ -106,7 +106,7 @@ describe('chart.import', () => {
     expect(await chart.import(bundle(result))).toMatchObject({ stored: 0, alreadyPresent: 1 });
   });
 
-  it('keeps equal Medications that only their full URLs tell apart, so that each prescription has its name', async () => {
+  it('keeps identical Medications with different full URLs, so that each prescription has a drug name', async () => {
     const chart = (await openClinic()).maria.chart();
     const entry = [1, 2].flatMap((i) => {
       const fullUrl = `urn:uuid:00000000-0000-4000-8000-00000000000${i}`;
@@ -127,7 +127,7 @@ describe('chart.import', () => {
     for (const i of [1, 2]) expect(lines.join()).toContain(`Aspirin: dose ${i}`);
   });
 
-  it("stores another person's records only when she is named", async () => {
+  it('stores another person’s records only if that person is explicitly named', async () => {
     const { maria, bob } = await openClinic();
     vi.spyOn(maria.profiles, 'of').mockResolvedValue({
       ...emptyProfile,
@@ -146,7 +146,7 @@ describe('chart.import', () => {
     });
   });
 
-  it('stores what comes before a break, and fails', async () => {
+  it('stores the entries before the point where the input breaks off, and then fails', async () => {
     const chart = (await openClinic()).maria.chart();
     const cut = utf8(JSON.stringify(bundle(allergy('Latex'), allergy('Peanut'))).slice(0, -30));
     await expect(chart.import(cut)).rejects.toMatchObject({ code: 'breaks-off' });
@@ -207,7 +207,7 @@ describe('chart.undoImport', () => {
     await maria.chart().import(bundle(allergy('Latex')));
     await maria.chart().import(pulseTable(2));
     const [before, left] = [await storedIds(maria), watchAnchors(network)];
-    // Each step has a new client, as after a crash.
+    // Each step uses a new client, as it would after a crash.
     const chart = () => network.client(maria.keys).chart();
     const expectUndone = async () => {
       expect(await allergies(chart())).toEqual(['Latex']);
@@ -243,7 +243,7 @@ describe('chart.undoImport', () => {
     await expectUndone();
   });
 
-  it('keeps a transaction that is still on its way from being committed afterwards', async () => {
+  it('prevents an in-flight transaction from being committed after the undo', async () => {
     const { network, maria, chart, journal, expectUndone } = await setUp();
     const wire = network.fetchOf();
     let deliver;
@@ -259,29 +259,26 @@ describe('chart.undoImport', () => {
     await expectUndone();
   });
 
-  it.each([1, 2, 3])(
-    'erases the summaries that quote the import, after a stop in block %i',
-    async (count) => {
-      const { network, maria, chart, journal } = await setUp();
-      const patient = maria.keys.id;
-      await maria.emergencies.optIn({ patient });
-      const summaries = async () => {
-        const { records } = network.client(maria.keys);
-        const { hits } = await records.search({ patient, categories: ['emergency'], keywords: '*' });
-        return resourceTexts(await records.openAll(hits)).join();
-      };
-      await chart().import(bundle(allergy('Peanut')), { journal });
-      expect(await summaries()).toContain('Peanut');
-      expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
-        'aborted',
-      );
-      await chart().undoImport({ journal });
-      expect(await summaries()).toContain('Latex');
-      expect(await summaries()).not.toContain('Peanut');
-    },
-  );
+  it.each([1, 2, 3])('erases the summaries that quote an import that stopped in block %i', async (count) => {
+    const { network, maria, chart, journal } = await setUp();
+    const patient = maria.keys.id;
+    await maria.emergencies.optIn({ patient });
+    const summaries = async () => {
+      const { records } = network.client(maria.keys);
+      const { hits } = await records.search({ patient, categories: ['emergency'], keywords: '*' });
+      return resourceTexts(await records.openAll(hits)).join();
+    };
+    await chart().import(bundle(allergy('Peanut')), { journal });
+    expect(await summaries()).toContain('Peanut');
+    expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
+      'aborted',
+    );
+    await chart().undoImport({ journal });
+    expect(await summaries()).toContain('Latex');
+    expect(await summaries()).not.toContain('Peanut');
+  });
 
-  it('works for a guardian for seven days', async () => {
+  it('is available to a guardian for seven days', async () => {
     const { network, maria, administrators } = await openClinic();
     const gwen = await registerAndApprove(network, 'gwen', 'patient');
     const pair = { patient: maria.keys.id, guardian: gwen.keys.id };
@@ -350,7 +347,7 @@ describe('chart.undoImport', () => {
 
 describe('chart.addDocument', () => {
   it.each(['letter.txt', 'scan.bin'])(
-    'files %s with its contents, once, after a lost answer',
+    'files %s and its contents only once when a response is lost',
     async (name) => {
       const { network, maria, alice } = await openClinic();
       const [patient, left] = [maria.keys.id, watchAnchors(network)];

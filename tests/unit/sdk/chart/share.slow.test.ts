@@ -21,7 +21,7 @@ async function setUp(rules?) {
   const clinic = await openClinic(rules);
   const { network, maria, bob } = clinic;
   const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: network.timeMs + 60 * DAY_MS };
-  /** What Bob finds, followed by the reasons why there may be more. */
+  /** The entries that Bob finds, followed by the reasons why the result may be incomplete. */
   const read = async ({ grant }, query = {}) => {
     const { entries, missing } = await bob.chart({ grant }).search(query);
     const texts = entries.map(({ resource }) => resource['code']?.['text'] ?? resource.resourceType);
@@ -81,7 +81,7 @@ describe('chart.share', () => {
     expect((await chart.shares()).map(({ state }) => state)).toEqual(['running', 'revoked']);
   });
 
-  it('obeys months, and adds current prescriptions with their drugs only on request', async () => {
+  it('limits a share to the given months, and adds current prescriptions with their drugs only on request', async () => {
     const { chart, terms, read } = await setUp();
     const prescription = { resourceType: 'MedicationRequest', intent: 'order' };
     await chart.create({ resourceType: 'Medication', id: 'm1', code: { text: 'Warfarin' } });
@@ -198,7 +198,7 @@ describe("the patient's copy of the terms", () => {
     },
   );
 
-  it('adds no record to a running grant, and otherwise one of a fixed size that tells a delegate nothing', async () => {
+  it('is a fixed-size record that reveals nothing to a delegate, and is omitted for a running grant', async () => {
     const { network, bob, chart, terms } = await setUp();
     const delegate = (await registerAndApprove(network, 'rita', 'researcher')).keys.id;
     const { grant } = await chart.share({ ...terms, categories: ['administrative'] });
@@ -212,7 +212,7 @@ describe("the patient's copy of the terms", () => {
     expect(texts.join()).not.toMatch(/allergy|HRESCH|2020-01/);
   });
 
-  it("is read from an earlier release's condition or Consent, but only from the issuer's", async () => {
+  it('falls back to an earlier release’s condition or Consent, but only if the issuer wrote it', async () => {
     const { network, maria, alice, patient, terms, listOnNewDevice } = await setUp();
     // Earlier releases sealed no purpose, and wrote no record.
     await maria.sharing.grant({

@@ -197,7 +197,7 @@ describe('a client whose consortium changes', () => {
   });
 });
 
-describe('a client that was away while members changed', () => {
+describe('a client that was offline while the membership changed', () => {
   /**
    * A forged head above the real chain, certified by a quorum of the founding members, one of whom has left.
    */
@@ -245,7 +245,7 @@ describe('a client that was away while members changed', () => {
     expect((await again().head()).height).toBe(network.height);
   });
 
-  it('requires the correct fingerprint after more than a month away', async () => {
+  it('requires the correct fingerprint after more than a month offline', async () => {
     const { network, maria } = clinic;
     const vault = structuredClone(maria.vault);
     const now = (): number => NETWORK_START_MS + MEMBERS_TRUST_MS + DAY_MS;
@@ -270,7 +270,7 @@ describe('a client that was away while members changed', () => {
     expect((await later.head()).height).toBe(network.height);
   });
 
-  it('needs no fingerprint if nobody joined or left, however long it was away', async () => {
+  it('needs no fingerprint if the membership is unchanged, however long the client was offline', async () => {
     const { network, maria } = clinic;
     const years = network.client(maria.keys, { now: () => NETWORK_START_MS + 1000 * DAY_MS });
     expect((await years.head()).height).toBe(network.height);

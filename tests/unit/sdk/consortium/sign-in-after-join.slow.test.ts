@@ -45,7 +45,7 @@ const wire: typeof fetch = async (input, init) => {
   }
 };
 
-/** The second institution's part in a passphrase. */
+/** Evaluates the second institution's share of the passphrase hardening. */
 function evaluate(blinded: Uint8Array): object {
   const { backend, chainId, nodes } = clinic.network;
   const hardeningKeys = deriveHardeningKeys(new Uint8Array(32).fill(1));

@@ -80,7 +80,7 @@ describe('emergencies and erasure', () => {
     expect(await failureCode(alice.records.open(hits[0]!))).toBe('not-found');
   });
 
-  it('determines for each block whom a node may notify', () => {
+  it('determines who may be notified for each block', () => {
     const { network } = clinic;
     const names = new Map(
       ['maria', 'alice', 'bob', 'tom'].map((name) => [toHex(network.person(name).id), name]),

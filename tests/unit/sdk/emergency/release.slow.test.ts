@@ -88,7 +88,7 @@ describe('an emergency', () => {
     const before = requests.length;
     opening = await clinic.bob.emergencies.open(emergency);
     expect(resourceTexts(opening.records)).toEqual(resourceTexts(CARD.map(note)));
-    // An emergency must not wait for the whole record log.
+    // Emergency access must not wait for the whole record log.
     expect(requests.slice(before).map(({ path }) => path)).not.toContain('/log');
     expect(opening.liars).toEqual([]);
     const shown = verifyEmergencyReceipt(nobleBackend, clinic.network.genesisBytes, opening.receipts[1]!);
@@ -128,7 +128,7 @@ describe('an emergency', () => {
     expect(verify([0, 1, 1])).toThrow('out of order or repeated');
   });
 
-  it('opens neither for a colleague who asks for it nor for somebody who intercepts the answers', async () => {
+  it('does not open for a colleague who requests it, or for somebody who intercepts the answers', async () => {
     const { network, alice } = clinic;
     expect(await failureCode(alice.emergencies.open(emergency))).toBe('not-found');
     let seen: Uint8Array | undefined;
@@ -271,7 +271,7 @@ describe('an emergency', () => {
     await bob.emergencies.end(id);
   });
 
-  it('is followed by a new generation, so the last doctor sees nothing new and the next one sees everything', async () => {
+  it('is followed by a new generation, so its doctor sees no later records and the next emergency doctor sees everything', async () => {
     const { bob, maria, network, alice } = clinic;
     const patient = maria.keys.id;
     const old = await begun();

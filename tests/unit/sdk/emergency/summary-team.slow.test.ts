@@ -47,7 +47,7 @@ it.each([
   expect(await alice.emergencies.summaryStatus(patient)).toBe(isOn ? 'current' : 'off');
 });
 
-it('takes an erased blood group out of what a summary team sees', async () => {
+it('removes an erased blood group from a summary team’s view', async () => {
   using world = await World.open();
   const pat = await world.as('pat');
   const { recordId } = await pat.createResource(bloodGroup('zqonegative'));

@@ -16,7 +16,7 @@ import {
 import { anchoredSince, findableWith, openableWith, snapshotKeys } from '../support/key-snapshots.ts';
 
 const HOUR_MS = 3_600_000;
-/** An upload that leaves the summary alone, as an older client's or one that crashes does. */
+/** Upload options that skip the summary update, like an older client or a client that crashes. */
 const WITHOUT_SUMMARY = { summary: 'later' } as const;
 
 /** Maria has a latex allergy and emergency access turned on. Alice is her doctor; Bob works in another hospital's emergency room. */
@@ -43,7 +43,7 @@ async function scene(init: { rules?: number; threshold?: number } = {}) {
     const allergies = ['Latex', 'Penicillin', 'Peanut'].filter((name) => text.includes(name));
     return { allergies, complete, summary };
   };
-  /** One emergency from request to end. */
+  /** Runs one emergency from request to end. */
   const inEmergency = async () => {
     const emergency = await begin();
     const result = await read(emergency);
@@ -54,7 +54,7 @@ async function scene(init: { rules?: number; threshold?: number } = {}) {
     network.timeMs += ms;
     network.commit([]);
   };
-  /** A share that Maria gave runs out. */
+  /** Lets one of Maria's shares expire. */
   const endShare = async () => {
     const terms = { categories: ['laboratory'], months: [NOVEMBER], purpose: 'TREAT' };
     await maria.sharing.grant({
@@ -74,7 +74,7 @@ const CURRENT = { allergies: ['Latex', 'Penicillin'], complete: true, summary: '
 const BEHIND = { allergies: ['Latex'], complete: false, summary: 'behind' };
 
 describe('the emergency summary', () => {
-  it('has an allergy entered after a share ended, without the patient signing in', async () => {
+  it('includes an allergy entered after a share ended, without the patient signing in', async () => {
     const { alice, patient, enter, endShare, inEmergency } = await scene({ threshold: 4 });
     await endShare();
     await enter(alice, 'Penicillin');
@@ -82,7 +82,7 @@ describe('the emergency summary', () => {
     expect(await inEmergency()).toEqual(CURRENT);
   });
 
-  it('has an allergy sent to a doctor’s FHIR server after a share ended', async () => {
+  it('includes an allergy sent to a doctor’s FHIR server after a share ended', async () => {
     const { alice, patient, endShare, inEmergency } = await scene();
     await endShare();
     const body = { ...allergyFixture('Penicillin'), patient: { reference: `Patient/${toHex(patient)}` } };
@@ -94,7 +94,7 @@ describe('the emergency summary', () => {
     expect(await inEmergency()).toEqual(CURRENT);
   });
 
-  it('has an allergy whichever keywords its writer gave it', async () => {
+  it('includes an allergy regardless of its keywords', async () => {
     const { alice, patient, inEmergency } = await scene();
     await alice.records.upload({
       patient,
@@ -103,14 +103,14 @@ describe('the emergency summary', () => {
     expect(await inEmergency()).toEqual(CURRENT);
   });
 
-  it('has what two people enter at the same time', async () => {
+  it('includes entries that two people write concurrently', async () => {
     const { alice, maria, enter, endShare, inEmergency } = await scene();
     await endShare();
     await Promise.all([enter(alice, 'Penicillin'), enter(maria, 'Peanut')]);
     expect(await inEmergency()).toEqual({ ...CURRENT, allergies: ['Latex', 'Penicillin', 'Peanut'] });
   });
 
-  it('stays current after an unrelated result, for which the doctor opens nothing', async () => {
+  it('stays current after an unrelated result, without the doctor opening any record', async () => {
     const { alice, maria, patient } = await scene();
     const lines = async () => (await maria.audit.whoHasSeen(patient)).lines.length;
     const before = await lines();
@@ -153,8 +153,8 @@ describe('the emergency summary', () => {
   );
 });
 
-describe('an emergency says that the summary is not complete', () => {
-  it('after a writer left the summary alone, until the next one writes', async () => {
+describe('an emergency reports the summary as incomplete', () => {
+  it('after a writer skipped the summary update, until the next write', async () => {
     const { alice, patient, enter, begin, read } = await scene();
     await enter(alice, 'Penicillin', WITHOUT_SUMMARY);
     const emergency = await begin();
@@ -163,7 +163,7 @@ describe('an emergency says that the summary is not complete', () => {
     expect(await read(emergency)).toEqual(CURRENT);
   });
 
-  it('when a new generation began while it was open, and it stays readable', async () => {
+  it('when a new generation began during the emergency, although the summary stays readable', async () => {
     const { alice, patient, enter, begin, read, pass, inEmergency } = await scene();
     const emergency = await begin();
     await alice.care.startGeneration(patient);
@@ -174,7 +174,7 @@ describe('an emergency says that the summary is not complete', () => {
     expect(await inEmergency()).toEqual(CURRENT);
   });
 
-  it('when a device has written since', async () => {
+  it('when a device has written since the last update', async () => {
     const { network, maria, patient, inEmergency } = await scene();
     const keys = network.person('watch');
     const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
@@ -207,7 +207,7 @@ describe('an emergency says that the summary is not complete', () => {
 });
 
 describe('a renewed deposit', () => {
-  it('gives nothing new to a doctor who left or to the doctor of an earlier emergency, also together', async () => {
+  it('reveals nothing new to a former doctor or an earlier emergency’s doctor, even if they collude', async () => {
     const { network, maria, alice, bob, administrators, patient, enter, begin, inEmergency } = await scene();
     const dana = await registerAndApprove(network, 'dana', 'doctor');
     await administrators[0]!.care.assign(patient, dana.keys.id);
@@ -254,7 +254,7 @@ describe('a renewed deposit', () => {
     expect(await alice.emergencies.summaryStatus(patient)).toBe('off');
   });
 
-  it('is not held up by requests that nobody countersigns, and the last of them opens it', async () => {
+  it('is not delayed by requests that are never countersigned, and opens for the latest request', async () => {
     const { alice, patient, countersigner, enter, request, read, pass } = await scene();
     await request();
     await alice.care.startGeneration(patient);

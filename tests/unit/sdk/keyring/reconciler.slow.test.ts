@@ -11,7 +11,7 @@ const stateOf = (world: World) => (key) => world.network.state.get(key);
 const findingsOf = async (world: World, name: string) =>
   await (await world.fresh(name)).care.keyFindings(world.patient);
 
-/** An allergy is entered while somebody is suspended. */
+/** Writes an allergy while `name` is suspended. */
 async function writeDuringSuspension(world: World, name: string, writer: string) {
   await world.suspend(name);
   await world.write(writer, 'allergy', 'zqpenicillin');
@@ -22,17 +22,20 @@ describe('a reinstated reader', () => {
     ['doctor', 'alice', 'pat', (world) => world.assign('alice')],
     ['guardian', 'dad', 'pat', (world) => world.appoint('dad')],
     ['patient', 'pat', 'alice', (world) => world.assign('alice')],
-  ])('reads at once what was written meanwhile, with an audit line: %s', async (_, name, writer, begin) => {
-    using world = await World.open();
-    await world.as('pat');
-    await begin(world);
-    await writeDuringSuspension(world, name, writer);
-    await world.reinstate(name);
-    expect(await world.read(name)).toMatchObject(everything('zqpenicillin'));
-    expect(keyHolders(world.network, world.patient)).toEqual([await world.id(name)]);
-  });
+  ])(
+    'can immediately read records written during the suspension, with an audit line: %s',
+    async (_, name, writer, begin) => {
+      using world = await World.open();
+      await world.as('pat');
+      await begin(world);
+      await writeDuringSuspension(world, name, writer);
+      await world.reinstate(name);
+      expect(await world.read(name)).toMatchObject(everything('zqpenicillin'));
+      expect(keyHolders(world.network, world.patient)).toEqual([await world.id(name)]);
+    },
+  );
 
-  it('reads on a client that stayed open and tried during the suspension', async () => {
+  it('can read on a client that stayed open and made a failed attempt during the suspension', async () => {
     using world = await World.open();
     await world.assign('alice');
     const alice = await world.as('alice');
@@ -42,7 +45,7 @@ describe('a reinstated reader', () => {
     expect(await world.read(alice)).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('gives a ward and a delegate the whole record', async () => {
+  it('can share the whole record with a ward and a delegate', async () => {
     using world = await World.open();
     await world.assign('alice');
     await writeDuringSuspension(world, 'alice', 'pat');
@@ -54,7 +57,7 @@ describe('a reinstated reader', () => {
     expect(await findingsOf(world, 'alice')).toEqual([]);
   });
 
-  it('gets what a ward wrote before it discharged her', async () => {
+  it('can read what a ward wrote before the discharge', async () => {
     using world = await World.open();
     await world.as('pat');
     await world.refer('pat', 'ward');
@@ -66,7 +69,7 @@ describe('a reinstated reader', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('is restored under rules version 4 by the next holder who acts, who is named until then', async () => {
+  it('gets the keys under rules version 4 when a key holder next signs in, and is told who can help', async () => {
     using world = await World.open(4);
     await world.assign('alice');
     await writeDuringSuspension(world, 'alice', 'pat');
@@ -83,7 +86,7 @@ describe('a reinstated reader', () => {
   });
 });
 
-describe('the box that waits for a suspended reader', () => {
+describe('the locked box kept for a suspended reader', () => {
   async function scene() {
     const world = await World.open();
     await world.assign('alice');
@@ -95,7 +98,7 @@ describe('the box that waits for a suspended reader', () => {
     return { world, request };
   }
 
-  it('opens neither with her keys alone, nor for anybody else', async () => {
+  it('does not open with the reader’s keys alone, or for anyone else', async () => {
     const { world, request } = await scene();
     using _ = world;
     const seeds = await seedsOpenedWith(world.network, world.patient, [await world.as('alice')]);
@@ -107,9 +110,9 @@ describe('the box that waits for a suspended reader', () => {
   });
 
   it.each([
-    ['her account was recovered', (world) => world.recover('alice')],
+    ['the reader’s account was recovered', (world) => world.recover('alice')],
     [
-      'her assignment has ended',
+      'the reader’s assignment has ended',
       async (world) => world.administrator(0).care.endAssignment(world.patient, await world.id('alice')),
     ],
   ])('stays locked once %s', async (_, change) => {
@@ -120,7 +123,7 @@ describe('the box that waits for a suspended reader', () => {
     expect(await request('alice')).toBe('not-in-care');
   });
 
-  it('counts as holding the keys once she has had it unlocked', async () => {
+  it('makes the reader a key holder once unlocked, so removing her starts a new generation', async () => {
     const { world } = await scene();
     using _ = world;
     await world.reinstate('alice');
@@ -131,7 +134,7 @@ describe('the box that waits for a suspended reader', () => {
     expect(serialOf(world)).toBe(before + 1);
   });
 
-  it('does not make a blocked card unlock for the patient who has its id', async () => {
+  it('cannot be requested by a patient if it belongs to her blocked card, which has the same id', async () => {
     using world = await World.open();
     await world.enrol();
     const pat = await world.claim();
@@ -143,7 +146,7 @@ describe('the box that waits for a suspended reader', () => {
     expect(await outcomeOf(pat.submit('key.request', { networkKey: 1, items }))).toBe('not-in-care');
   });
 
-  it('is no reason for further generations', async () => {
+  it('does not trigger further generations', async () => {
     const { world } = await scene();
     using _ = world;
     const before = serialOf(world);
@@ -171,7 +174,7 @@ it('keeps working when the nodes do not unlock the box of a reinstated doctor, a
   expect(await world.read('nurse')).toMatchObject(everything('zqlatex', 'zqpenicillin'));
 });
 
-it('makes no new reader, and says who can', async () => {
+it('does not give keys to a new reader automatically, and reports who can give them', async () => {
   using world = await World.open();
   await world.assign('alice');
   await world.recover('pat');
@@ -222,7 +225,7 @@ it.each([
   ['a receptionist', 'trainee', 1],
   ['a nurse', 'nurse', 0],
 ])(
-  'renews the keys at once after a receptionist’s admission, and only then: %s',
+  'renews the keys immediately only if a receptionist admitted the patient: %s',
   async (_, name, started) => {
     using world = await World.open();
     await world.enrol();
@@ -251,7 +254,7 @@ describe('a nurse who keeps only the summary scope', () => {
     return world;
   }
 
-  it('loses the full keys after a day, also while the lead is away', async () => {
+  it('loses the full keys after a day, even while the lead is away', async () => {
     using world = await scene();
     const before = serialOf(world);
     world.wait(2);
@@ -286,16 +289,19 @@ describe('the last holder of a patient’s keys', () => {
     },
   };
 
-  it.each(Object.entries(departures))('is stopped until she has them back: %s', async (_, begin) => {
-    using world = await World.open();
-    await world.write('pat', 'allergy', 'zqpenicillin');
-    const { client, leave } = await begin(world);
-    await world.recover('pat');
-    await expect(leave()).rejects.toMatchObject(LAST);
-    await client.care.giveKeys(world.patient, world.patient);
-    expect(await leave()).toMatchObject({ wasLastKeyHolder: false });
-    expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
-  });
+  it.each(Object.entries(departures))(
+    'cannot leave until the patient has the keys back: %s',
+    async (_, begin) => {
+      using world = await World.open();
+      await world.write('pat', 'allergy', 'zqpenicillin');
+      const { client, leave } = await begin(world);
+      await world.recover('pat');
+      await expect(leave()).rejects.toMatchObject(LAST);
+      await client.care.giveKeys(world.patient, world.patient);
+      expect(await leave()).toMatchObject({ wasLastKeyHolder: false });
+      expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
+    },
+  );
 
   it('can insist', async () => {
     using world = await World.open();
@@ -304,7 +310,7 @@ describe('the last holder of a patient’s keys', () => {
     expect(await leave({ allowKeyLoss: true })).toMatchObject({ wasLastKeyHolder: true });
   });
 
-  it('is removed by an administrator at once, who is told or can ask to be stopped', async () => {
+  it('can be removed by an administrator, who is warned and can choose to fail instead', async () => {
     using world = await World.open();
     await world.assign('alice');
     await world.recover('pat');
@@ -314,7 +320,7 @@ describe('the last holder of a patient’s keys', () => {
     expect(await end()).toMatchObject({ wasLastKeyHolder: true });
   });
 
-  it('first passes on what another reader lacks', async () => {
+  it('passes on the keys that another reader lacks before leaving', async () => {
     using world = await World.open(4);
     await world.assign('alice');
     await world.assign('carl');
@@ -328,7 +334,7 @@ describe('the last holder of a patient’s keys', () => {
     expect(await world.read('carl')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('is nobody in an ordinary discharge, which gets no keys for the check', async () => {
+  it('is not reported in an ordinary discharge, and the check requests no keys', async () => {
     using world = await World.open();
     await world.enrol();
     await world.refer('gp', 'ward');

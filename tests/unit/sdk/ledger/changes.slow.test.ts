@@ -3,7 +3,10 @@ import { toHex } from '#crypto';
 import { changeBucketOf, CHANGED_PATIENTS_MAX, STATE } from '#consensus/ledger';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 
-/** Follows one watcher's list: each call says whether the patient changed since the last one, or undefined for "unknown". */
+/**
+ * Follows one watcher's change list. Each call returns whether the patient changed since the previous call,
+ * or undefined if that is unknown.
+ */
 async function follow(world: World, watcher: Uint8Array, by = 'gp') {
   const { changes } = await world.as(by);
   let { cursor } = await changes.patients({ watchers: [watcher] });
@@ -15,7 +18,7 @@ async function follow(world: World, watcher: Uint8Array, by = 'gp') {
 }
 
 describe('the change list', () => {
-  it('of a team names a patient from her admission to her discharge, but not for a reading', async () => {
+  it('lists a team’s patient from admission to discharge, but not when the record is only read', async () => {
     using world = await World.open();
     await world.enrol();
     const team = await world.team('ward');
@@ -34,7 +37,7 @@ describe('the change list', () => {
     expect(await hasChanged()).toBe(false);
   });
 
-  it('of a doctor names the patients whom she is in charge of or covers for', async () => {
+  it('lists the patients whom a doctor is in charge of or covers for', async () => {
     using world = await World.open();
     const pat = await world.as('pat');
     const [alice, bob] = [await world.id('alice'), await world.id('bob')];
@@ -51,7 +54,7 @@ describe('the change list', () => {
     expect(await changed()).toEqual([true, false]);
   });
 
-  it('answers for a time, unless that lies before the vote or before a change that it has dropped', async () => {
+  it('returns changes since a given time, unless that time precedes the vote or a dropped change', async () => {
     using world = await World.open(4);
     await world.enrol();
     const [{ changes }, team, beforeMs] = [await world.as('gp'), await world.team('practice'), world.now];
@@ -75,7 +78,7 @@ describe('the change list', () => {
     expect([await since(afterMs), await since(afterMs + 1)]).toEqual([undefined, 1]);
   });
 
-  it('says nothing for a cursor from before a restart', async () => {
+  it('returns no result for a cursor from before a restart', async () => {
     using world = await World.open();
     await world.enrol();
     world.backUp();
@@ -87,7 +90,7 @@ describe('the change list', () => {
 });
 
 describe.each([4, 5])('the version of a chart under rules %i', (rules) => {
-  it('tells a write from an erasure', async () => {
+  it('distinguishes a write from an erasure', async () => {
     using world = await World.open(rules);
     const pat = await world.as('pat');
     const versionNow = async () => (await pat.changes.charts([world.patient]))[0];

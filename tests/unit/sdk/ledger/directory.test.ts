@@ -10,7 +10,7 @@ import type { Tampering } from '../support/fake-responses.ts';
 let clinic: Clinic;
 let homes: Uint8Array[];
 
-/** The people that a fresh client lists, newest first, and the requests that it made. */
+/** Returns the people that a fresh client lists, newest first, and the requests that it made. */
 async function heard(
   tampering: Tampering = {},
 ): Promise<{ ids: string[]; kinds: string[]; paths: string[] }> {
@@ -75,8 +75,8 @@ describe('the directory', () => {
   };
 
   it.each<[string, (answer: DirectoryResult) => DirectoryResult]>([
-    ['leaves out the newest line', (answer) => first(answer, ({ lines }) => void lines.pop())],
-    ['leaves out a line in the middle', (answer) => first(answer, ({ lines }) => void lines.splice(1, 1))],
+    ['omits the newest line', (answer) => first(answer, ({ lines }) => void lines.pop())],
+    ['omits a line in the middle', (answer) => first(answer, ({ lines }) => void lines.splice(1, 1))],
     ['swaps two lines', (answer) => first(answer, ({ lines }) => void lines.reverse())],
     [
       'says that a list has no lines',

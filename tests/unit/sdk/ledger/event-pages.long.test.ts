@@ -8,7 +8,7 @@ import { failureCode, openClinic, registerAndApprove, type Clinic } from '../sup
 const BUSY_BLOCKS = 2_200;
 
 let clinic: Clinic;
-/** Newest first. */
+/** All events, newest first. */
 let all: ReplayedEvent[];
 
 const namesOf = (events: readonly LedgerEventSummary[]): string[] =>
@@ -46,7 +46,7 @@ describe('pages of events', () => {
     expect(namesOf(stretches.flat())).toEqual(namesOf(all));
   });
 
-  it.each([3, 1_000, BUSY_BLOCKS - 20])('need few requests for a time %i events ago', async (ago) => {
+  it.each([3, 1_000, BUSY_BLOCKS - 20])('need few requests to seek back %i events', async (ago) => {
     const [fromMs, toMs] = [all[ago + 5]!.timeMs, all[ago]!.timeMs];
     clinic.network.requests.length = 0;
     expect((await stretchesOf({ fromMs, toMs })).map(namesOf)).toEqual([

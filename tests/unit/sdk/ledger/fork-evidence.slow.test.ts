@@ -190,7 +190,7 @@ describe('two blocks at an epoch’s last height that announce different validat
     expect(verify(file).signedBoth.length).toBeGreaterThanOrEqual(2);
   });
 
-  it('stop a client that knows the real block or only the change, and it keeps the evidence', async () => {
+  it('stop a client that knows the real block or only the membership change, and are kept as evidence', async () => {
     const { network } = clinic;
     const { other, height } = stays();
     const witness = network.client(network.person('maria'));

@@ -1,4 +1,4 @@
-/** Today's client meets kinds, actions and codes that a later version of the rules adds. */
+/** Tests the current client against kinds, actions and codes that a later version of the rules might add. */
 import { expect, it } from 'vitest';
 import { encode } from '#crypto';
 import { LIST, readAuditCount, readCount, readKitSerial, signTransaction, STATE } from '#consensus/ledger';
@@ -80,7 +80,7 @@ it('renews the keys once after an unknown audit line, which may have ended someb
   expect([await serialAfterWrite(), await serialAfterWrite()]).toEqual([before + 1, before + 1]);
 });
 
-it('proves its own transaction behind unknown ones, and follows the block', async () => {
+it('proves its own transaction in a block where unknown ones precede it, and lists the block’s subjects', async () => {
   using world = await World.open();
   await world.write('pat', 'allergy', 'zqlatex');
   const [pat, { patient }] = [await world.as('pat'), world];
@@ -105,7 +105,7 @@ it('reads a decision of an unknown kind in the directory', () => {
   expect(decodePersonEvent(encode(['person.emigrate', 1, 1, ID, ID, [ID]])).kind).toBe('unknown');
 });
 
-it('offers the pending acts that it knows beside an unknown one', async () => {
+it('lists the known pending actions alongside an unknown one', async () => {
   using world = await World.open();
   const [one, two] = [world.administrator(0), world.administrator(0, 1)];
   await one.teams.propose({ name: 'Ward', leads: [await world.id('gp')] });

@@ -42,7 +42,7 @@ async function share({ network, maria, bob }: Clinic): Promise<Uint8Array> {
 }
 
 describe('a client after a restart by agreement', () => {
-  it('goes on without the keys, counters and logs of the abandoned branch', async () => {
+  it('discards the keys, counters and logs of the abandoned branch', async () => {
     const { network, maria, alice } = await openClinic();
     const patient = maria.keys.id;
     await write(maria, 'kept');
@@ -79,7 +79,7 @@ describe('a client after a restart by agreement', () => {
     expect(await read(maria)).toEqual(['a']);
   });
 
-  it('names lost records from a stored vault, until the report is dismissed', async () => {
+  it('reports lost records from a stored vault until the report is dismissed', async () => {
     const { network, maria } = await openClinic();
     await write(maria, 'kept');
     const stranded = await write(maria, 'in no backup');
@@ -115,7 +115,7 @@ describe('a client after a restart by agreement', () => {
     expect(await (await registerAndApprove(network, 'newcomer', 'patient')).restarts.check()).toBeUndefined();
   });
 
-  it('imports again, once, what is undone or has no copy left', async () => {
+  it('reimports, only once, records that were rolled back or have no stored copy', async () => {
     const { network, maria } = await openClinic();
     const importing = (...texts: string[]) =>
       maria.records.uploadOnce({ patient: maria.keys.id, records: texts.map(note) });
@@ -127,7 +127,7 @@ describe('a client after a restart by agreement', () => {
     expect((await importing('kept', 'stranded', 'undone')).anchored).toBe(3);
   });
 
-  it('repeats every kind of revocation with its first call, after a second restart too', async () => {
+  it('resends every kind of revocation on its first call, even after a second restart', async () => {
     const clinic = await openClinic();
     const { network, maria, alice, bob } = clinic;
     const [administrator, second] = clinic.administrators as [PhrClient, PhrClient];
@@ -196,7 +196,7 @@ describe('a client after a restart by agreement', () => {
     }
   });
 
-  it('names what it cannot repeat, and overrides no later decision', async () => {
+  it('reports the actions that it cannot resend, and does not override later decisions', async () => {
     const clinic = await openClinic();
     const { network, maria, alice } = clinic;
     const administrator = clinic.administrators[0]!;
@@ -240,17 +240,20 @@ describe('a client after a restart by agreement', () => {
   it.each([
     ['revoked', []],
     ['active', ['written since']],
-  ])('leaves an erased account %s after the records %j', async (status, texts) => {
-    const { network, maria, alice } = await openClinic();
-    const restore = network.backUp();
-    await maria.erasure.erasePerson(maria.keys.id);
-    restore();
-    for (const text of texts) await write(alice, text, maria.keys.id);
-    await maria.head();
-    expect(await alice.people.find(maria.keys.id)).toMatchObject({ status });
-  });
+  ])(
+    'leaves an erased account %s if the records %j were written after the restart',
+    async (status, texts) => {
+      const { network, maria, alice } = await openClinic();
+      const restore = network.backUp();
+      await maria.erasure.erasePerson(maria.keys.id);
+      restore();
+      for (const text of texts) await write(alice, text, maria.keys.id);
+      await maria.head();
+      expect(await alice.people.find(maria.keys.id)).toMatchObject({ status });
+    },
+  );
 
-  it('tells somebody whose registration is undone', async () => {
+  it('tells a user whose registration was rolled back', async () => {
     const { network } = await openClinic();
     const restore = network.backUp();
     const newcomer = await registerAndApprove(network, 'newcomer', 'patient');
@@ -262,7 +265,7 @@ describe('a client after a restart by agreement', () => {
     });
   });
 
-  it('keeps a revocation that could not be sent, also when its store is full', async () => {
+  it('keeps a revocation that could not be sent, even when its store is full', async () => {
     const clinic = await openClinic();
     const { network } = clinic;
     const maria = network.client(clinic.maria.keys, {
@@ -279,7 +282,7 @@ describe('a client after a restart by agreement', () => {
     expect((await maria.restarts.check())?.repeated).toMatchObject([{ person: clinic.bob.keys.id }]);
   });
 
-  it('bounds its journal by size and age, keeps revocations through a flood, and says when the list is cut', async () => {
+  it('limits its journal by size and age, never evicts revocations for other entries, and reports truncation', async () => {
     const clinic = await openClinic();
     const { network } = clinic;
     const offlineStore = memoryReportStore();

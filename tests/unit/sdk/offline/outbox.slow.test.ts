@@ -7,7 +7,7 @@ import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { failureCode, openClinic } from '../support/clinic.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
 
-/** Alice writes for Maria; `start` begins a new run of her program on the same disk. */
+/** Sets up Alice to write for Maria. `start` restarts her program on the same disk. */
 async function scene() {
   const { network, maria, alice, ...clinic } = await openClinic();
   const patient = maria.keys.id;
@@ -61,7 +61,7 @@ describe('the outbox', () => {
     expect([await stored(), await start().list()]).toEqual([[70, 95], []]);
   });
 
-  it('stores an entry once, whichever answer is the first to be lost', async () => {
+  it('stores an entry once, whichever response is lost first', async () => {
     const { network, alice, offlineStore, start, pulse, stored } = await scene();
     const values: number[] = [];
     for (let kind = 'pending'; kind === 'pending';) {
@@ -81,7 +81,7 @@ describe('the outbox', () => {
     expect([await stored(), await start().list()]).toEqual([values, []]);
   });
 
-  it('takes an idempotency key once, and does not bring back what was erased', async () => {
+  it('accepts an idempotency key once, and does not recreate an erased entry', async () => {
     const { maria, patient, start, pulse, chart, stored } = await scene();
     const save = () => start().save({ ...pulse(70), key: 'form 1' });
     await save();
@@ -91,7 +91,7 @@ describe('the outbox', () => {
     expect([await stored(), await start().list()]).toEqual([[], []]);
   });
 
-  it('sends after the writer has replaced her keys, and lists what no key opens', async () => {
+  it('sends entries after the writer has replaced her keys, and lists those that no key opens', async () => {
     const { network, alice, start, stored, queue } = await scene();
     await queue(70);
     const { keys } = await alice.rotation.rotate(network.person('alice again'));
@@ -136,7 +136,7 @@ describe('the outbox', () => {
   });
 });
 
-it('a chart opens without the records that the node cannot get, and names them', async () => {
+it('a chart opens without the records that the node cannot fetch, and lists them', async () => {
   const { network, maria, pulse, chart, stored } = await scene();
   await maria.records.upload(pulse(70));
   const [lost] = await maria.records.upload(pulse(71));
@@ -147,7 +147,7 @@ it('a chart opens without the records that the node cannot get, and names them',
   expect(await failureCode(maria.records.openAll(found.unavailable!))).toBe('block-unavailable');
 });
 
-it('the medicine form knows an allergy that waits in the outbox', async () => {
+it('the medicine form includes an allergy that is still in the outbox', async () => {
   const { network, alice, offlineStore, ...rest } = await scene();
   const [context, patient] = [
     benchWorkerContext(network.client(alice.keys, { offlineStore })),

@@ -156,7 +156,7 @@ describe('the data paths of a node', () => {
     expect(Object.keys(PATHS).toSorted()).toEqual([...ROUTE_NAMES, ...spoken()].toSorted());
   });
 
-  it('expose no word of a record in any block, state value or ledger block if they are sealed or pseudonymous', async () => {
+  it('expose no record text in any block, state value or ledger block when marked sealed or pseudonymous', async () => {
     const { network } = clinic;
     const shown: Uint8Array[] = [];
     for (const cid of network.blocks.keys()) shown.push(await ask('GET', `/store/${cid}`));
@@ -175,14 +175,14 @@ describe('the data paths of a node', () => {
       return [text, ...inside].some((part) => part.includes(CANARY));
     };
     expect(shown.filter(holds)).toEqual([]);
-    // The control: the search finds the word where it is, plain or in base64url.
+    // Control: the search detects the word when it is present, as plain text or base64url.
     expect(holds(utf8(CANARY))).toBe(true);
     expect(
       holds(utf8(JSON.stringify({ proof: Buffer.from(`xxxxxxxxxxxxxxxx${CANARY}`).toString('base64url') }))),
     ).toBe(true);
   });
 
-  it('return nothing without a committed request if they are audited, and write one line for each request', async () => {
+  it('require a committed request when marked audited, and write one audit line per request', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -225,7 +225,7 @@ describe('the data paths of a node', () => {
     expect(ReencryptionProxy.request(access).length).toBeLessThan(128);
   });
 
-  it('rely on the client to report openings, searches, exports and prints with one’s own keys', async () => {
+  it('rely on the client to report reads, searches, exports and prints that use its own keys', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
@@ -243,7 +243,7 @@ describe('the data paths of a node', () => {
       hits.map(({ recordId }) => recordId),
     );
     const added = linesOf(patient).slice(before);
-    // Two searches make one line, so the ledger learns neither their number nor their words.
+    // Two searches produce one audit line, so the ledger reveals neither their number nor their words.
     expect(added.map(({ action, records }) => [action, records.length])).toEqual([
       ['search', 0],
       ['open', 1],
@@ -251,14 +251,14 @@ describe('the data paths of a node', () => {
       ['print', 1],
     ]);
     expect(added.map(({ kind }) => recordedBy(kind))).toEqual(['client', 'client', 'client', 'client']);
-    // A patient who reads her own record leaves no line.
+    // A patient who reads her own record leaves no audit line.
     const own = await maria.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await maria.records.openAll(own.hits);
     await maria.records.printed(patient, []);
     expect(linesOf(patient)).toHaveLength(before + 4);
   });
 
-  it('close when an assignment ends: a former doctor opens nothing, and the patient sees her search', async () => {
+  it('are closed when an assignment ends: the former doctor can open nothing, and her search is audited', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     await maria.care.endAssignment(patient, alice.keys.id);

@@ -220,7 +220,7 @@ describe('a search', () => {
     },
   );
 
-  it('on the node reveals neither category nor month, but does reveal its size', async () => {
+  it('on the node reveals its size, but not its category or month', async () => {
     const { network } = await openClinic();
     const guessed = async (trials: number, categories: string[], months?: string[]): Promise<number> =>
       guessAccuracy(

@@ -100,7 +100,7 @@ describe('the requests that a node sees', () => {
     const questions = asked.filter(({ length }) => length >= 64);
     expect(questions.length).toBeGreaterThan(0);
     for (const { length } of questions) expect([64, 128, 256, 512]).toContain(length);
-    // A node can recognise the same compartment here, but the word makes no difference.
+    // A node can recognise a repeated compartment here, but learns nothing about the word.
     const shared = (a: string[][], b: string[][]): number => {
       const seen = new Set(a.filter(({ length }) => length >= 64).flat());
       return b
@@ -132,7 +132,7 @@ it('a node that withholds the log learns no word, even with the kit of a revoked
   };
   expect(await search('hiv', 'device')).toEqual({ found: 0, isLearned: false });
   expect(await search('heart', 'device')).toEqual({ found: 1, isLearned: false });
-  // The control: a program that chooses to search by questions.
+  // Control: a program that explicitly chooses `questions` matching.
   expect(await search('hiv', 'questions')).toEqual({ found: 0, isLearned: true });
 });
 

@@ -290,7 +290,7 @@ describe('an attacker who front-runs the nonces and headers of pending records',
     expect(uploaded).toHaveLength(3);
     const { hits } = await maria.records.search(selection(patient));
     expect(resourceTexts(await maria.records.openAll(hits))).toEqual(resourceTexts(records(3)));
-    // Her records are anchored as they were first sealed, without a retry.
+    // Her records are anchored as originally sealed, without a retry.
     expect(network.requests.filter(({ path }) => path === '/receipts')).toHaveLength(1);
   });
 

@@ -4,7 +4,7 @@ import { decodeContent, encodeContentPieces } from '../../../../client/sdk/recor
 
 const encodeContent = (content) => concatBytes(...encodeContentPieces(content));
 
-/** Bytes that differ from their neighbours. */
+/** Returns bytes in which adjacent values differ. */
 const bytesOf = (seed: number, size: number): Uint8Array =>
   Uint8Array.from({ length: size }, (_, i) => (i * 31 + seed * 17 + (i >> 8)) & 255);
 

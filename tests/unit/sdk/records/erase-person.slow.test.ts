@@ -1,4 +1,7 @@
-/** Closing a record and erasing an account reach every way to read it, and the duplicates that were merged into it. */
+/**
+ * Closing a record or erasing an account must end every kind of access, and must cover the duplicates that
+ * were merged into it.
+ */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { FhirRouter, PersonAccount } from '#client/fhir';
@@ -24,7 +27,7 @@ async function openWithPatient(rules?: number): Promise<World> {
   return world;
 }
 
-/** What a doctor of the practice finds in a record. */
+/** Returns the entries that a doctor of the practice can read in a record. */
 const readable = async (world: World, patient: Uint8Array): Promise<string[]> =>
   (await world.read('gp', { patient }).catch(() => undefined))?.tokens ?? [];
 
@@ -32,7 +35,7 @@ describe('closing a record', () => {
   it.each([
     ['a death', () => DEATH],
     ['a duplicate', (survivor: Uint8Array) => ({ reason: 'duplicate', survivor }) as const],
-  ])('after %s ends a deposit from rules version 3, and an emergency that is open', async (_, closure) => {
+  ])('after %s ends a deposit from rules version 3 and any open emergency', async (_, closure) => {
     using world = await openWithPatient(3);
     const pat = await world.as('pat');
     await pat.emergencies.optIn({ patient: world.patient });
@@ -51,7 +54,7 @@ describe('closing a record', () => {
 });
 
 describe('erasing an account', () => {
-  it('takes a merged duplicate at once, and that duplicate’s own duplicate', async () => {
+  it('also erases a merged duplicate immediately, including nested duplicates', async () => {
     using world = await openWithPatient();
     const { patient: first } = await world.enrol('first');
     const second = await mergeTwin(world, 'second', first);
@@ -67,7 +70,7 @@ describe('erasing an account', () => {
     for (const patient of [world.patient, first, second]) expect(await readable(world, patient)).toEqual([]);
   });
 
-  it('leaves a record whose merge was undone, and one that was merged into somebody else', async () => {
+  it('keeps a record whose merge was undone, and a record that was merged into another patient', async () => {
     using world = await openWithPatient();
     const reopened = await mergeTwin(world);
     await world.close('gp', null, 'twin');
@@ -77,7 +80,7 @@ describe('erasing an account', () => {
     expect(await readable(world, other)).toEqual(['zqother']);
   });
 
-  it('waits for a duplicate that was merged before the vote, and then takes both', async () => {
+  it('waits for a duplicate that was merged before the vote, and then erases both records', async () => {
     using world = await openWithPatient(4);
     const twin = await mergeTwin(world);
     await world.voteRules();
@@ -97,7 +100,7 @@ describe('erasing an account', () => {
     for (const patient of [world.patient, twin]) expect(await readable(world, patient)).toEqual([]);
   });
 
-  it('lets the owner of a wrongly merged account object, and then says that it remains', async () => {
+  it('lets the owner of a wrongly merged account object, and then reports that the account remains', async () => {
     using world = await openWithPatient();
     const [dad, stranger] = [await world.as('dad'), await world.id('dad')];
     await world.write('dad', 'allergy', 'zqstranger', { patient: stranger });
@@ -116,7 +119,7 @@ describe('erasing an account', () => {
     expect(await readable(world, stranger)).toEqual(['zqstranger']);
   });
 
-  it('starts both waits with a guardian’s request, and keeps the duplicate if the patient objects', async () => {
+  it('starts both waiting periods on a guardian’s request, and keeps the duplicate if the patient objects', async () => {
     using world = await openWithPatient(4);
     const twin = await mergeTwin(world);
     await world.voteRules();
@@ -145,7 +148,7 @@ describe('erasing an account', () => {
     for (const patient of [world.patient, twin]) expect(await readable(world, patient)).toEqual([]);
   });
 
-  it('names the duplicate that has to stay under rules version 4', async () => {
+  it('reports a duplicate that cannot be erased under rules version 4', async () => {
     using world = await openWithPatient(4);
     const twin = await mergeTwin(world);
     expect((await (await world.as('pat')).erasure.erasePerson(world.patient)).remaining).toEqual([twin]);

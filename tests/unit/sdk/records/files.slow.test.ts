@@ -167,7 +167,7 @@ describe('an interrupted upload', () => {
     expect(Buffer.compare(await contentOf(stored), bytes)).toBe(0);
   });
 
-  it('gives up after patienceMs, and does not retry without it', async () => {
+  it('gives up after patienceMs, and does not retry if that option is unset', async () => {
     const { client, wire } = watched(clinic);
     wire.cut = (path) => path.endsWith('/store');
     expect(await failureCode(client.files.upload(uploadOf(client, patternedBytes(4, 5_000))))).toBe(
@@ -282,7 +282,7 @@ describe('a stored file', () => {
     expect(await open()).toHaveLength(2_500_000);
   });
 
-  it('does not open when a part was erased, and says so', async () => {
+  it('fails with a clear error when a part was erased', async () => {
     const { maria } = clinic;
     const { file } = await maria.files.upload(uploadOf(maria, patternedBytes(11, 50_000)));
     const place = { patient: maria.keys.id, ...PLACE, file };

@@ -60,7 +60,7 @@ it('records whose response was lost are stored once when a program sends them ag
   expect(await count(maria)).toBe(before + 7);
 });
 
-it('a form that is saved again after a lost answer makes one record, for patients and doctors', async () => {
+it('saving a form again after a lost response creates one record, for patients and doctors', async () => {
   const contextOf = (client: PhrClient): WorkerContext =>
     ({
       signedIn: () => ({ client, person: {} }),
@@ -76,7 +76,7 @@ it('a form that is saved again after a lost answer makes one record, for patient
     effective: '2026-11-22T08:00:00+01:00',
   };
   lost = 1;
-  // The outbox finds the record on the ledger, although the answer is lost.
+  // The outbox finds the record on the ledger, although the response is lost.
   await addObservations(contextOf(maria), reading);
   await addObservations(contextOf(maria), reading);
   expect(await count(maria)).toBe(before + 1);

@@ -10,7 +10,7 @@ const order = (text: string) => ({
 });
 
 describe('a DSTU2 prescription', () => {
-  it('is filed as medication, and not again if an earlier release filed it elsewhere', async () => {
+  it('is filed as medication, and is not duplicated if an earlier release filed it elsewhere', async () => {
     const { maria } = await openClinic();
     const patient = maria.keys.id;
     const [old, fresh] = [resourceRecord(order('Warfarin')), resourceRecord(order('Digoxin'))];

@@ -8,7 +8,7 @@ import { failureCode, NOVEMBER, openClinic, resourceTexts, type Clinic } from '.
 import { countRoundTrips } from '../support/round-trips.ts';
 
 const RECORDS = byTier(130, 2000);
-/** Three access requests. */
+/** Enough records to need three access requests. */
 const SHARED = 130;
 const categories = ['laboratory'];
 const records = Array.from({ length: RECORDS }, (_, i) => ({
@@ -48,7 +48,7 @@ it('proves 3,000 state keys in one round trip', async () => {
   expect(counts.inSequence - before).toBe(1);
 });
 
-it('fetches a long list in rounds of six batches, and only as far as it is read', async () => {
+it('fetches a long list lazily, in rounds of six batches', async () => {
   const links = Array.from({ length: 10 * 768 }, (_, i) => linkOf('raw', uint32(i)));
   const stored = new Map(links.map((link, i) => [String(link), uint32(i)]));
   const { counts, fetch } = countRoundTrips(async (_, init) => {
@@ -83,7 +83,7 @@ describe('a delegate', () => {
     shared = { grant, hits: hits.slice(0, SHARED) };
   });
 
-  it('gets the records in order, with a receipt for each 64, and verifies each conversion once', async () => {
+  it('gets the records in order, with one receipt per 64 records, and verifies each conversion once', async () => {
     const { client, counts } = newDevice('bob');
     const { threshold } = (await client.sharing.open(shared.grant)).grant;
     const { group } = clinic.network.backend;
@@ -98,7 +98,7 @@ describe('a delegate', () => {
     expect(proofs).toHaveLength(threshold * SHARED);
   });
 
-  it('who reads one record at a time requests no access ahead of need', async () => {
+  it('does not request access in advance when reading one record at a time', async () => {
     const { client, counts } = newDevice('bob');
     const each = client.sharing.openSharedEach(shared);
     for (let i = 0; i < 64; i++) await each.next();

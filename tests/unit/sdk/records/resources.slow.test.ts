@@ -65,7 +65,7 @@ describe('createResource', () => {
     await expect(clinic.maria.createResource(resource)).rejects.toThrow(message);
   });
 
-  it('makes a doctor name the patient, and have her keys', async () => {
+  it('requires a doctor to name the patient and hold the patient’s keys', async () => {
     const { alice, bob } = clinic;
     await expect(alice.createResource(pulse(60))).rejects.toThrow('patient is required');
     await expect(alice.createResource(pulse(60), { patient: toHex(patient) })).rejects.toThrow('32 bytes');
@@ -117,7 +117,7 @@ describe('searchResources', () => {
   });
 });
 
-it.each(['upload', 'uploadOnce'])('records.%s names a missing or malformed patient', async (method) => {
+it.each(['upload', 'uploadOnce'])('records.%s reports a missing or malformed patient', async (method) => {
   const { maria } = clinic;
   for (const wrong of [undefined, 'ab'.repeat(32), new Uint8Array(31)])
     await expect(maria.records[method]({ patient: wrong, records: [] })).rejects.toThrow(
@@ -151,13 +151,13 @@ describe('a grant without months and purpose', () => {
     ['allergy', 'AllergyIntolerance', undefined],
     ['laboratory', 'Observation', undefined],
     ['laboratory', 'DiagnosticReport', undefined],
-  ])('of %s gives a search for %s the gap %s', async (category, type, expected) => {
+  ])('of %s makes a search for %s report the gap %s', async (category, type, expected) => {
     const { grant } = await clinic.alice.sharing.grant({ ...init(), categories: [category] });
     const { complete, gap } = await clinic.bob.searchResources({ grant, type });
     expect({ complete, gap }).toEqual({ complete: expected === undefined, gap: expected });
   });
 
-  it('needs known categories and an end', async () => {
+  it('requires known categories and an end date', async () => {
     const { grant } = clinic.maria.sharing;
     await expect(grant({ ...init(), categories: ['labs'] })).rejects.toThrow('CATEGORIES');
     await expect(grant({ ...init(), expiresAtMs: new Date() })).rejects.toThrow('expiresAtMs');
@@ -168,7 +168,7 @@ describe('accepting a doctor', () => {
   it.each([
     [{ writeName: true }, [[{ use: 'official', family: 'Keller', given: ['Pia'] }]]],
     [{}, []],
-  ])('with %o tells the doctor these names, also when it is repeated', async (options, names) => {
+  ])('with %o shares the expected names with the doctor, even when repeated', async (options, names) => {
     const { network, alice, administrators } = clinic;
     const pia = network.client(network.person(`pia ${names.length}`));
     const profile = { ...emptyProfile, given: 'Pia', family: 'Keller' };

@@ -68,7 +68,7 @@ describe('a write', () => {
     expect(await generationOf('after')).toBe((await generationOf('before')) + 1);
   });
 
-  it('does not go back to older keys when its proof is overtaken by that of another call', async () => {
+  it('does not revert to older keys when another call’s newer proof arrives first', async () => {
     const { network, maria } = clinic;
     let beforeNextAnswer: (() => Promise<void>) | undefined;
     const client = createClient({

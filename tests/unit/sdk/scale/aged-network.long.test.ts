@@ -1,6 +1,6 @@
 /**
- * To run a part, use `-t "old network than|writes under"`: the first pattern ages the network. Cases build on each other, so the
- * first write of a part also pays for a renewal of keys that a skipped case would have made.
+ * To run a subset, use `-t "old network than|writes under"`; the first pattern ages the network. Cases build
+ * on each other, so the subset's first write also pays for a key renewal that a skipped case would have done.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,7 +59,7 @@ const REQUESTS_MORE_MAX = 2;
 /** Enough blocks to expose a call that reads the whole chain, long before the network is fully aged. */
 const SOME_BLOCKS = 1_000;
 const HONEST = { chainBlocksMax: CHAIN_BLOCKS_MAX };
-/** The timeout for the steps that take long with `AGE=full`. */
+/** The timeout for the steps that are slow with `AGE=full`. */
 const LONG_MS = 3_600_000;
 const ROLES: Readonly<Record<string, string>> = {
   olga: 'patient',
@@ -169,7 +169,7 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
       const { root } = network.person(who);
       writeFileSync(join(cwd, who), await wrapRoot({ root, passphrase: 'a long enough passphrase' }));
     }
-    // A node that has run has a journal and accounts.
+    // A node that has been running has a journal and accounts, so create them.
     const { journal, accounts } = dataLayout(node.dataDir);
     const votes = openJournal(journal);
     await votes.rewrite([new Uint8Array(1)]);
@@ -259,15 +259,16 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
     },
   );
 
-  test.for(WRITING_COMMAND_BUDGETS)('%s: phr %s writes under its ceilings', async (command) =>
-    expect(await commandOver(command)).toEqual([]),
+  test.for(WRITING_COMMAND_BUDGETS)(
+    '%s: the write command phr %s stays under its ceilings',
+    async (command) => expect(await commandOver(command)).toEqual([]),
   );
 
-  test.for(WRITE_BUDGETS)('%s: %s writes under its ceilings', async (page) =>
+  test.for(WRITE_BUDGETS)('%s: the write call %s stays under its ceilings', async (page) =>
     expect(await pageOver(page)).toEqual([]),
   );
 
-  describe('and a care team', () => {
+  describe('with a care team as well', () => {
     beforeAll(async () => void Object.assign(ids, await addCareTeam(clinic)), LONG_MS);
 
     test.for(TEAM_BUDGETS)('%s: %s stays under its ceilings', async (page) =>

@@ -2,7 +2,7 @@
 
 type Row = Record<string, unknown>;
 
-/** What one browser keeps between sign-ins: rows by store and key. */
+/** The data that one browser keeps between sign-ins: rows by store and key. */
 export type BrowserStorage = Map<string, Map<string, Row>>;
 
 /** An event target that fires these events once for each listener. */

@@ -58,7 +58,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'patient.getAuditLog', PAGE, 30, 300],
   ['then', 'patient.getAuditEntryProof', { position: 3 }, 30, 110],
   ['then', 'patient.getInstitution', NONE, 10, 70],
-  // This must be last in its session, because it goes on to rewrite her emergency summary.
+  // This call must be last in its session, because it goes on to rewrite the emergency summary.
   ['then', 'record.getKeyInformation', OWN, 70, 4_400],
   ['olga', 'patient.listShareRecipients', NONE, 20, 90],
   ['olga', 'patient.listPatientRequests', PAGE, 20, 180],
@@ -134,7 +134,7 @@ export const COMMAND_BUDGETS: readonly Command[] = [
   ['administrator 1 0', 'emergency unusual', 40, 6_500],
   ['administrator 1 0', 'member list', 20, 90, 32],
   ['administrator 1 0', 'move list', 20, 70, 32],
-  // It asks the running node for the records that other members hold.
+  // The backup asks the running node for the records that other members hold.
   ['node', 'backup create --backup backup', 3, 1, 32],
   ['node', 'backup restore --backup backup --yes', 0, 0, STATE_MEGABYTES],
   ['node', 'compact', 0, 0],
@@ -225,7 +225,8 @@ export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
 ];
 
 /**
- * These run only with `AGE=full`. They open every record, or take seconds to repeat what a line above covers.
+ * These calls run only with `AGE=full`. They open every record, or take seconds to repeat what a line above
+ * covers.
  */
 export const FULL_PAGE_BUDGETS: readonly Page[] = [
   ['rita', 'researcher.exportStudy', { protocol: '' }, 50, 5_600],

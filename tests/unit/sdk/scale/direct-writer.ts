@@ -1,6 +1,7 @@
 /**
- * Seals and anchors records as the SDK does, without a session. A client would first unlock and verify each patient's keys
- * and prove its lane, which takes twenty times as long and changes nothing in the records. Only its audit lines are missing.
+ * Seals and anchors records as the SDK does, without a session. A client would first unlock and verify each
+ * patient's keys and prove its lane, which takes twenty times as long and produces the same records. Only the
+ * audit lines are missing.
  */
 import {
   concatBytes,
@@ -33,10 +34,13 @@ import { signReceipts } from '../support/fake-responses.ts';
 
 const RECEIPTS = 3;
 
-/** By the seed and the month. The writers of a stay use the same ones. */
+/** Compartment keys cached by seed and month, because all writers of a stay use the same keys. */
 const compartments = new WeakMap<Uint8Array, Map<string, Compartment>>();
 
-/** A person who has not written for these patients before. She uses the newest keys that `keyHolder` has loaded. */
+/**
+ * A writer who has not written for these patients before. It uses the newest keys that `keyHolder` has
+ * loaded.
+ */
 export class DirectWriter {
   readonly #network: FakeNetwork;
   readonly #keys: PersonKeys;

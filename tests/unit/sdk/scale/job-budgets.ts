@@ -1,8 +1,11 @@
-/** What the jobs of page-jobs.ts may cost: requests, and kB in both directions. Each is about a fifth above its figure. */
+/**
+ * Budgets for the jobs in page-jobs.ts: requests, and kB in both directions. Each is about 20% above the
+ * measured cost.
+ */
 
 type Budget = readonly [requests: number, kilobytes: number];
 
-/** By job, in the small world of the slow tier and in the full-size one of the long tier. */
+/** Each job's budget in the slow tier's small world and in the long tier's full-size world. */
 export type JobBudgets = Readonly<Record<string, readonly [small: Budget, full: Budget]>>;
 
 // prettier-ignore

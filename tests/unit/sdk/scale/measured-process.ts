@@ -9,8 +9,8 @@ import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { keysFromName } from '../support/fake-responses.ts';
 
 /**
- * The process in which the aged-network tests open pages and run commands, so that its memory use is theirs
- * alone.
+ * The process in which the aged-network tests open pages and run commands, so that their memory use is
+ * measured in isolation.
  */
 
 export interface PageTask {

@@ -18,15 +18,15 @@ import { fetchUrl } from '../support/fake-responses.ts';
 import { useBrowserStorage, type BrowserStorage } from './browser-storage.ts';
 import { CLINICIANS, type Clinician } from './realistic-world.ts';
 
-/** Work that a page leaves running counts too, until it pauses for this long. */
+/** A page's background work counts towards its cost, until the work pauses for this long. */
 const QUIET_MS = 60;
 
 export interface JobCost {
-  /** Bodies in both directions, uncompressed. */
+  /** The uncompressed size of all request and response bodies. */
   bytes: number;
   requests: number;
   transactions: number;
-  /** Processor time, without that of the in-memory nodes. */
+  /** Processor time, excluding the in-memory nodes. */
   clientMs: number;
 }
 
@@ -43,7 +43,7 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** One clinician's browser, which has kept nothing at first. */
+/** One clinician's browser, with initially empty storage. */
 export class MeteredBrowser {
   readonly #network: FakeNetwork;
   readonly #name: Clinician;
@@ -104,7 +104,7 @@ export class MeteredBrowser {
     if (path === '/reports') cost.transactions += JSON.parse(body as string).transactions.length;
     this.#inFlight += 1;
     try {
-      // The node gets a turn of the event loop to itself, so that its time can be told from the client's.
+      // The node gets its own turn of the event loop, so that its time can be separated from the client's.
       await setImmediate();
       const startMs = cpuMs();
       const [response] = await Promise.all([

@@ -13,7 +13,9 @@ const CHART = byTier({ patients: 2, years: 2 }, { patients: 1, years: 10 });
 const WARD = byTier(CHART, { patients: 30, years: 10 });
 const PRACTICE = { patients: byTier(30, 2_000) };
 
-/** Each figure that exceeds its budget. A job without a budget exceeds it, and so does a budget without a job. */
+/**
+ * Lists the figures that exceed their budgets, as well as jobs without a budget and budgets without a job.
+ */
 async function excessOf(jobs: MeasuredJobs, budgets: JobBudgets): Promise<string[]> {
   const [excess, unused] = [[] as string[], new Set(Object.keys(budgets))];
   for await (const [job, { requests, bytes }] of jobs) {
@@ -26,7 +28,7 @@ async function excessOf(jobs: MeasuredJobs, budgets: JobBudgets): Promise<string
 }
 
 describe('with realistic patients and doctors', { timeout: TIMEOUT_MS }, () => {
-  test('a chart has the size that is claimed, and the SDK finds and opens its records', async () => {
+  test('a chart has the stated size, and the SDK finds and opens its records', async () => {
     const { network, patients } = await openWard(CHART);
     const [get, patient] = [(key: Uint8Array) => network.state.get(key), patients[0]];
     const stays = CHART.years * STAYS_A_YEAR;
@@ -50,7 +52,7 @@ describe('with realistic patients and doctors', { timeout: TIMEOUT_MS }, () => {
     expect(await excessOf(practiceJobs(await openPractice(PRACTICE)), PRACTICE_BUDGETS)).toEqual([]);
   });
 
-  test('control: what exceeds a budget is named', async () => {
+  test('control: reports a cost that exceeds its budget', async () => {
     async function* jobs(): MeasuredJobs {
       yield ['large', { requests: 2, bytes: 1001, transactions: 0, clientMs: 0 }];
     }

@@ -132,7 +132,7 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
   yield ['an open page after an unrelated block', await gp.measure(refreshTasks)];
 }
 
-/** pages/doctor/patients.tsx, up to the rows of a ward. */
+/** The calls that pages/doctor/patients.tsx makes until a ward's rows are shown. */
 async function showPatients(call: WorkerCall): Promise<{ id: string }[]> {
   const [rows] = await Promise.all([
     call('doctor.listPatients'),
@@ -144,7 +144,7 @@ async function showPatients(call: WorkerCall): Promise<{ id: string }[]> {
   return rows;
 }
 
-/** pages/doctor/patient-record.tsx */
+/** The calls that pages/doctor/patient-record.tsx makes. */
 async function showChart(call: WorkerCall, patient: string): Promise<void> {
   await Promise.all([
     call('doctor.getPatientBanner', { patient }),
@@ -153,7 +153,7 @@ async function showChart(call: WorkerCall, patient: string): Promise<void> {
   ]);
 }
 
-/** pages/record/patient-chart.tsx, up to its first tab. */
+/** The calls that pages/record/patient-chart.tsx makes until its first tab is shown. */
 async function showOverview(call: WorkerCall, chart: { patient: string; grant?: string }): Promise<void> {
   const keyInformation = await call('record.getKeyInformation', chart);
   assertAllergy(keyInformation);
@@ -165,7 +165,7 @@ async function showOverview(call: WorkerCall, chart: { patient: string; grant?: 
   ]);
 }
 
-/** pages/doctor/home.tsx, beside the first refresh. */
+/** The calls that pages/doctor/home.tsx makes alongside the first refresh. */
 const showHome = (call: WorkerCall): Promise<unknown> =>
   Promise.all([
     call('team.listOwnTeams'),
@@ -174,7 +174,7 @@ const showHome = (call: WorkerCall): Promise<unknown> =>
     refreshTasks(call),
   ]);
 
-/** state/watch-tasks.ts, after a sign-in and after each block. */
+/** The calls that state/watch-tasks.ts makes after a sign-in and after each block. */
 const refreshTasks = (call: WorkerCall): Promise<unknown> =>
   Promise.all([
     call('alerts.getWorklist'),

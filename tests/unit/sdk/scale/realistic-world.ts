@@ -117,7 +117,8 @@ async function writeShift(
 
 async function openInstitutions(founding: Founding) {
   const native = await createNativeBackend();
-  // Every signature is made here, so checking it would only cost time. Whoever loads the world verifies as usual.
+  // Every signature is created here, so verifying it would only cost time. Code that loads the world verifies
+  // as usual.
   const backend = { ...native, signatures: { ...native.signatures, verify: () => true } };
   const network = new FakeNetwork(backend, 4, RULES_KNOWN, founding);
   using _ = useNetworkDate(network);

@@ -1,6 +1,7 @@
 /**
- * Builds each realistic world once, and keeps it in node_modules/.cache until a source that wrote it changes.
- * `PHR_REUSE_WORLDS=1` keeps using an outdated one, which is safe while the stored formats stay the same.
+ * Builds each realistic world once, and caches it in node_modules/.cache until one of its source files
+ * changes. `PHR_REUSE_WORLDS=1` keeps using an outdated world, which is safe while the stored formats stay
+ * the same.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';

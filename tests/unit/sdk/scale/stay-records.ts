@@ -78,7 +78,10 @@ const MIX = [
   visit,
 ];
 
-/** A patient's record number `n`. Any twenty in a row have the whole mix, in scattered order. */
+/**
+ * A patient's record number `n`. Any twenty consecutive records contain the full mix of types, in scattered
+ * order.
+ */
 export function stayRecord(patient: Uint8Array, n: number, timeMs: number): UploadRecord {
   const entry = MIX[(n * 7) % MIX.length]!(n, new Date(timeMs).toISOString());
   return resourceRecord({ ...entry, id: `r${n}`, subject: { reference: `Patient/${toHex(patient)}` } });

@@ -20,7 +20,10 @@ const attach = (client: PhrClient, text: string, labels: string[] = []) =>
     describe: ({ url }) => ({ ...note(NOVEMBER), resource: utf8(url), labels }),
   });
 
-/** Lists the whole record on a new device, and notes the tags that it is given and the number that it tries. */
+/**
+ * Lists the whole record on a new device, and records the tags that the device receives and how many it
+ * tries.
+ */
 async function listAll(clinic: Clinic) {
   using find = vi.spyOn(TagTable.prototype, 'find');
   using add = vi.spyOn(TagTable.prototype, 'add');
@@ -34,7 +37,7 @@ async function listAll(clinic: Clinic) {
   };
 }
 
-it('files from several devices cost a search no other year, and their anchors look like any other', async () => {
+it('files from several devices do not make a search try other years, and their anchors look like any other', async () => {
   const clinic = await openClinic();
   await attach(clinic.maria, 'first');
   await attach(newDevice(clinic), 'second');

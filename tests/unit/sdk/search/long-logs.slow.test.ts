@@ -27,7 +27,10 @@ async function addDoctor({ network, maria, administrators }: Clinic): Promise<Ph
   return doctor;
 }
 
-/** A device of Alice. `unlock` starts a session on it, and `search` says what one search found and asked for. */
+/**
+ * Creates a device for Alice. `unlock` starts a session on it, and `search` returns what one search found and
+ * requested.
+ */
 function deviceOf({ network, alice, maria }: Clinic) {
   const stored = new Map<string, Uint8Array>();
   const cache = {
@@ -56,7 +59,7 @@ function deviceOf({ network, alice, maria }: Clinic) {
 }
 
 describe('the log of a chart with many writers', () => {
-  it('proves only the lanes that grew, and all of them when more grew than the head names', async () => {
+  it('proves only the lanes that grew, or all lanes if more grew than the head lists', async () => {
     const clinic = await openClinic();
     const doctors = [];
     for (let i = 0; i < 6; i++) doctors.push(await addDoctor(clinic));
@@ -76,7 +79,7 @@ describe('the log of a chart with many writers', () => {
     expect(await search()).toMatchObject({ found: 8 + RECENT_WRITERS_MAX, complete: true });
   });
 
-  it('counts only recent writers for a recent search, and the others when the whole chart is wanted', async () => {
+  it('counts only recent writers for a recent search, and all writers for the whole chart', async () => {
     const clinic = await openClinic();
     const { network, maria, alice } = clinic;
     await write(clinic, maria, 2);
@@ -88,7 +91,7 @@ describe('the log of a chart with many writers', () => {
     expect(await search()).toMatchObject({ found: 3, complete: true });
   });
 
-  it('finds what was written just before the vote, which no head names', async () => {
+  it('finds records written just before the vote, which no head lists', async () => {
     const clinic = await openClinic(4);
     const { network, maria, alice } = clinic;
     const sinceMs = network.timeMs;
@@ -128,7 +131,7 @@ describe('a long log on a known device', () => {
     expect(await device.unlock()()).toMatchObject({ found: 71, complete: true, anchors: 2 });
   });
 
-  it('is fetched again if a part is missing, or a restart has undone its blocks', async () => {
+  it('is fetched again if a part is missing or a restart has rolled back its blocks', async () => {
     const clinic = await openClinic();
     const { network, maria } = clinic;
     await write(clinic, maria);

@@ -103,7 +103,7 @@ describe('a search of a patient’s recent records', () => {
     network.tampering = {};
   });
 
-  it('completes for a remaining caller when those whose requests she shared abort', async () => {
+  it('completes for the remaining caller when others who shared its requests abort', async () => {
     const { network, maria } = clinic;
     const search = { patient: maria.keys.id, categories: CATEGORIES, keywords: '*' };
     const all = await network.client(maria.keys).records.search(search);
@@ -133,7 +133,7 @@ describe('a search of a patient’s recent records', () => {
     expect(anchors).toBeGreaterThan(30);
   });
 
-  it('omits such a record in a first look, and reports the result as incomplete', async () => {
+  it('omits a backdated record from the initial result, and reports the result as incomplete', async () => {
     const { network, maria } = clinic;
     let anchors = 0;
     network.tampering.log = (all) => {

@@ -20,7 +20,7 @@ import { anchoredSince, openableWith } from '../support/key-snapshots.ts';
 
 const NOISE = new Uint8Array(32).fill(9);
 
-/** Maria with two doctors: Alice, who may lie, and Dana. */
+/** Sets up Maria with two doctors: Alice, who may be dishonest, and Dana. */
 async function scene(rules?: number) {
   const clinic = await openClinic(rules);
   const { network, maria, administrators } = clinic;
@@ -36,13 +36,13 @@ async function scene(rules?: number) {
     const [record] = wearableReadings(1, Date.UTC(2026, 10, 1) + 3_600_000 * written++);
     return writer.records.upload({ patient, records: [{ ...record, ...more }] });
   };
-  /** What this person opens on a device that remembers nothing. */
+  /** Returns the records that this person can open on a new device. */
   const read = async (person, category = 'vital-signs') => {
     const { records } = network.client(person.keys);
     const { hits, complete } = await records.search({ patient, categories: [category], keywords: '*' });
     return { opened: (await records.openAll(hits)).length, complete };
   };
-  /** What somebody opens whose only box is the one that `giver` seals now. */
+  /** Returns the records that a new reader can open with only the box that `giver` seals now. */
   const readAsNewcomer = async (giver) => {
     await giver.guardians.cover({
       patient,
@@ -58,7 +58,7 @@ async function scene(rules?: number) {
 
 const withLinks = (change) => ({ alter: (body) => ({ ...body, backLinks: body.backLinks.flatMap(change) }) });
 
-describe('after a dishonest start, one honest write', () => {
+describe('the first honest write after a dishonest generation start', () => {
   it.each([
     ['no fault', () => ({}), 1],
     ['no box for the patient', ({ alice, dana }) => ({ to: [alice, dana] }), 1],
@@ -79,7 +79,7 @@ describe('after a dishonest start, one honest write', () => {
     ['a false back link', () => withLinks((link) => ({ ...link, full: NOISE })), 2],
     ['a false summary link', () => withLinks((link) => ({ ...link, summary: NOISE })), 2],
     ['a false summary commitment', () => ({ commit: (sound) => ({ ...sound, summary: NOISE }) }), 2],
-  ])('leaves everybody with the whole record: %s', async (_, fault, serial) => {
+  ])('restores the whole record for every reader: %s', async (_, fault, serial) => {
     const all = await scene();
     const { network, patient, maria, alice, dana, write, read, readAsNewcomer, sealings } = all;
     await write(alice);
@@ -94,7 +94,7 @@ describe('after a dishonest start, one honest write', () => {
   });
 });
 
-it('repairs more breaks than one start can link, and then stops', async () => {
+it('repairs more broken links than one generation can hold, and then starts no further generations', async () => {
   const { network, patient, maria, alice, dana, write, readAsNewcomer } = await scene();
   await write(dana);
   for (let i = 0; i <= BACK_LINKS_MAX; i++) await startByHand(network, patient, alice, { to: [maria, dana] });
@@ -103,7 +103,7 @@ it('repairs more breaks than one start can link, and then stops', async () => {
   expect(await readAsNewcomer(dana)).toEqual({ opened: 4, complete: true });
 });
 
-it('a starter who has left reads what was written before, and nothing after', async () => {
+it('a departed doctor who started a generation can read earlier records, but not later ones', async () => {
   const { network, patient, maria, alice, dana, administrators, write } = await scene();
   await write(alice);
   await startByHand(network, patient, alice, { to: [maria, alice, dana] });
@@ -138,7 +138,7 @@ describe('the ledger', () => {
     ['a serial that is already used', { kitSerial: 0 }],
     ['a serial that skips one', { kitSerial: 2 }],
     ['a link to itself', { backLinks: [{ serial: 1, full: NOISE, summary: NOISE }] }],
-  ])('refuses a start with %s', async (_, change) => {
+  ])('refuses a generation start with %s', async (_, change) => {
     const { network, maria, alice } = await openClinic();
     const start = startByHand(network, maria.keys.id, alice, {
       to: [maria],
@@ -147,7 +147,7 @@ describe('the ledger', () => {
     expect(await failureCode(start)).toBe('kit-serial-wrong');
   });
 
-  it('takes no new keys by an update any more, and no box for a stranger', async () => {
+  it('no longer accepts new keys through an update, or a box for a stranger', async () => {
     const { network, maria, alice, bob } = await openClinic();
     const patient = maria.keys.id;
     const { entries } = generationOf(network, patient, 0);
@@ -160,7 +160,7 @@ describe('the ledger', () => {
     );
   });
 
-  it('keeps the migration’s and the patient’s supplements however many others come', async () => {
+  it('keeps the migration’s and the patient’s supplements, however many others are added', async () => {
     const { network, patient, maria, alice, assign, write, read } = await scene(3);
     await adoptNewestRules(network);
     await alice.care.startGeneration(patient);
@@ -188,7 +188,7 @@ describe('a patient from before version 4', () => {
     return all;
   }
 
-  it('moves over with the next generation that a doctor starts, and keeps records and labels', async () => {
+  it('is migrated when a doctor starts the next generation, and keeps all records and labels', async () => {
     const { network, patient, maria, alice, dana, bob, administrators, write, read, readAsNewcomer } =
       await earlierPatient();
     await write(dana);
@@ -204,7 +204,7 @@ describe('a patient from before version 4', () => {
   it.each([
     ['no seeds', []],
     ['false seeds', [0, 1].map((generation) => ({ category: 'vital-signs', generation, seed: NOISE }))],
-  ])('loses nothing to a doctor who moves her with %s', async (_, seeds) => {
+  ])('loses nothing when a doctor migrates her with %s', async (_, seeds) => {
     const { network, patient, maria, alice, dana, write, read, readAsNewcomer, sealings } =
       await earlierPatient();
     await startByHand(network, patient, alice, {

@@ -15,7 +15,7 @@ import { anchoredSince, openableWith } from '../support/key-snapshots.ts';
 const DAY_MS = 86_400_000;
 const SEED = new Uint8Array(32).fill(7);
 
-/** Puts a box with these contents, or with noise, into the recipient's place for keys from custodians. */
+/** Stores a box with these contents, or with noise, in the recipient's slot for keys from custodians. */
 async function sealTo({ network, maria }, sender, recipient, kitSerial, seeds?) {
   const { backend, chainId } = network;
   const patient = maria.keys.id;
@@ -35,7 +35,7 @@ async function sealTo({ network, maria }, sender, recipient, kitSerial, seeds?) 
   });
 }
 
-/** A search of everything, on a device that remembers nothing. */
+/** Searches everything on a new device. */
 async function searchAnew({ network, maria }, person = maria) {
   const search = { ...selectAllRecords(maria.keys.id), months: undefined, keywords: '*' };
   const { hits, complete, gap } = await network.client(person.keys).records.search(search);
@@ -57,7 +57,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
     },
   );
 
-  it('cannot hide that she wrote under keys that she gave to nobody', async () => {
+  it('cannot hide records that she wrote under keys that she never shared', async () => {
     const clinic = await openClinicWithSeedLists(rules);
     const { maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
@@ -74,7 +74,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
   });
 
   it.each(['maria', 'alice'])(
-    'reads nothing with keys that he planted on %s while he covered',
+    'cannot read later records with keys that he planted on %s while covering',
     async (victim) => {
       const clinic = await openClinicWithSeedLists(rules);
       const { network, maria, alice, bob } = clinic;
@@ -109,7 +109,7 @@ describe('a covering doctor who was never given the keys', () => {
     expect(await failureCode((await scene(4)).plant())).toBe('not-a-reader');
   });
 
-  it('reads nothing with what he sealed to her under rules version 3', async () => {
+  it('cannot read later records with keys that he planted on the patient under rules version 3', async () => {
     const { network, maria, bob, patient, plant } = await scene(3);
     await plant();
     await maria.care.fetchKeys(patient);
@@ -125,7 +125,7 @@ describe('a covering doctor who was never given the keys', () => {
   });
 });
 
-it('a doctor who is assigned again is told that records of the time between are missing, until she is given the keys', async () => {
+it('a reassigned doctor is told that records from the interim are missing, until she is given the keys', async () => {
   const clinic = await openClinic();
   const { network, maria, alice, administrators } = clinic;
   const patient = maria.keys.id;

@@ -110,7 +110,7 @@ it.each([
     { complete: true, hits: { length: 1 } },
   ],
   [
-    'says that it may miss one, if it had no room for older keys',
+    'reports a possible gap if it had no room for older keys',
     { categories: ['vital-signs'], months: monthsBetween('2021-08', NOVEMBER) },
     { complete: false, gap: 'share-outdated' },
   ],

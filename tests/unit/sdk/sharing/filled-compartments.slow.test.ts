@@ -111,7 +111,7 @@ describe('a share with more compartments than one grant holds', () => {
     await watch.care.fetchKeys(patient);
     await watch.records.upload({ ...reading, isReplacing: true });
     await write(network.client(maria.keys), entry('condition', NOVEMBER));
-    // The second part was cut from a shorter list, so it lacks a compartment that the first does not have either.
+    // The second part was taken from a shorter list, so one compartment is missing from both parts.
     const { terms, parts } = await bob.sharing.open(grant);
     expect([parts.length, terms.compartments.length]).toEqual([2, 3 * MONTHS.length]);
     expect(await bob.sharing.search({ grant, keywords: '*' })).toMatchObject({ gap: 'share-outdated' });

@@ -25,9 +25,9 @@ import { anchoredSince, findableWith, openableWith, snapshotKeys } from '../supp
 const DAY_MS = 24 * 3_600_000;
 const MONTHS = [NOVEMBER, 'all'];
 
-/** One way in which somebody gets the keys of Maria's record and then loses his right to it. */
+/** One way in which a person gets the keys to Maria's record and later loses access. */
 interface End {
-  /** Gives him the keys. */
+  /** Gives that person the keys. */
   readonly begin: (clinic: Clinic) => Promise<PhrClient>;
   readonly end: (clinic: Clinic, who: PhrClient) => Promise<unknown>;
 }
@@ -117,26 +117,29 @@ async function writtenAfterwards(
 }
 
 describe('a record written after somebody’s access has ended', () => {
-  it.each(Object.entries(ENDS))('can be neither found nor opened by him: %s', async (_, { begin, end }) => {
-    const clinic = await openClinic();
-    const { network, maria } = clinic;
-    const who = await begin(clinic);
-    await who.care.fetchKeys(maria.keys.id);
-    const kept = snapshotKeys(who, MONTHS);
-    // The control: he can read what is written before his access ends.
-    const before = await writtenAfterwards(clinic);
-    expect(await openableWith(network, kept, before)).toHaveLength(1);
-    expect(findableWith(kept, before)).toHaveLength(1);
-    await end(clinic, who);
-    const after = await writtenAfterwards(clinic);
-    expect(after).toHaveLength(1);
-    expect(await openableWith(network, kept, after)).toHaveLength(0);
-    expect(findableWith(kept, after)).toHaveLength(0);
-    // The end of an access starts one generation, not one for each record.
-    const [first, second] = [network.height, await writtenAfterwards(clinic)];
-    expect(second).toHaveLength(1);
-    expect(network.height - first).toBeLessThanOrEqual(1);
-  });
+  it.each(Object.entries(ENDS))(
+    'can be neither found nor opened by that person: %s',
+    async (_, { begin, end }) => {
+      const clinic = await openClinic();
+      const { network, maria } = clinic;
+      const who = await begin(clinic);
+      await who.care.fetchKeys(maria.keys.id);
+      const kept = snapshotKeys(who, MONTHS);
+      // Control: records written before the access ends are readable.
+      const before = await writtenAfterwards(clinic);
+      expect(await openableWith(network, kept, before)).toHaveLength(1);
+      expect(findableWith(kept, before)).toHaveLength(1);
+      await end(clinic, who);
+      const after = await writtenAfterwards(clinic);
+      expect(after).toHaveLength(1);
+      expect(await openableWith(network, kept, after)).toHaveLength(0);
+      expect(findableWith(kept, after)).toHaveLength(0);
+      // The end of an access starts one generation, not one for each record.
+      const [first, second] = [network.height, await writtenAfterwards(clinic)];
+      expect(second).toHaveLength(1);
+      expect(network.height - first).toBeLessThanOrEqual(1);
+    },
+  );
 
   it.each(['ran out', 'was revoked by another client'])(
     'is not found by the delegate of a grant that %s',
@@ -289,7 +292,7 @@ describe('keys that a doctor in charge planted for after her departure', () => {
     }
   });
 
-  it('cannot hide a device’s readings from the patient, before or after somebody in charge signs in', async () => {
+  it('cannot hide a device’s readings from the patient, before or after a custodian signs in', async () => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const patient = maria.keys.id;

@@ -23,7 +23,7 @@ const result = (text, month = NOVEMBER, category = 'laboratory') => ({
   keywords: ['potassium'],
 });
 
-/** Alice has shared Maria's laboratory results with Bob for 70 days. Carl has a share of his own. */
+/** Alice has shared Maria's laboratory results with Bob for 70 days. Carl has a separate share. */
 async function shared(init = {}, rules?: number) {
   const clinic = await openClinic(rules);
   const { network, maria, alice, bob } = clinic;
@@ -80,7 +80,7 @@ describe('a running share', () => {
     });
   });
 
-  it('is carried on by another doctor while neither the patient nor the issuer signs in', async () => {
+  it('is extended by another doctor even if neither the patient nor the issuer signs in', async () => {
     const { network, maria, administrators, patient, carl, terms, bobReads } = await shared();
     const dana = await registerAndApprove(network, 'dana', 'doctor');
     await administrators[0].care.assign(patient, dana.keys.id);
@@ -92,7 +92,7 @@ describe('a running share', () => {
     expect(await bobReads()).toEqual({ texts: ['before', 'by Dana'], complete: true });
   });
 
-  it('is one share for the patient: one grant in her list, and every access listed under it', async () => {
+  it('appears to the patient as a single grant, with every access listed under it', async () => {
     const { network, maria, bob, patient, grant, endAnotherShare, write } = await shared();
     await endAnotherShare();
     await write(result('after'));
@@ -107,7 +107,7 @@ describe('a running share', () => {
     expect(accesses.map((line) => toHex(line.grant))).toEqual([toHex(grant), toHex(grant)]);
   });
 
-  it('ends in the block of one revocation, with all its parts and extensions', async () => {
+  it('ends with all its parts and extensions in the block of a single revocation', async () => {
     const wide = { categories: CATEGORIES, months: monthsBetween('2026-09', NOVEMBER) };
     const { network, maria, bob, patient, grant, get, extensions, endAnotherShare, write } =
       await shared(wide);
@@ -125,7 +125,7 @@ describe('a running share', () => {
     ]);
     for (const hit of hits)
       expect(await failureCode(bob.sharing.openShared({ grant, hits: [hit] }))).toBe('grant-revoked');
-    // His index keys were of the newest generation, so the next writer starts another.
+    // Bob held index keys of the newest generation, so the next writer starts a new generation.
     const { compartments } = (await bob.sharing.open(grant)).terms;
     const later = await write(result('too late'));
     const { hits: all } = await network
@@ -138,7 +138,7 @@ describe('a running share', () => {
     expect(extensions()).toHaveLength(3);
   });
 
-  it('is repaired by the next writer after a crash, and says that it is incomplete until then', async () => {
+  it('is repaired by the next writer after a crash, and is reported as incomplete until then', async () => {
     const { network, maria, patient, endAnotherShare, bobReads, write } = await shared();
     const crashing = withoutExtensions(network, maria.keys);
     await endAnotherShare(crashing);
@@ -166,7 +166,7 @@ describe('a running share', () => {
     expect([hits.length, complete]).toEqual([2, true]);
   });
 
-  it('stops following the keys when its issuer is no longer in charge, and says so', async () => {
+  it('stops following the keys when its issuer is no longer in charge, and reports that', async () => {
     const { administrators, alice, patient, extensions, bobReads, write } = await shared();
     await administrators[0].care.endAssignment(patient, alice.keys.id);
     await write(result('after'));
@@ -213,7 +213,7 @@ describe('a running share', () => {
     expect(await extend({})).toBe('nothing thrown');
   });
 
-  it('says that it is incomplete when an extension is invalid, and continues with the next generation', async () => {
+  it('is reported as incomplete when an extension is invalid, and continues with the next generation', async () => {
     const { network, maria, patient, endAnotherShare, bobReads, write } = await shared();
     await endAnotherShare();
     const { body } = network.chain
@@ -234,7 +234,7 @@ describe('a share that does not follow the keys', () => {
   it.each([
     ['by choice', { includeNew: false }, undefined],
     ['under rules before version 4', {}, 3],
-  ])('says that it is incomplete once a record is out of its reach: %s', async (_, init, rules) => {
+  ])('is reported as incomplete once it no longer covers a record: %s', async (_, init, rules) => {
     const { endAnotherShare, bobReads, write } = await shared(init, rules);
     await endAnotherShare();
     expect(await bobReads()).toEqual({ texts: ['before'], complete: true });

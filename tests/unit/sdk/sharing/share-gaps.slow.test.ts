@@ -1,4 +1,4 @@
-/** A share by somebody who lacks keys herself. Under rules version 4 a suspension leaves such a gap. */
+/** Sets up an issuer who lacks some of the keys. Under rules version 4, a suspension leaves such a gap. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ async function releasedClient({ network, wire }: World, root: Uint8Array) {
   return sdk.createClient({ ...node, backend, keys, fetch: wire.fetchOf(2, keys.id), members: 'trust-node' });
 }
 
-it('is never complete, for today’s delegate or one on release 0.3.0', async () => {
+it('is never complete, for a delegate on the current release or on 0.3.0', async () => {
   using world = await withGap();
   const fixed = { includeNew: false, months: [monthOf(world.now)] };
   const partial = [await world.share('alice', 'bob'), await world.share('alice', 'bob', fixed)];
@@ -58,7 +58,7 @@ it('is complete if nothing was written under the missing keys', async () => {
   expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqlatex'], complete: true });
 });
 
-it('leaves the first round of somebody else’s share to a reader without a gap', async () => {
+it('leaves another issuer’s interrupted share to be completed by a reader who has all the keys', async () => {
   using world = await withGap();
   const [pat, delegate] = [await world.as('pat'), await world.id('bob')];
   const months = ['all', ...monthsBetween(monthOf(world.now - 4000 * DAY_MS), monthOf(world.now))];
@@ -85,7 +85,7 @@ it('leaves the first round of somebody else’s share to a reader without a gap'
   expect(found).toMatchObject({ hits: { length: 1 }, complete: true });
 });
 
-it('does not skip a generation whose box is only unavailable', async () => {
+it('does not skip a generation whose box is temporarily unavailable', async () => {
   using world = await World.open(4);
   await world.assign('alice');
   const grant = await world.share('pat', 'bob');

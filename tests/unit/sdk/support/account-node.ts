@@ -77,7 +77,7 @@ export class FakeAccountNode {
     return connect('kind' in way ? { ...node, unlock: way } : { ...node, keys: way });
   }
 
-  /** Whether this opens the account and gets a session. */
+  /** Whether this credential unlocks the account and gets a session. */
   async opens(way: Unlock): Promise<boolean> {
     try {
       await (await this.connect(way)).signIn();

@@ -54,7 +54,7 @@ export async function openClinic(rules = RULES_KNOWN): Promise<Clinic> {
   return { network, maria, alice, bob, administrators };
 }
 
-/** The members vote the newest rules in. */
+/** Has the members vote for the newest rules. */
 export async function adoptNewestRules(network: FakeNetwork): Promise<void> {
   const voters = network.administrators
     .slice(0, 3)
@@ -67,7 +67,10 @@ export async function adoptNewestRules(network: FakeNetwork): Promise<void> {
   network.commit([]);
 }
 
-/** As `openClinic`, for a Maria whose boxes still list her seeds, as before her first committed generation. */
+/**
+ * Like `openClinic`, but Maria's boxes still list her seeds, as they do before her first committed
+ * generation.
+ */
 export async function openClinicWithSeedLists(rules = RULES_KNOWN): Promise<Clinic> {
   const clinic = await openClinic(3);
   if (rules > 3) await adoptNewestRules(clinic.network);

@@ -1,4 +1,7 @@
-/** What a coalition opens when it pools its keys and has the whole ledger and every stored block, whatever the SDK would do. */
+/**
+ * Computes what a coalition can decrypt when it pools its keys and has the whole ledger and every stored
+ * block, regardless of the SDK's checks.
+ */
 import { ristretto255 } from '@noble/curves/ed25519.js';
 import {
   categorySeed,
@@ -43,7 +46,7 @@ function periodsSoFar(network) {
   return periods;
 }
 
-/** Interpolates the shares, which gives the network key only if they are enough. */
+/** Interpolates the shares, which gives the network key only if they reach the threshold. */
 function interpolate(shares) {
   const terms = shares.map(({ index, share }) =>
     shares.reduce(
@@ -57,7 +60,7 @@ function interpolate(shares) {
   return Fn.toBytes(terms.reduce((sum, term) => Fn.add(sum, term)));
 }
 
-/** A team's key of one number, through any box of that key or of a later one. */
+/** Recovers the team key with the wanted number from any box of that key or of a later key. */
 async function teamKeyOf(network, people, team, wanted) {
   const get = (key) => network.state.get(key);
   let secret;
@@ -71,7 +74,9 @@ async function teamKeyOf(network, people, team, wanted) {
   }
 }
 
-/** The patient herself, as a list of one, if the coalition gets her root out of her recovery deposit. */
+/**
+ * Returns a list with only the patient if the coalition can extract her root key from her recovery deposit.
+ */
 async function depositorOf(network, patient, nodes, isQuantum) {
   const { backend } = network;
   const deposit = readRecoverySharing((key) => network.state.get(key), patient);
@@ -94,10 +99,10 @@ async function depositorOf(network, patient, nodes, isQuantum) {
 }
 
 /**
- * The texts of the region's records that the coalition opens.
- * @param people clients, with all that they remember and every answer to their own key requests
- * @param nodes how many institutions give their node keys
- * @param isQuantum it computes discrete logarithms, and so has the network key
+ * The texts of the region's records that the coalition can decrypt.
+ * @param people clients, with all their cached state and every answer to their own key requests
+ * @param nodes how many institutions contribute their node keys
+ * @param isQuantum whether the coalition can compute discrete logarithms, and so has the network key
  */
 export async function textsOpenedBy(
   { network, patient, written },

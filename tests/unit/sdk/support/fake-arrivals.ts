@@ -3,7 +3,7 @@ import { arrivalNoteSchema, arrivalQuerySchema } from '#node/api';
 import { ServiceError, type ArrivalRelay } from '#node/services';
 import { jsonResponse, refusalResponse } from './fake-responses.ts';
 
-/** The routes of the real relay. */
+/** Serves the arrival routes with the real relay. */
 export function arrivalsAnswer(
   relay: ArrivalRelay,
   path: string,

@@ -9,7 +9,7 @@ interface Credential {
 export class FakeCredentials {
   readonly #stored = new Map<string, Credential & { owner: string; createdAtMs: number }>();
 
-  /** Like a real node, it answers an unknown lookup with a box that does not open. */
+  /** Like a real node, answers an unknown lookup with a box that does not open. */
   unlock(node: Uint8Array, { lookup }: Credential): Response {
     return Response.json({ box: this.#stored.get(`${toHex(node)}/${lookup}`)?.box ?? 'A'.repeat(160) });
   }

@@ -132,7 +132,10 @@ export class FakeNetwork {
   readonly arrivals = new ArrivalRelay((key) => this.state.get(key), Date.now);
   readonly #sessions = new Map<string, Uint8Array>();
   readonly #challenges = new Map<string, Uint8Array>();
-  /** The heights of the reports of a refused batch: a node answers a committed transaction with its block. */
+  /**
+   * The heights of the reports in a refused batch, because a node answers an already committed transaction
+   * with its block.
+   */
   #reported = new Map<string, number>();
   #blockMs: number;
   #parent: { hash: Uint8Array; certificate: CommitCertificate | null };
@@ -213,7 +216,7 @@ export class FakeNetwork {
     return this.nodes.push(keys) - 1;
   }
 
-  /** A member's node starts again with another key. */
+  /** Restarts a member's node with another key. */
   replaceNode(node: number, keys: NodeKeys): void {
     this.#proxies.add(keys);
     this.nodes[node] = keys;
@@ -379,7 +382,7 @@ export class FakeNetwork {
   readonly #credentials = new FakeCredentials();
   readonly #get = (key: Uint8Array): Uint8Array | undefined => this.state.get(key);
 
-  /** The next call of a client has to sign in again. */
+  /** Ends all sessions, so that each client's next call has to sign in again. */
   readonly endSessions = (): void => this.#sessions.clear();
 
   async #serve(node: NodeKeys, url: string, init: RequestInit): Promise<Response> {

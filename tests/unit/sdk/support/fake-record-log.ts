@@ -78,7 +78,7 @@ export class MemoryRows implements Pick<LedgerStore, 'blockAt' | 'get' | 'list' 
   readonly #chain: readonly { block: Uint8Array; certificate: Uint8Array }[];
   /** By namespace and key, in hex. */
   readonly #rows = new Map<string, [key: Uint8Array, value: Uint8Array]>();
-  /** The names of rows in order, including deleted ones, and those that the next range must sort in. */
+  /** The sorted row names, including deleted ones. New names wait in `#added` until the next range query. */
   #names: string[] = [];
   readonly #added: string[] = [];
 

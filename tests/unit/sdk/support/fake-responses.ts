@@ -110,7 +110,7 @@ export interface LedgerView {
 export interface Tampering {
   state?(answer: StateAnswer, keys: Uint8Array[]): StateAnswer;
   block?(bytes: Uint8Array, cid: string): Uint8Array;
-  /** Whether the node has a block locally. Other nodes have it in any case. */
+  /** Whether the node has a block locally. Other nodes always have it. */
   isAtHand?(cid: string): boolean;
   /** Simulates a node from before batched reads. */
   isWithoutBatches?: boolean;
@@ -147,7 +147,7 @@ export interface Tampering {
   answer?(bytes: Uint8Array, node: NodeKeys): Uint8Array;
   /** The proxies' view of the ledger, when they lag behind the node that is asked. */
   behind?: LedgerView;
-  /** Whether a proxy is too late for the node in this round of requests. */
+  /** Whether a proxy's answer arrives too late in this round of requests. */
   isLate?(node: NodeKeys, round: number): boolean;
   ledger?(found: { block: Uint8Array; certificate: Uint8Array }): {
     block: Uint8Array;

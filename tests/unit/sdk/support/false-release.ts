@@ -31,7 +31,7 @@ export function falseRelease(
     sealed: Uint8Array;
     /** The capsules behind the items of the answer. */
     capsules: readonly ReleaseCapsule[];
-    /** What it lies about. */
+    /** The part of the release that is false. */
     about: 'scalar' | 'opening' | 'lock' | 'sealed';
   },
 ): Uint8Array {

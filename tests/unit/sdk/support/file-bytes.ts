@@ -1,7 +1,7 @@
 import { FILE_PART_BYTES } from '../../../../client/sdk/files/manifest.ts';
 import type { FileSource } from '#client/sdk';
 
-/** Two parts and a bit. */
+/** Slightly more than two parts. */
 export const TEST_FILE_BYTES = 2 * FILE_PART_BYTES + 1_000_000;
 
 /** Deterministic pseudo-random bytes. */

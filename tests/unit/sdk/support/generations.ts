@@ -1,4 +1,7 @@
-/** Committed generations without the SDK: starts that a dishonest program sends, and what some keys really open. */
+/**
+ * Helpers for committed generations that bypass the SDK: dishonest generation starts, and checks of what
+ * given keys can really open.
+ */
 import {
   categorySeed,
   commitGeneration,

@@ -8,7 +8,7 @@ export function pulseTable(count, first = 0) {
   return utf8(['time,pulse', ...Array.from({ length: count }, (_, i) => row(first + i))].join('\n'));
 }
 
-/** A signal that aborts once this many more blocks are committed, before their sender has the answer. */
+/** A signal that aborts once this many more blocks are committed, before their sender gets the response. */
 export function afterBlocks(network, count) {
   const stop = new AbortController();
   const [commit, last] = [network.commit.bind(network), network.height + count];

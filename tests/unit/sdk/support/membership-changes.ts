@@ -6,7 +6,7 @@ import { Resharer } from '../../../../node/proxy/resharer.ts';
 import { failureCode, type Clinic } from './clinic.ts';
 import type { FakeNetwork } from './fake-network.ts';
 
-/** A clinic whose consortium changes: a fifth institution that joins, the first one that leaves. */
+/** Helpers that change a clinic's consortium: a fifth institution joins, and the first one leaves. */
 
 type OnNetwork = Pick<Clinic, 'network'>;
 
@@ -39,7 +39,7 @@ export function admissionBody(
 export const administratorOf = ({ network }: OnNetwork, institution: number, which: number): PhrClient =>
   network.client(network.administrators[institution]![which]!, { node: institution });
 
-/** Both administrators of each institution agree. */
+/** Approves the proposal with both administrators of each institution. */
 export async function approveProposal(
   clinic: OnNetwork,
   proposal: Uint8Array,
@@ -56,7 +56,7 @@ export async function approveProposal(
     }
 }
 
-/** Empty blocks. */
+/** Commits empty blocks. */
 export function advanceBlocks({ network }: OnNetwork, blocks: number): void {
   for (let i = 0; i < blocks; i++) network.commit([]);
 }

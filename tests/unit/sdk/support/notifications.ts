@@ -6,7 +6,7 @@ import {
 } from '../../../../node/services/notification-targets.ts';
 import type { FakeNetwork } from './fake-network.ts';
 
-/** Runs `act`, and returns what a node would mail because of it. */
+/** Runs `act`, and returns the emails that a node would send as a result. */
 export async function mailsOf(network: FakeNetwork, act: () => Promise<unknown>) {
   const { height } = network;
   await act();
@@ -24,7 +24,7 @@ export async function mailsOf(network: FakeNetwork, act: () => Promise<unknown>)
       targets[0]!
         .filter(({ people }) => people.some((id) => equalBytes(id, keys.id)))
         .map(({ kind }) => kind),
-    /** The nodes whose administrators get one. */
+    /** The nodes whose administrators get an email. */
     offices: targets.flatMap((found, node) => (found.some(({ isForOffice }) => isForOffice) ? node : [])),
   };
 }

@@ -1,6 +1,8 @@
 /** Searches for test words, which start with `zq`. */
 
-/** Every file that a record has named, so that its parts are still looked for when that record is gone. */
+/**
+ * Every file that a record has referred to, so that its parts are still searched after that record is erased.
+ */
 const fileKeywords = new Set();
 
 const textOf = (content) =>

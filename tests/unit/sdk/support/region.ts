@@ -28,7 +28,7 @@ export async function createTeam(network, name, node, [lead, ...members], more =
   return team;
 }
 
-/** Who got the patient's keys through the nodes, by her audit list. */
+/** The readers who got the patient's keys through the nodes, according to her audit log. */
 export function keyHolders(network, patient) {
   const get = (key) => network.state.get(key);
   const lines = Array.from({ length: readAuditCount(get, patient) }, (_, i) => readAudit(get, patient, i));

@@ -1,6 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 
-/** Counts requests without a clock. A request is one step further in sequence than any that was answered before it left. */
+/**
+ * Counts sequential round trips without a clock. A request's depth is one more than that of any request
+ * answered before it was sent.
+ */
 export function countRoundTrips(under: typeof fetch) {
   const counts = { paths: [] as string[], inSequence: 0, mostAtOnce: 0 };
   let inFlight = 0;

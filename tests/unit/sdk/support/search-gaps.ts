@@ -1,4 +1,4 @@
-/** Ways to leave a reader with records that her keys do not reach. */
+/** Helpers that leave a reader with records that her keys cannot open. */
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import type { Clinic } from './clinic.ts';
 

@@ -19,7 +19,7 @@ import {
 const refusalOf = (call) => call.then(() => 'accepted', ledgerRefusalOf);
 
 describe('a replacement card', () => {
-  it('is printed by a doctor, approved by an administrator, and active only once her keys are sealed to it', async () => {
+  it('is printed by a doctor, approved by an administrator, and active only once the patient’s keys are sealed to it', async () => {
     const { network, gp, partner, desk, dayNurse, nightNurse, ward, patient, write, read } =
       await openRegion();
     const [administrator] = administratorsAt(network, 0);
@@ -44,7 +44,7 @@ describe('a replacement card', () => {
   });
 
   it.each(['blocks', 'accepts'])(
-    'from an administrator admits nobody for seven days, and her doctor is told and %s it',
+    'issued by an administrator is on hold for seven days, during which the doctor is notified and %s it',
     async (choice) => {
       const { network, join, gp, partner, patient, write, read } = await openRegion();
       const [administrator] = administratorsAt(network, 0);
@@ -70,7 +70,7 @@ describe('a replacement card', () => {
     },
   );
 
-  it('stays away from administrators under rules version 4 too', async () => {
+  it('is printed by a doctor, not an administrator, under rules version 4 too', async () => {
     using world = await World.open(4);
     await world.enrol();
     await world.write('gp', 'allergy', 'zqlatex');
@@ -80,7 +80,7 @@ describe('a replacement card', () => {
   });
 });
 
-describe('the consent of a card', () => {
+describe('consent given by card', () => {
   it('is recorded at the desk, for a claim and a guardian at the same time', async () => {
     const { network, join, desk, gp, dayNurse, ward, patient, card, read } = await openRegion();
     const [one, two] = administratorsAt(network, 0);
@@ -102,7 +102,7 @@ describe('the consent of a card', () => {
     expect(await read(erna)).toEqual(['Berg']);
   });
 
-  it('is awaited again once the card is blocked, and puts the card on hold if an administrator records it', async () => {
+  it('is required again once the card is blocked, and puts the card on hold if an administrator records it', async () => {
     const { network, join, gp, patient, card } = await openRegion();
     const [administrator] = administratorsAt(network, 0);
     const guardian = (await join('dad', 'patient', 0)).keys.id;
@@ -125,7 +125,7 @@ describe('the consent of a card', () => {
 });
 
 describe('the home team of a patient without an account', () => {
-  it('is told of an admission, even if she was discharged at once, and can bar the team', async () => {
+  it('is notified of an admission, even after an immediate discharge, and can bar the admitting team', async () => {
     const { network, gp, partner, consultant, dayNurse, ward, patient, card } = await openRegion();
     const mails = await mailsOf(network, () => dayNurse.carePeriods.admit({ card, team: ward }));
     expect([mails.to(gp), mails.to(partner), mails.to(consultant)]).toEqual([['alert'], ['alert'], []]);
@@ -140,7 +140,7 @@ describe('the home team of a patient without an account', () => {
     expect(await gp.cards.notices()).toEqual([]);
   });
 
-  it('hears of its own referral without urgency, of a request, and of nothing once she has her keys', async () => {
+  it('is notified of its own referrals (as not urgent) and of requests, until the patient has her keys', async () => {
     const { network, gp, partner, desk, consultant, dayNurse, ward, patient, card } = await openRegion();
     const toPartner = async (act) => (await mailsOf(network, act)).to(partner);
     expect(await toPartner(() => gp.carePeriods.open({ patient, team: ward }))).toEqual(['news']);
@@ -156,7 +156,7 @@ describe('the home team of a patient without an account', () => {
     expect([mails.to(erna), mails.to(partner), await partner.cards.notices()]).toEqual([['news'], [], []]);
   });
 
-  it('is told of a stranger’s twelve emergencies, which all open, and other members’ auditors see them', async () => {
+  it('is notified of a stranger’s twelve emergencies, which all succeed and are visible to other members’ auditors', async () => {
     const { network, join, desk, gp, practice, read } = await openRegion();
     const [stranger, auditor] = [await join('stranger', 'doctor', 3), await join('auditor', 'auditor', 2)];
     const [countersigner] = administratorsAt(network, 3);

@@ -28,7 +28,7 @@ import { createNetworkKey } from '../support/network-key.ts';
 
 const idsOf = (...people) => new Set(people.map(({ keys }) => toHex(keys.id)));
 
-it('a patient who never signs in is referred, treated and discharged, and later claims all of it', async () => {
+it('a patient who never signs in is referred, treated and discharged, and later claims the whole record', async () => {
   const {
     network,
     join,
@@ -104,7 +104,7 @@ describe('a card', () => {
     for (const text of [card, issued.card])
       expect(await failureCode(dayNurse.carePeriods.admit({ card: text, team: ward }))).toBe('no-access');
     await approvePending(gp);
-    // An administrator printed it, so it is on hold for a week.
+    // An administrator printed the card, so it is on hold for a week.
     wait(network, 8 * DAY_MS);
     await dayNurse.carePeriods.admit({ card: issued.card, team: ward });
     expect([issued.isActive, await read(nightNurse)]).toEqual([false, ['Berg']]);
@@ -121,7 +121,7 @@ describe('a card', () => {
   });
 });
 
-it('a summary team and an emergency read allergies as they are now, and nothing else', async () => {
+it('a summary team and an emergency doctor can read the current allergies, and nothing else', async () => {
   const { network, join, gp, dayNurse, nightNurse, ward, patient, card, write, read } = await openRegion();
   await write(gp, 'biopsy', 'DiagnosticReport');
   await write(gp, 'penicillin', 'AllergyIntolerance');
@@ -140,7 +140,8 @@ it('a summary team and an emergency read allergies as they are now, and nothing 
   });
   expect(await failureCode(read(doctor))).toBe('no-access');
   await administratorsAt(network, 2)[0].submit('emergency.countersign', { emergency });
-  // The summary team could not update the stored summary, so its entry comes beside it until a full carer has.
+  // The summary team could not update the stored summary, so its entry is returned separately until a carer
+  // with full access does.
   const opened = async () => {
     const { records, complete } = await doctor.emergencies.open(emergency);
     return [
@@ -159,11 +160,11 @@ it('a summary team and an emergency read allergies as they are now, and nothing 
   for (const reader of [doctor, nurse]) expect(await failureCode(read(reader))).toBe('no-access');
 });
 
-it('one dead member of four stops neither an admission nor an emergency', async () => {
+it('admissions and emergencies work with one of four members down', async () => {
   const { network, join, gp, dayNurse, nightNurse, ward, patient, card, write, read } = await openRegion();
   await write(gp, 'penicillin', 'AllergyIntolerance');
   const doctor = await join('er doctor', 'doctor', 2);
-  // The other three sign this network's blocks and receipts.
+  // The other three members sign this network's blocks and receipts.
   network.tampering.isLate = (node) => node === network.nodes[3];
   await dayNurse.carePeriods.admit({ card, team: ward });
   expect(await read(nightNurse)).toEqual(['Berg', 'penicillin']);
@@ -179,7 +180,7 @@ it('one dead member of four stops neither an admission nor an emergency', async 
   expect(await failureCode(read(nightNurse))).toBe('not-enough-conversions');
 });
 
-it('a patient with an account opens care, and her bar holds against her card', async () => {
+it('a patient with an account can open a care period, and her card cannot override her bar', async () => {
   const { join, dayNurse, ward, write, read } = await openRegion();
   const maria = await join('maria', 'patient', 0);
   const patient = maria.keys.id;
@@ -194,7 +195,7 @@ it('a patient with an account opens care, and her bar holds against her card', a
   expect(await read(maria, { patient })).toEqual(['dressing']);
 });
 
-it('care runs out, and an institution extends it only once by itself', async () => {
+it('a care period expires, and an institution can extend it only once on its own', async () => {
   const { network, gp, consultant, ward, patient, read } = await openRegion();
   await gp.carePeriods.open({ patient, team: ward });
   const [own, outside] = [1, 2].map((node) => administratorsAt(network, node)[0]);
@@ -211,7 +212,7 @@ it('care runs out, and an institution extends it only once by itself', async () 
   expect(await failureCode(read(consultant))).toBe('no-access');
 });
 
-it('clients repeat a removal, a bar, a block and an opt-out that a restart of the network undid', async () => {
+it('clients resend a removal, a bar, a card block and an opt-out that a network restart rolled back', async () => {
   const { network, gp, desk, consultant, nightNurse, ward, patient } = await openRegion();
   await gp.carePeriods.open({ patient, team: ward });
   const restore = network.backUp();

@@ -67,34 +67,31 @@ it.each([
 it.each([
   ['keyring.start', DAY_MS],
   ['record.anchor', 0],
-])(
-  'her doctor adds the name that a desk outside the team cannot write after stopping before %s',
-  async (kind, ms) => {
-    const { network, desk, gp, dayNurse, ward, read } = region;
-    const kept = {
-      ...enrolment(),
-      team: { id: toHex(region.practice) },
-      identifiers: [],
-      cardRoot: toHex(network.backend.random(32)),
-    };
-    const resume = () => deskCalls['desk.enrol'](fakeWorkerContext(newTab(desk)), kept);
-    await interrupt(kind, resume);
-    wait(network, ms);
-    const { card, isNamed } = await resume();
-    expect(isNamed).toBe(false);
-    const patient = await gp.cards.patientOf(card);
-    for (const family of ['Burg', 'Berg'])
-      await deskCalls['desk.setChartName'](fakeWorkerContext(gp), {
-        ...ERNA,
-        family,
-        patient: toHex(patient),
-      });
-    await dayNurse.carePeriods.admit({ card, team: ward });
-    expect(await read(dayNurse, { patient })).toEqual(['Berg']);
-  },
-);
+])('the doctor can add the name when a desk outside the team was interrupted before %s', async (kind, ms) => {
+  const { network, desk, gp, dayNurse, ward, read } = region;
+  const kept = {
+    ...enrolment(),
+    team: { id: toHex(region.practice) },
+    identifiers: [],
+    cardRoot: toHex(network.backend.random(32)),
+  };
+  const resume = () => deskCalls['desk.enrol'](fakeWorkerContext(newTab(desk)), kept);
+  await interrupt(kind, resume);
+  wait(network, ms);
+  const { card, isNamed } = await resume();
+  expect(isNamed).toBe(false);
+  const patient = await gp.cards.patientOf(card);
+  for (const family of ['Burg', 'Berg'])
+    await deskCalls['desk.setChartName'](fakeWorkerContext(gp), {
+      ...ERNA,
+      family,
+      patient: toHex(patient),
+    });
+  await dayNurse.carePeriods.admit({ card, team: ward });
+  expect(await read(dayNurse, { patient })).toEqual(['Berg']);
+});
 
-it('a claimant keeps the keys that her card consented to until she has her record', async () => {
+it('a claimant cannot replace the keys that her card approved until she has her record', async () => {
   const { network, desk } = region;
   const { patient, card } = await desk.cards.enrol(enrolment());
   const erna = await recover(network, patient, 'erna', (subject) =>

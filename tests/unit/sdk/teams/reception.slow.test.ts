@@ -12,7 +12,7 @@ import { administratorsAt, createTeam, ERNA, keyHolders, openRegion } from '../s
 const GRETA = { family: 'Sandvik', given: 'Gréta', birthDate: '1950-06-07', number: 'P-2041' };
 const AS_RECEPTIONIST = { code: 'no-access', reason: 'receptionist' };
 
-/** The region, in which `desk` is the practice's receptionist and `clerk` the ward's. */
+/** Opens the region with `desk` as the practice's receptionist and `clerk` as the ward's. */
 async function withReceptionists() {
   const region = await openRegion();
   const { join, gp, desk, consultant, practice, ward } = region;
@@ -63,7 +63,7 @@ describe('a receptionist', () => {
     expect(await gp.teams.find([practice])).toMatchObject([{ keyNumber: 2, receptionists: [] }]);
   });
 
-  it('admits with a card, and is left with nothing that opens the record', async () => {
+  it('admits a patient by card, and keeps no key that opens the record', async () => {
     const { network, clerk, desk, gp, dayNurse, ward, patient, card, write, read } =
       await withReceptionists();
     await write(gp, 'alcohol dependence');
@@ -96,7 +96,7 @@ describe('a receptionist', () => {
     expect(await namesIn(rosa, ward)).toEqual([]);
   });
 
-  it('who was a member loses the team key and the keys on her device', async () => {
+  it('loses the team key and the keys on her device if she was a full member before', async () => {
     const { network, consultant, dayNurse, ward, patient, card } = await openRegion();
     await dayNurse.carePeriods.admit({ card, team: ward });
     expect(heldSecrets(dayNurse)).not.toEqual([]);
@@ -116,7 +116,7 @@ describe('a receptionist', () => {
 });
 
 describe('jobs', () => {
-  it('leave staff their rights until a lead chooses, and let no program close an alert', async () => {
+  it('do not change staff rights until a lead assigns one, and a program cannot close an alert', async () => {
     const { consultant, dayNurse, nightNurse, ward, patient, card, write } = await openRegion();
     await dayNurse.carePeriods.admit({ card, team: ward });
     await consultant.teams.addMembers(ward, [nightNurse.keys.id], { job: 'program' });
@@ -142,7 +142,7 @@ describe('jobs', () => {
     await lead.teams.addMembers(ward, [nurse.keys.id]);
   });
 
-  it('are refused, before anything changes, for a doctor, a lead and anybody but a lead', async () => {
+  it('are refused without any change if they conflict with being a doctor or a lead, or if the caller is not a lead', async () => {
     const { consultant, dayNurse, nightNurse, ward } = await openRegion();
     const choose = (by: PhrClient, { keys }: PhrClient, more: object) =>
       by.teams.addMembers(ward, [keys.id], more);
@@ -166,7 +166,7 @@ describe('jobs', () => {
 describe('after a restart from a backup', () => {
   const jobsIn = async (client: PhrClient) => (await client.teams.mine()).map(({ job }) => job);
 
-  it.each(['receptionist', 'program'] as const)('a member is made a %s again', async (job) => {
+  it.each(['receptionist', 'program'] as const)('a member’s %s job is reapplied', async (job) => {
     const { network, consultant, dayNurse, ward, card } = await openRegion();
     await dayNurse.carePeriods.admit({ card, team: ward });
     const restore = network.backUp();
@@ -183,7 +183,7 @@ describe('after a restart from a backup', () => {
     expect(await namesIn(network.client(dayNurse.keys), ward)).toEqual(['Berg']);
   });
 
-  it('a job that gives rights, or that the lead took back, is not repeated', async () => {
+  it('a job change that grants rights, or that the lead reverted, is not reapplied', async () => {
     const { network, join, consultant, dayNurse, nightNurse, ward } = await openRegion();
     const clerk = await join('clerk', 'staff', 1);
     const restore = network.backUp();
@@ -201,7 +201,7 @@ describe('after a restart from a backup', () => {
   });
 });
 
-it('an admission finds the name that a desk enrolled without a search', async () => {
+it('an admission gets the name from the desk’s enrolment without running a search', async () => {
   const { dayNurse, ward, card } = await openRegion();
   const search = vi.spyOn(Records.prototype, 'search');
   await dayNurse.carePeriods.admit({ card, team: ward });
@@ -210,7 +210,7 @@ it('an admission finds the name that a desk enrolled without a search', async ()
   expect([searches, await namesIn(dayNurse, ward)]).toEqual([0, ['Berg']]);
 });
 
-it('a FHIR server knows the linked login of a receptionist of its teams', async () => {
+it('a FHIR server recognises the linked login of a receptionist in one of its teams', async () => {
   const { network, clerk, desk, dayNurse, nightNurse: server } = await withReceptionists();
   const issuer = 'https://id.hospital.example';
   const users = Object.entries({ clerk, desk, dayNurse });
@@ -221,7 +221,7 @@ it('a FHIR server knows the linked login of a receptionist of its teams', async 
 });
 
 describe('the roster', () => {
-  it('is filled and corrected by members who open or write the details anyway', async () => {
+  it('is filled and corrected whenever a member reads or writes a patient’s details', async () => {
     const { network, gp, desk, clerk, dayNurse, practice, ward, patient, read } = await withReceptionists();
     await gp.carePeriods.open({ patient, team: ward });
     expect(await namesIn(clerk, ward)).toEqual(['no-entry']);
@@ -244,7 +244,7 @@ describe('the roster', () => {
     expect(STATE.rosterEntry.read((key) => network.state.get(key), ward, patient)).toEqual(before);
   });
 
-  it('is filled at once by a member, and by nobody else', async () => {
+  it('can be filled in bulk by a member, but not by anyone else', async () => {
     const { gp, desk, consultant, practice } = await withReceptionists();
     await expect(desk.roster.fill(practice)).rejects.toMatchObject(AS_RECEPTIONIST);
     await expect(consultant.roster.list(practice)).rejects.toMatchObject({ code: 'no-access' });
@@ -260,7 +260,7 @@ describe('the roster', () => {
     expect(await gp.roster.fill(practice)).toEqual({ filled: 1, remaining: 0 });
   });
 
-  it('takes no entry under a key that a leaver holds, and stays readable under the next', async () => {
+  it('accepts no entry under a key that a former member holds, and stays readable under the next key', async () => {
     const { network, join, gp, desk, practice } = await withReceptionists();
     await gp.roster.fill(practice);
     const leaver = await join('leaver', 'staff', 0);
@@ -276,7 +276,7 @@ describe('the roster', () => {
     await expect(leaver.roster.list(practice)).rejects.toMatchObject({ code: 'no-access' });
   });
 
-  it('reaches a receptionist again after a renewal that gave her nothing, as one by release 0.3.0', async () => {
+  it('becomes readable to a receptionist again after a renewal that skipped her, as release 0.3.0 does', async () => {
     const { network, gp, partner, desk, practice } = await withReceptionists();
     await gp.roster.fill(practice);
     const give = vi.spyOn(TeamJobs.prototype, 'giveRosterKeys').mockResolvedValue();

@@ -15,7 +15,7 @@ const refusalOf = (call) => call.then(() => 'accepted', ledgerRefusalOf);
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Ward 4 enrols Nils for one stay, and its consultant writes about him. */
+/** Ward 4 enrols Nils for one stay, and its consultant writes to his record. */
 async function openStay() {
   const hospital = await openHospital();
   const { consultant, dayNurse, ward } = hospital;
@@ -38,7 +38,7 @@ async function interrupt(kind, isCommitted, act) {
   spy.mockRestore();
 }
 
-it('ends with the discharge: no key that the hospital ever held opens what is written later', async () => {
+it('ends at discharge, and no key that the hospital ever held opens later records', async () => {
   const stay = await openStay();
   const { network, consultant, dayNurse, nightNurse, gp, ward, practice, patient, card, write, read } = stay;
   const server = await stay.start();
@@ -75,7 +75,7 @@ it('ends with the discharge: no key that the hospital ever held opens what is wr
   await server.router.close();
 });
 
-it('survives a lost card, once another institution agrees to wake the team', async () => {
+it('survives a lost card, once another institution agrees to reactivate the team', async () => {
   const stay = await openStay();
   const { network, consultant, dayNurse, gp, partner, ward, practice, patient, card, write, read } = stay;
   const [[own], [outsider]] = [administratorsAt(network, 1), administratorsAt(network, 2)];
@@ -120,7 +120,7 @@ it('survives a lost card, once another institution agrees to wake the team', asy
   expect(await read(partner)).toEqual(['Holm', 'biopsy', 'surgery']);
 });
 
-it('ends when a practice becomes her home team', async () => {
+it('ends when a practice becomes the patient’s home team', async () => {
   const { network, consultant, dayNurse, gp, ward, practice, patient, card, write, read } = await openStay();
   await dayNurse.carePeriods.end(patient, ward);
   await gp.carePeriods.admit({ card, team: practice });
@@ -136,7 +136,7 @@ it('ends when a practice becomes her home team', async () => {
   expect(await read(gp)).toEqual(['Holm', 'review', 'surgery']);
 });
 
-it('is listed by the hospital, and ends when she claims her account after the stay has run out', async () => {
+it('is listed by the hospital, and ends when the patient claims her account after the stay has expired', async () => {
   const { network, dayNurse, patient, card, read } = await openStay();
   const { entries } = await administratorsAt(network, 1)[0].people.listed([dayNurse.nodeId], ['patient']);
   expect(entries.map(({ person }) => person.id)).toEqual([patient]);

@@ -87,7 +87,7 @@ describe('a reinstated member', () => {
     expect(await world.read('gp')).toMatchObject(everything('zqlatex', 'zqpenicillin'));
   });
 
-  it('is the only one to whom a member who is no lead can give anything', async () => {
+  it('is the only person to whom a non-lead member can give the key', async () => {
     using world = await afterSuspension();
     const backLink = world.network.backend.random(32);
     for (const attempt of [
@@ -106,14 +106,14 @@ describe('a reinstated member', () => {
 });
 
 describe('a lead who hires without the current key', () => {
-  it('keeps the patients of earlier keys for her successors', async () => {
+  it('keeps patients under earlier keys readable for her successors', async () => {
     using world = await afterSuspension();
     await handOver(world);
     await world.dismiss('alice', 'practice', 'carl');
     expect(await world.read('alice')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('cannot lose the patients of the skipped key unwarned', async () => {
+  it('cannot lose access to the skipped key’s patients without a warning', async () => {
     using world = await afterSuspension(writeLatex);
     await handOver(world);
     const [alice, carl, team] = [await world.as('alice'), await world.id('carl'), practiceOf(world).id];

@@ -64,7 +64,7 @@ describe('a lead who was suspended while the team key changed', () => {
     expect(await readAsNewMember(gp)).toEqual(['Berg', 'biopsy']);
   });
 
-  it('sees on the pages who can renew it, and still renews her other teams', async () => {
+  it('sees on the pages who can renew the key, and still renews her other teams’ keys', async () => {
     const { gp, partner, desk, practice } = region;
     const context = fakeWorkerContext(gp, 'doctor');
     const renewal = async () =>
@@ -80,7 +80,7 @@ describe('a lead who was suspended while the team key changed', () => {
   });
 });
 
-it('a lead who changed her keys and lacks the former ones is sent to the other members', async () => {
+it('a lead who changed her keys and lost the former ones is referred to the other members', async () => {
   const { gp, partner, desk, practice } = region;
   await gp.rotation.rotate(network.person('gp 2'));
   const lead = network.client({ ...network.person('gp 2'), id: gp.keys.id });
@@ -103,7 +103,7 @@ describe('a box that no node can supply', () => {
     expect(await readAsNewMember(lead)).toEqual(['Berg', 'biopsy']);
   });
 
-  it('is given up only by an explicit reset', async () => {
+  it('is abandoned only by an explicit reset', async () => {
     const { gp, practice, patient } = region;
     withhold(readTeamKey(get, practice, 1).boxes);
     const lead = network.client(gp.keys);
@@ -126,20 +126,23 @@ describe('a box that no node can supply', () => {
 });
 
 describe('after a restart from a backup', () => {
-  it.each(['an open', 'a new'])('%s client writes nothing that a forgotten nurse can open', async (kind) => {
-    const { gp, dayNurse, ward, card, patient, write } = region;
-    const restore = network.backUp();
-    await dayNurse.carePeriods.admit({ card, team: ward });
-    const kept = snapshotKeys(dayNurse, ['all']);
-    expect(await openableWith(network, kept, anchoredSince(network, 0))).not.toEqual([]);
-    restore();
-    const [height, serial] = [network.height, readKitSerial(get, patient)];
-    const writer = kind === 'a new' ? network.client(gp.keys) : gp;
-    for (const text of ['scan', 'suture']) await write(writer, text);
-    expect(await openableWith(network, kept, anchoredSince(network, height))).toHaveLength(0);
-    expect(readKitSerial(get, patient)).toBe(serial + 1);
-    expect(await region.read(region.partner)).toEqual(['Berg', 'biopsy', 'scan', 'suture']);
-  });
+  it.each(['an open', 'a new'])(
+    '%s client writes nothing that a nurse whose admission was rolled back can open',
+    async (kind) => {
+      const { gp, dayNurse, ward, card, patient, write } = region;
+      const restore = network.backUp();
+      await dayNurse.carePeriods.admit({ card, team: ward });
+      const kept = snapshotKeys(dayNurse, ['all']);
+      expect(await openableWith(network, kept, anchoredSince(network, 0))).not.toEqual([]);
+      restore();
+      const [height, serial] = [network.height, readKitSerial(get, patient)];
+      const writer = kind === 'a new' ? network.client(gp.keys) : gp;
+      for (const text of ['scan', 'suture']) await write(writer, text);
+      expect(await openableWith(network, kept, anchoredSince(network, height))).toHaveLength(0);
+      expect(readKitSerial(get, patient)).toBe(serial + 1);
+      expect(await region.read(region.partner)).toEqual(['Berg', 'biopsy', 'scan', 'suture']);
+    },
+  );
 
   it('a lead renews the team key once', async () => {
     network.backUp()();

@@ -1,4 +1,6 @@
-/** The table "Who can read what" of CARE-TEAMS.md. Each party gets everything that it could see. */
+/**
+ * Tests the table "Who can read what" in CARE-TEAMS.md. Each party gets all the data that it could have seen.
+ */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { linkOf, sealLockedBox } from '#crypto';
 import { lockedReaders } from '#consensus/ledger';
@@ -16,7 +18,7 @@ const TEXTS = [
   '6 after the block',
 ];
 
-describe('of a record with a stay on a ward', () => {
+describe('who can read a record with a stay on a ward', () => {
   let region;
   beforeAll(async () => {
     const opened = await openRegion();
@@ -41,9 +43,9 @@ describe('of a record with a stay on a ward', () => {
   });
 
   it.each([
-    ['her own doctor (the control)', 6, (r) => ({ people: [r.gp] })],
+    ['the patient’s own doctor (control)', 6, (r) => ({ people: [r.gp] })],
     [
-      'her institution’s administrators with its node',
+      'the home institution’s administrators with its node',
       0,
       (r) => ({ people: administratorsAt(r.network, 0), nodes: 1 }),
     ],
@@ -58,7 +60,11 @@ describe('of a record with a stay on a ward', () => {
     ['t institutions and another team', 1, (r) => ({ people: r.strangers, nodes: 3 })],
     ['a leaver who unlocked it, and one node', 3, (r) => ({ people: [r.nightNurse], nodes: 1 })],
     ['a leaver who never unlocked it, and two nodes', 0, (r) => ({ people: [r.student], nodes: 2 })],
-    ['a present member who leaves no line, and two nodes', 0, (r) => ({ people: [r.partner], nodes: 2 })],
+    [
+      'a current member who avoids the audit log, and two nodes',
+      0,
+      (r) => ({ people: [r.partner], nodes: 2 }),
+    ],
     ['a copy of the card, and two nodes', 0, (r) => ({ cards: [r.card], nodes: 2 })],
     ['a copy of the card, and t institutions', 5, (r) => ({ cards: [r.card], nodes: 3 })],
     ['the enrolling desk with the card', 0, (r) => ({ people: [r.desk], cards: [r.card], nodes: 1 })],
@@ -66,12 +72,12 @@ describe('of a record with a stay on a ward', () => {
     ['a quantum computer with one node', 1, () => ({ isQuantum: true, nodes: 1 })],
     ['a quantum computer with an old team key', 3, (r) => ({ isQuantum: true, people: [r.student] })],
     ['a quantum computer with the card', 5, (r) => ({ isQuantum: true, cards: [r.card] })],
-  ])('%s: the first %i entries', async (_, count, coalition) => {
+  ])('%s can read the first %i entries', async (_, count, coalition) => {
     expect(await textsOpenedBy(region, coalition(region))).toEqual(TEXTS.slice(0, count));
   });
 });
 
-it('an institution reads a stranger’s summary, and no more, once it has countersigned an emergency', async () => {
+it('an institution can read only a stranger’s summary once it has countersigned an emergency', async () => {
   const region = await openRegion();
   const { network, gp, consultant, dayNurse, patient, write } = region;
   await write(gp, 'allergy', 'AllergyIntolerance');
@@ -107,7 +113,7 @@ it.each([
     expect(await textsOpenedBy(record, coalition)).toEqual(opened);
 });
 
-it('a dishonest lead reads through a colleague, with a line, and nothing once they are suspended', async () => {
+it('a dishonest lead can read through a colleague, which is audited, until both are suspended', async () => {
   const region = await openRegion();
   const { network, join, gp, consultant, ward, patient, write, read } = region;
   const friend = await join('friend', 'staff', 1);

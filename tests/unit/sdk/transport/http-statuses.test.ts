@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { NodeHttpClient } from '../../../../client/sdk/transport/http-client.ts';
 
-/** A request to a node that answers with these statuses, and then with one byte. */
+/** Sends a request to a node that answers with these statuses, and then with one byte. */
 function request(statuses: number[], options = {}) {
   const fetch = vi.fn<typeof globalThis.fetch>(
     async () => new Response('x', { status: statuses.shift() ?? 200 }),

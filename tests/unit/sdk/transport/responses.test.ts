@@ -128,7 +128,7 @@ describe('a client’s handling of responses', () => {
       while (Atomics.load(ended, 0) < 3) Atomics.wait(ended, 1, 0, 1);
       return await ask();
     };
-    // The control: a plain fetch fails. It sometimes notices the close in time, so repeat until it does not.
+    // Control: a plain fetch fails. It sometimes notices the close in time, so repeat until it does not.
     const plainly = () => fetch(`http://127.0.0.1:${port}`).then((answer) => answer.text());
     await until(() => expect(lose(plainly)).rejects.toThrow('fetch failed'));
     expect(await lose(ask)).toHaveLength(5);
