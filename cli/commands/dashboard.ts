@@ -135,7 +135,7 @@ const OPTIONS = {
 
 export const dashboardCommand: Command = {
   name: 'dashboard',
-  summary: 'check and declare the release of the pages that a node serves',
+  summary: 'verify the pages that a node serves, or record their release on the ledger',
   subcommands: [
     {
       name: 'verify',

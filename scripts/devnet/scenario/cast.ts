@@ -81,7 +81,7 @@ export class ScenarioCast {
   /** The session itself, for access to the keys and the vault. @throws DevnetError `scenario-failed` */
   session(account: string): PersonSession {
     const session = this.#sessions.get(account);
-    if (session === undefined) throw new DevnetError('scenario-failed', [`${account} has not begun`]);
+    if (session === undefined) throw new DevnetError('scenario-failed', [`${account} is not signed in`]);
     return session;
   }
 }
