@@ -3,7 +3,7 @@ import { ConfigError } from './config.ts';
 
 const SECRET_BYTES_MAX = 4096;
 
-/** Reads the secret in the file that a setting names. @throws ConfigError `config-invalid` */
+/** Reads a secret from the file that a setting points to. @throws ConfigError `config-invalid` */
 export function readClientSecret(file: string, setting = 'openid.clientSecretFile'): string {
   const invalid = (problem: string, cause?: unknown): ConfigError =>
     new ConfigError('config-invalid', [`${setting}: ${file} ${problem}`], { cause });

@@ -391,7 +391,10 @@ export function requireSameNetworkKind(config: Config, found: { genesis: boolean
   if (issues.length > 0) throw new ConfigError('devnet-mismatch', issues);
 }
 
-/** Where each part of a node keeps its files below `dataDir`; the directory lock is on `dataDir` itself. */
+/**
+ * The paths under `dataDir` where each part of a node keeps its files. The directory lock is on `dataDir`
+ * itself.
+ */
 export function dataLayout(dataDir: string): {
   lock: string;
   ledger: string;

@@ -45,13 +45,13 @@ export interface KeyLineage {
   /** The member's id, which is the hash of its first keys. */
   readonly institution: Uint8Array;
   /**
-   * The roots that it replaced, oldest first, back to the last one that was lost. They are never used to
-   * sign.
+   * The replaced roots, oldest first, going back to the last time that a root was lost. They are never used
+   * to sign.
    */
   readonly formerRoots: readonly Uint8Array[];
 }
 
-/** The keys of a root, under the id of the member that they belong to. */
+/** Derives a node's keys from a root, keeping the id of the member that they belong to. */
 export function nodeKeysOf(backend: Backend, root: Uint8Array, lineage: KeyLineage | undefined): NodeKeys {
   const keys = deriveNodeKeys(backend, root);
   return { ...keys, id: lineage?.institution ?? keys.id };
@@ -158,7 +158,7 @@ export function readNodeKeyFile(file: string): NodeKey {
   }
   if (process.platform !== 'win32' && (mode & 0o077) !== 0) throw new NodeKeyError('key-exposed', file);
   const parsed = nodeKeySchema.safeParse(parseJson(text));
-  // The cause would quote the text, and with it the key.
+  // Omit the cause, which would quote the file's text, including the key.
   if (!parsed.success) throw new NodeKeyError('key-malformed', file);
   const root = new Uint8Array(Buffer.from(parsed.data.root, 'base64url'));
   if (root.length !== ROOT_BYTES) throw new NodeKeyError('key-malformed', file);

@@ -38,11 +38,14 @@ export type { NodeInit } from './startup/node-context.ts';
 /** Watchers get a fresh status at least this often. */
 const STATUS_MS = 1_000;
 /**
- * Minimum interval between statuses after blocks. A busy network commits dozens of blocks a second, and
- * building a status costs as much as a small one.
+ * Minimum interval between status updates after blocks. A busy network commits dozens of blocks a second, and
+ * building a status costs as much as a small block.
  */
 const STATUS_PAUSE_MS = 100;
-/** Indexes and record numbering process the blocks of this interval together. Their readers do not wait for it. */
+/**
+ * Indexing and record numbering batch the blocks of this interval. Their readers do not wait for the interval
+ * to end.
+ */
 const FOLLOW_PAUSE_MS = 200;
 
 export interface PhrNode {
@@ -75,7 +78,7 @@ export async function createNode(init: NodeInit): Promise<PhrNode> {
     const lost = detectDataLoss(config.dataDir);
     for (const part of lost) logger.error({ part }, 'part-missing');
     const node = new RunningNode(context, await openComponents(context), { unlock, lost });
-    // Opening the state has replaced any damaged pages that it met.
+    // Opening the state has already replaced any damaged pages that it found.
     damage.repaired('state');
     damage.onRebuildNeeded((found) => {
       requestRestart();
@@ -349,7 +352,7 @@ class RunningNode implements PhrNode {
     return this.#parts.roster.members().filter(({ id }) => near.some((one) => equalBytes(one, id))).length;
   }
 
-  /** Disconnects members that have left and dials those that are joining, as soon as a block says so. */
+  /** Disconnects members that have left and dials joining members, as soon as a block records the change. */
   #followMembers(): void {
     const { network, roster } = this.#parts;
     const peers = roster.peers();
@@ -378,7 +381,7 @@ class RunningNode implements PhrNode {
     this.#cancelStatus = this.#context.clock.setTimeout(() => this.#emitStatus(), STATUS_MS);
   }
 
-  /** Until a quorum has named its heights, a node cannot tell a lost ledger from a young network. */
+  /** Until a quorum has reported its heights, a node cannot distinguish a lost ledger from a new network. */
   #mayBeBehind(): boolean {
     if (!this.#isDiskIncomplete || this.#hasCaughtUp) return false;
     const { application, driver, roster } = this.#parts;

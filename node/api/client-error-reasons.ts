@@ -1,6 +1,6 @@
 /**
- * The causes of a `ClientError` that programs and pages tell apart, each with its code. Where a reason has a second
- * entry, that is the `facts.what` which releases up to 0.3.0 gave it, and which stays for their programs.
+ * Specific causes of a `ClientError`, each mapped to its error code. An optional second entry is the
+ * `facts.what` value that releases up to 0.3.0 used, which is kept for compatibility.
  */
 export const CLIENT_ERROR_REASONS = {
   // Signing in

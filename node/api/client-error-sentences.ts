@@ -1,6 +1,6 @@
 /**
- * The sentence of a `ClientError`'s message, by its code and `facts.what`. The values of `what` are released and stay as they
- * are. The pages have texts of their own, so their build leaves this table out (dashboard/build.ts).
+ * Message text for a `ClientError`, keyed by its code and `facts.what`. The `what` values are public API and
+ * must not change. The web app has its own texts, so its build omits this table (dashboard/build.ts).
  */
 
 const KEYS_MISSING = 'This account does not have the keys for this patient.';

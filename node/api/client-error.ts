@@ -7,7 +7,7 @@ import { CLIENT_ERROR_SENTENCES } from './client-error-sentences.ts';
 export const CLIENT_ERROR_CODES = [
   /** The node could not be reached, or the connection was lost. */
   'unreachable',
-  /** The call timed out, through the caller's signal or its own limit. */
+  /** The call timed out, either through the caller's signal or through its own timeout. */
   'timed-out',
   'aborted',
   /** The node returned an error; `api` has its code and message. */
@@ -55,7 +55,10 @@ export type ClientFacts = Readonly<Record<string, string | number | boolean | nu
  */
 export class ClientError extends CodedError<ClientErrorCode, ClientFacts> {
   override readonly name = 'ClientError';
-  /** The exact cause, where a code has several that call for different handling. Branch on this, never on a text. */
+  /**
+   * The specific cause, for codes that have several causes that need different handling. Branch on this
+   * field, not on the message.
+   */
   readonly reason: ClientErrorReason | undefined;
   /** The node's error body, when `code` is `refused`. */
   readonly api: ApiErrorBody | undefined;

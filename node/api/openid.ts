@@ -9,7 +9,10 @@ import { sha256, toHex, utf8 } from '#crypto';
 const PROVIDER_TIMEOUT_SECONDS = 10;
 /** How far the provider's clock may lag behind ours, as in `openid-client`. */
 const CLOCK_LAG_MS_MAX = 30_000;
-/** Entra ID takes 15 token requests in five minutes for a loop, and refuses them as it does a disabled user's (AADSTS50196). */
+/**
+ * Entra ID treats 15 token requests in five minutes as a loop, and rejects them with the same error as for a
+ * disabled user (AADSTS50196).
+ */
 const MICROSOFT_RECHECK_MS_MIN = 30_000;
 const SCOPE_DEFAULT = 'openid profile offline_access';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
@@ -26,9 +29,14 @@ export interface RelyingPartyInit {
   readonly clientId: string;
   readonly clientSecret: string;
   readonly scope?: string | undefined;
-  /** Whether to ask for `prompt=consent` with `offline_access`. By default, that follows from the discovery document. */
+  /**
+   * Whether to send `prompt=consent` with `offline_access`. The default depends on the discovery document.
+   */
   readonly consent?: boolean | undefined;
-  /** A claim that decisions rest on. If the ID token lacks it, a failure of UserInfo is an outage. */
+  /**
+   * A claim that authorization depends on. If the ID token lacks it, a failed UserInfo request counts as an
+   * outage.
+   */
   readonly neededClaim?: string | undefined;
 }
 
@@ -42,15 +50,17 @@ export interface PendingSignIn {
 }
 
 interface SignInOptions {
-  /** Values of `prompt`. With `login`, the user must enter her credentials during this attempt. */
+  /** Values of `prompt`. With `login`, the user must authenticate again during this attempt. */
   readonly prompts?: readonly string[];
-  /** The user must have entered her credentials since this time. */
+  /** The user must have authenticated at or after this time. */
   readonly authenticatedSinceMs?: number | undefined;
 }
 
 export type OpenIdClaims = Readonly<Record<string, unknown>>;
 
-/** `refused` is the provider's verdict on a user. `unreachable` means that there was no valid answer. */
+/**
+ * `refused` means that the provider rejected the user. `unreachable` means that there was no valid response.
+ */
 export class OpenIdError extends CodedError<'refused' | 'unreachable'> {
   override readonly name = 'OpenIdError';
   /** The protocol's or the library's error code. It is safe to log, unlike the library's error, which can hold tokens. */
@@ -62,7 +72,7 @@ export class OpenIdError extends CodedError<'refused' | 'unreachable'> {
   }
 }
 
-/** HTTPS, or plain HTTP on this machine. */
+/** Whether the URL uses HTTPS, or plain HTTP on a loopback address. */
 export function isSecureUrl(address: string): boolean {
   const url = URL.parse(address);
   return url?.protocol === 'https:' || (url?.protocol === 'http:' && LOOPBACK_HOSTS.includes(url.hostname));
@@ -78,7 +88,10 @@ export class RelyingParty {
     this.#init = init;
   }
 
-  /** The browser can edit the returned address, so `finish` verifies that credentials were entered when required. */
+  /**
+   * Starts a sign-in. The user can edit the returned URL, so `finish` verifies that any required
+   * authentication took place.
+   */
   async begin(
     redirectUri: string,
     { prompts = [], authenticatedSinceMs }: SignInOptions = {},
@@ -109,7 +122,7 @@ export class RelyingParty {
     };
   }
 
-  /** @param query the parameters with which the provider sent the browser back */
+  /** @param query the query parameters of the provider's redirect */
   async finish(pending: PendingSignIn, query: URLSearchParams): Promise<ProviderSession> {
     const configuration = await this.#discover();
     const tokens = await oidc
@@ -126,7 +139,7 @@ export class RelyingParty {
     return this.resume({ subject, claims, refreshToken: tokens.refresh_token });
   }
 
-  /** The page that ends the browser's session at the provider. Undefined if there is none, or discovery fails. */
+  /** The provider's logout URL, or undefined if it has none or discovery fails. */
   endSessionUrl(): Promise<string | undefined> {
     return this.#discover()
       .then((configuration) => oidc.buildEndSessionUrl(configuration).href)
@@ -139,7 +152,7 @@ export class RelyingParty {
   }
 
   /**
-   * Sends the request with which a browser would begin a sign-in, without following it to the provider's form.
+   * Sends an authorization request as a browser would, without following the redirect to the login form.
    * @returns the provider's error code or HTTP status if it refuses the request
    */
   async tryAuthorization(redirectUri: string, options: SignInOptions): Promise<string | undefined> {
@@ -187,7 +200,7 @@ export class ProviderSession {
   readonly subject: string;
   /** Claims from the latest ID token and UserInfo response. */
   claims: OpenIdClaims;
-  /** The provider may replace it at each `recheck`, even at one that then fails. */
+  /** The provider may rotate this token on any `recheck`, even one that then fails. */
   refreshToken: string | undefined;
   readonly #discover: () => Promise<oidc.Configuration>;
   readonly #neededClaim: string | undefined;
@@ -229,7 +242,7 @@ export class ProviderSession {
   }
 }
 
-/** Entra ID and AD FS, by members that only their discovery documents have. */
+/** Detects Entra ID and AD FS by fields that only their discovery documents have. */
 const isMicrosoft = (metadata: oidc.ServerMetadata): boolean =>
   'cloud_instance_name' in metadata || 'microsoft_multi_refresh_token' in metadata;
 
@@ -266,9 +279,9 @@ function requireAuthenticatedSince(sinceMs: number, token: oidc.IDToken | undefi
 }
 
 /**
- * Providers differ in which claims go into the ID token and which into UserInfo. UserInfo is optional: AD FS answers it with
- * 401 for ordinary tokens, and that leaves the user without its claims.
- * @param wantsProfile also ask it for claims that are only shown, such as the name
+ * Reads the user's claims from the ID token and UserInfo, since providers divide them differently. UserInfo
+ * is optional: AD FS returns 401 for ordinary tokens, and the user then has only the ID token's claims.
+ * @param wantsProfile also query UserInfo for display-only claims, such as the name
  */
 async function readClaims(
   configuration: oidc.Configuration,

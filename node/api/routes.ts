@@ -45,8 +45,8 @@ export const ROUTES = [
   { method: 'DELETE', path: '/sessions', access: 'session', response: 'none' },
   { method: 'DELETE', path: '/sessions/:session', access: 'session', response: 'none' },
   /**
-   * Ends all of a person's sessions at this node. Allowed for that person and her institution's
-   * administrators.
+   * Ends all of a person's sessions at this node. Only that person and the administrators of their
+   * institution may call it.
    */
   { method: 'DELETE', path: '/people/:person/sessions', access: 'active', response: 'none' },
   { method: 'GET', path: '/openid', access: 'public', response: 'openIdStatusSchema' },
@@ -70,7 +70,7 @@ export const ROUTES = [
     request: 'wrapRemovalRequestSchema',
     response: 'none',
   },
-  /** Sealed caches of a person's pages, for use on her other devices. */
+  /** Encrypted page caches, shared between a user's devices. */
   { method: 'GET', path: '/views/:view', access: 'session', response: 'keptViewSchema' },
   { method: 'POST', path: '/views', access: 'active', request: 'viewRequestSchema', response: 'none' },
   /** Sealed notes between the issuer and the delegate of a grant. */
@@ -83,7 +83,7 @@ export const ROUTES = [
     request: 'adviceReadRequestSchema',
     response: 'adviceNotesSchema',
   },
-  /** Sealed notes between an HL7 server and a team's desk. */
+  /** Sealed notes between an HL7 server and a team's front desk. */
   { method: 'POST', path: '/arrivals', access: 'active', request: 'arrivalNoteSchema', response: 'none' },
   {
     method: 'POST',
@@ -92,7 +92,10 @@ export const ROUTES = [
     request: 'arrivalQuerySchema',
     response: 'arrivalNotesSchema',
   },
-  /** Lets a clinician's locked page ask whether anything is new. The token goes in the body: paths end up in proxy logs. */
+  /**
+   * Lets a clinician's locked page poll for updates. The token goes in the body because paths end up in proxy
+   * logs.
+   */
   { method: 'GET', path: '/updates/token', access: 'active', response: 'updatesTokenSchema' },
   {
     method: 'POST',
@@ -181,7 +184,7 @@ export const ROUTES = [
     request: 'logBatchRequestSchema',
     response: 'octet-stream',
   },
-  /** Looks up tags in that log, for a client that cannot hold it. */
+  /** Looks up tags in the record log, for a client that cannot download all of it. */
   {
     method: 'POST',
     path: '/log/tags',
@@ -225,7 +228,7 @@ export const ROUTES = [
     request: 'releasesRequestSchema',
     response: 'conversionsSchema',
   },
-  /** Each answer is a node's id, followed by a box that opens for the requester alone (SCHEME 12). */
+  /** Each answer is a node's id, followed by a box that only the requester can open (SCHEME 12). */
   {
     method: 'POST',
     path: '/key-answers',
@@ -257,8 +260,8 @@ export const ROUTES = [
   /** For administrators of the node's institution. */
   { method: 'GET', path: '/identity/untagged', access: 'active', response: 'untaggedPatientsSchema' },
   /**
-   * For an administrator of the node's institution, or for a doctor, auditor or member of staff there who
-   * searches.
+   * For administrators of the node's institution, and for patient searches by its doctors, auditors and
+   * staff.
    */
   {
     method: 'POST',

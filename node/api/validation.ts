@@ -41,7 +41,7 @@ function problemOf(issue: z.core.$ZodIssue): ValidationProblem {
   switch (issue.code) {
     case 'too_small':
     case 'too_big':
-      // An integer beyond 2^53 has always been reported as the wrong type.
+      // For compatibility, an integer beyond 2^53 is reported as the wrong type.
       return issue.origin === 'int' ? 'invalid_type' : issue.code;
     case 'invalid_type':
     case 'invalid_value':

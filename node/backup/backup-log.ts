@@ -8,7 +8,7 @@ import { readFailedBackups } from './failed-backups.ts';
 const FILE = 'backups.json';
 const LOG_ENTRIES_MAX = 32;
 const CONTINUOUS_FILE = 'continuous-backup.json';
-/** How long after its interval a continuous backup counts as late. */
+/** Grace period after its interval before a continuous backup counts as late. */
 const GRACE_MS = 10 * MINUTE_MS;
 const SNAPSHOT_AGE_MS_MAX = 2 * DAY_MS;
 
@@ -17,7 +17,10 @@ const logEntrySchema = z.strictObject({
   createdAtMs: z.int(),
   height: z.int(),
   bytes: z.int(),
-  /** How many records, attachments and ledger blocks it lacks; earlier releases did not count. */
+  /**
+   * Number of records, attachments and ledger blocks missing from the backup. Earlier releases did not record
+   * this.
+   */
   missing: z.optional(z.int()),
   verifiedAtMs: z.nullable(z.int()),
   /** Whether the last verification found it intact; null if it was never verified. */
@@ -49,7 +52,9 @@ const continuousSchema = z.object({
   missing: z.int(),
   /** Why the last attempt failed. */
   error: z.nullable(z.string()),
-  /** Whether the last attempt found nothing of the backup, as when its disk is not mounted. */
+  /**
+   * Whether the last attempt could not find the backup at all, for example because its disk is not mounted.
+   */
   isGone: z.optional(z.boolean()),
 });
 /** The report that `phr backup follow` gives the node. */
@@ -63,8 +68,8 @@ export function recordContinuousBackup(dataDir: string, note: ContinuousBackupNo
 }
 
 /**
- * The continuous backup if there is one, else the newest backup that is not known to be damaged. One that is dated in the
- * future counts as late, since its age is unknown.
+ * Reports on the continuous backup if there is one, or else on the newest backup that is not known to be
+ * damaged. A backup dated in the future counts as late, since its age is unknown.
  */
 export function readBackupStatus(dataDir: string, nowMs: number): NodeStatus['backup'] {
   const continuous = readContinuousBackup(dataDir);

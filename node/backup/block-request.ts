@@ -25,7 +25,7 @@ const CONCURRENCY = 8;
 const ANSWER_BYTES = 4 * 1024 * 1024;
 const ANSWER_MS = 10_000;
 
-/** Only the current key counts: a replaced one may have been stolen. */
+/** Only the current key is accepted, because a replaced key may have been stolen. */
 interface Signer {
   readonly backend: Backend;
   readonly keys: NodeKeys;

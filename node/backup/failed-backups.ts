@@ -9,7 +9,7 @@ const ENTRIES_MAX = 32;
 
 const entrySchema = z.object({
   directory: z.string(),
-  /** Tells two failures of one directory apart. */
+  /** Distinguishes two failures of the same directory. */
   atMs: z.int(),
   isContinuous: z.boolean(),
 });
@@ -36,7 +36,7 @@ export function forgetFailedBackups(dataDir: string, isOver: (entry: FailedBacku
   else writeJson(join(dataDir, FILE), left);
 }
 
-/** Forgets this failure, but not a later one of the same backup. */
+/** Clears this failure, but keeps any later failure of the same backup. */
 export function forgetFailedBackup(dataDir: string, failure: FailedBackup | undefined): void {
   forgetFailedBackups(
     dataDir,

@@ -21,7 +21,7 @@ const ROW_NAMESPACE = 'kept-for';
 const KEY_NAMESPACE = 'kept-for-key';
 const CONTEXT = utf8('safekeeping');
 const ROUND_MS = 60_000;
-/** Delay after a change, because changes tend to come together, as when one passphrase replaces another. */
+/** Debounce delay. Changes tend to come in bursts, for example when a passphrase is replaced. */
 const SETTLE_MS = 1_000;
 const ASK_TIMEOUT_MS = 20_000;
 
@@ -34,7 +34,7 @@ export interface PeerBackupInit {
   readonly connected: () => readonly Uint8Array[];
   /** How many times a member has replaced its node key. */
   readonly keyChangesOf: (node: Uint8Array) => number;
-  /** Number of members that must answer before a page that they lack counts as new. */
+  /** Number of members that must answer before a page that none of them has is treated as new. */
   readonly othersNeeded: () => number;
   /** Sends one request of the peer backup protocol. */
   readonly ask: (node: Uint8Array, request: PeerBackupRequest, signal: AbortSignal) => Promise<Uint8Array>;
@@ -58,7 +58,7 @@ export class PeerBackup {
     this.#boxes = createSelfSealer(init);
   }
 
-  /** Whether enough members have been asked for what this disk has lost. */
+  /** Whether enough members have been asked for the pages that this node may have lost. */
   get isSettled(): boolean {
     return this.#isSettled;
   }
@@ -75,7 +75,7 @@ export class PeerBackup {
     return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#source = undefined) };
   }
 
-  /** Called when a member connects. Users may be waiting for accounts that it has backed up. */
+  /** Call this when a member connects. Users may be waiting for accounts that the member has backed up. */
   wake(): void {
     if (this.#source !== undefined && !this.#isSettled) this.#after(0);
   }
@@ -109,7 +109,10 @@ export class PeerBackup {
     }
   }
 
-  /** A thief of a replaced key could read these pages, or may have written them. The member sends new ones. */
+  /**
+   * Deletes the pages that a member sent before it replaced its key, since anybody who stole the old key
+   * could read or forge them. The member then sends new pages.
+   */
   #dropPagesOfFormerKey(node: Uint8Array): void {
     const { rows, keyChangesOf } = this.#init;
     const changes = uint64(keyChangesOf(node));
@@ -134,7 +137,8 @@ export class PeerBackup {
   }
 
   /**
-   * Sends a member the pages that are newer here, and fetches those newer there. Returns whether it answered.
+   * Syncs pages with a member, in both directions, keeping the newer revision of each. Returns whether the
+   * member answered.
    */
   async #compare(node: Uint8Array): Promise<boolean> {
     const { ask, logger } = this.#init;
@@ -147,7 +151,7 @@ export class PeerBackup {
         if (own === undefined || this.#source === undefined) return false;
         if (revision > own) {
           const box = decodeBackupPage(await ask(node, { kind: 'give', page }, signal));
-          // Another member may have given a newer revision meanwhile.
+          // Another member may have supplied a newer revision in the meantime.
           if (revision <= (this.#source?.revisionOf(page) ?? Infinity)) continue;
           this.#source?.merge(page, revision, this.#boxes.open(contextOf(page, revision), box));
           this.#hasRestored = true;

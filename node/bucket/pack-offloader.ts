@@ -11,17 +11,20 @@ import { errorCode, type Logger } from '../runtime/logger.ts';
 
 const ROUND_MS = 10 * MINUTE_MS;
 const RETRY_MS = 30_000;
-/** A pack counts as lost when the server has denied having it for this long. */
+/** A pack counts as lost once the server has reported it missing for this long. */
 const LOST_AFTER_MS = 10 * MINUTE_MS;
-/** Time for an operator to undo a mistaken restore, or a start on the wrong disk. */
+/**
+ * Grace period before an orphan is deleted, so that an operator can undo a mistaken restore or a start on the
+ * wrong disk.
+ */
 const ORPHAN_GRACE_MS = DAY_MS / 2;
 const VERIFY_CYCLE_MS = 30 * DAY_MS;
 const PACKS_PER_ROUND_MAX = 32;
 
-/** When each pack was first seen in some condition, by name. */
+/** Maps each pack's name to the time when it was first found missing or orphaned. */
 const sightingsSchema = z.record(z.string(), z.number());
 const notesSchema = z.object({
-  /** Where the packs were last found complete. */
+  /** The bucket location where all packs were last found. */
   location: z.optional(z.string()),
   missing: sightingsSchema,
   orphans: sightingsSchema,
@@ -40,15 +43,15 @@ export interface PackOffloaderInit {
   readonly requireSpace: (bytes: number) => Promise<void>;
   /** Whether this node is up to date, and retention has deleted everything that the ledger has erased. */
   readonly isSettled: () => boolean;
-  /** Whether every record has a reachable copy. Otherwise an orphan may hold the last one. */
+  /** Whether every record has a reachable copy. If not, an orphan may hold the only copy. */
   readonly isEveryRecordHeld: () => boolean;
   /** Called when blocks were lost or found, so that replica repair updates its inventory. */
   readonly onInventoryChange: () => void;
 }
 
 /**
- * Moves packs between the disk and the bucket, and reconciles the two: it gives up packs that the bucket has lost, and
- * deletes orphans, which are packs that the store does not know and erasure therefore cannot reach.
+ * Moves packs between the disk and the bucket, and reconciles the two. It drops packs that the bucket has
+ * lost, and deletes orphans: packs that the store does not track, which erasure therefore cannot reach.
  */
 export class PackOffloader {
   readonly #init: PackOffloaderInit;
@@ -56,7 +59,7 @@ export class PackOffloader {
   readonly #file: string;
   #notes: Notes;
   #status: Pick<NodeStatus, 'bucket' | 'isErasureLate'> = {};
-  /** The code of a block read that has failed since the last round. */
+  /** The error code of a block read that failed since the last round, if any. */
   #readError: string | undefined;
   #wasIndexing: boolean;
 
@@ -196,7 +199,7 @@ export class PackOffloader {
     }
   }
 
-  /** The packs that are in the wrong place, oldest first. A pack that holds erased bytes is not uploaded. */
+  /** The packs that are due to be moved, oldest first. A pack that holds erased bytes is not uploaded. */
   #duePacks(packs: Packs): Packs {
     const {
       config: { bucket },
@@ -212,7 +215,10 @@ export class PackOffloader {
       .toReversed();
   }
 
-  /** Downloads and hashes the packs in turn. The scrub leaves them out, since it would cost a request for each block. */
+  /**
+   * Downloads and hashes each pack in turn. The scrub skips these packs, since it would need one request per
+   * block.
+   */
   async #verify(): Promise<void> {
     const { blockstore, clock, isSettled, onInventoryChange } = this.#init;
     const names = this.#remotePacks()
@@ -224,7 +230,7 @@ export class PackOffloader {
     while (nowMs - this.#notes.verified.atMs >= stepMs) {
       const last = this.#notes.verified;
       const name = names.find((one) => one > last.name) ?? names[0] ?? '';
-      // Saved first, so that an unreadable pack does not hold up the others.
+      // Save the position first, so that an unreadable pack does not block the others.
       this.#save({ verified: { name, atMs: Math.max(last.atMs, nowMs - backlogMs) + stepMs } });
       const damaged = blockstore.quarantined;
       for await (const blocks of blockstore.scanPack(name)) {

@@ -8,7 +8,7 @@ import { decodeCertified, RANGE_BYTES_MAX, type CertifiedBytes } from './message
 import type { ConsensusPorts } from './ports.ts';
 
 export const BLOCKS_TOPIC = 'phr/blocks/1';
-/** Gossip covers this many heights on either side of the head. Beyond them, catch-up takes over. */
+/** Gossip handles blocks within this many heights of the head. Catch-up handles the rest. */
 export const GOSSIP_HEIGHTS_MAX = 64;
 const SEEN_MAX = 4 * GOSSIP_HEIGHTS_MAX;
 
@@ -22,7 +22,7 @@ type Unverified = Omit<GossipedBlock, 'proposal'>;
 
 export interface BlockGossipInit {
   readonly ports: ConsensusPorts;
-  /** The last height whose validators are known. */
+  /** The highest height whose validator set is known. */
   knownHeight(): number;
   /** The term of the height after the head. */
   term(): number;

@@ -4,7 +4,7 @@ import { decodeProposal, isWithin, type BlockBody, type Proposal } from '#consen
 import type { ConsensusPorts } from './ports.ts';
 import { RANGE_BLOCKS_MAX, RANGE_BYTES_MAX, type CertifiedBytes } from './messages.ts';
 
-/** Minimum interval between answers of one kind to the same peer. */
+/** Minimum interval between responses of the same kind to one peer. */
 export const ANSWER_INTERVAL_MS = 50;
 
 export interface CertifiedBlock {
@@ -44,7 +44,8 @@ export function verifyCertifiedBlock(
 }
 
 /**
- * Whether this node has exactly this block. It then needs no verification, however often a peer repeats it.
+ * Whether this node already has exactly this block. If so, it is not verified again, however often a peer
+ * resends it.
  */
 function isHeld({ application }: ConsensusPorts, { height, body }: Proposal<BlockBody>): boolean {
   const held = height > application.head().height ? undefined : application.blockAt(height);
@@ -62,7 +63,10 @@ export class BlockServer {
     this.#ports = ports;
   }
 
-  /** Blocks from `from` on, at most `count`, or undefined when there are none or the peer asks too often. */
+  /**
+   * Returns up to `count` blocks starting at `from`, or undefined if there are none or the peer is
+   * rate-limited.
+   */
   range(peer: number, from: number, count = RANGE_BLOCKS_MAX): CertifiedBytes[] | undefined {
     if (!this.mayAnswer(`${peer}/${count === 1}`)) return undefined;
     const blocks: CertifiedBytes[] = [];
@@ -77,7 +81,7 @@ export class BlockServer {
     return blocks.length === 0 ? undefined : blocks;
   }
 
-  /** True at most once in ANSWER_INTERVAL_MS for each peer and kind of answer. */
+  /** Rate limiter: returns true at most once per `ANSWER_INTERVAL_MS` for each peer and kind of response. */
   mayAnswer(key: string): boolean {
     const nowMs = this.#ports.clock.now();
     const answeredAtMs = this.#answeredAtMs.get(key);

@@ -7,15 +7,18 @@
 import { monotonicTime, type Clock } from '../runtime/clock.ts';
 import type { Logger } from '../runtime/logger.ts';
 
-/** A smaller jump stops the network for less time than its operators would need to confirm it. */
+/**
+ * Smaller jumps are tolerated, because they stall the network for less time than an operator would need to
+ * confirm the clock.
+ */
 export const CLOCK_JUMP_MS_MAX = 30_000;
-/** Clocks that are further apart than this disagree. */
+/** Maximum offset at which two clocks still count as agreeing. */
 export const CLOCK_OFFSET_MS_MAX = 2_000;
-/** Small steps are forgotten at this rate, so that a quick series of them counts as one jump. */
+/** Rate at which accumulated drift decays, so that a quick series of small steps counts as one jump. */
 const DRIFT_RATE_MAX = 0.01;
 
 export interface ClockJump {
-  /** The time at which it happened, by the clock as it was before. */
+  /** When the jump happened, according to the clock before the jump. */
   readonly atMs: number;
   /** Negative if the clock went back. */
   readonly byMs: number;
@@ -24,7 +27,7 @@ export interface ClockJump {
 /** Durable storage for the pause, because restarting a paused node must not make it vote. */
 export interface ClockJumpStore {
   load(): ClockJump | undefined;
-  /** Undefined clears it. Never throws. */
+  /** Saves the jump, or clears it if `jump` is undefined. Never throws. */
   save(jump: ClockJump | undefined): void;
   /** The clock reading that the operator has confirmed, if any. It is returned only once. */
   takeConfirmedMs(): number | undefined;
@@ -52,7 +55,10 @@ export class ClockGuard {
   #jump: ClockJump | undefined;
   /** How close the clock must come to the trusted time for voting to resume. */
   #toleranceMs = CLOCK_JUMP_MS_MAX;
-  /** False until the clock has agreed with a quorum. Before that, a jump is a machine setting its clock after a boot. */
+  /**
+   * False until the clock has agreed with a quorum. An earlier jump is assumed to be the machine setting its
+   * clock after booting.
+   */
   #isTrusted = false;
 
   constructor(init: ClockGuardInit) {
@@ -61,11 +67,11 @@ export class ClockGuard {
     this.#jump = init.store.load();
     this.#checkedMs = monotonicMs;
     this.#baseMs = (this.#jump?.atMs ?? nowMs) - monotonicMs;
-    // Nothing has measured how long the process was down.
+    // The length of the downtime is unknown, so allow a wider tolerance.
     if (this.#jump) this.#toleranceMs = Math.max(CLOCK_JUMP_MS_MAX, this.#jump.byMs / 2);
   }
 
-  /** The jump for which the votes are paused, as of the last `isPaused`. */
+  /** The jump that caused the pause, as of the last call to `isPaused`. */
   get jump(): ClockJump | undefined {
     return this.#jump;
   }
@@ -98,7 +104,8 @@ export class ClockGuard {
       return this.#resume('confirmed');
     // A paused validator cannot vouch for the time, because its clock may have jumped for the same reason.
     const voting = peers.filter(({ isPaused }) => !isPaused);
-    // This node completes a quorum only if no voter disagrees, because nodes of earlier releases never pause.
+    // This node counts towards the quorum only if no voter disagrees, because nodes of earlier releases never
+    // pause.
     const isUndisputed = (witnesses: readonly PeerClock[]): boolean =>
       witnesses.every(agrees) && witnesses.length + 1 >= quorum;
     if (voting.filter(agrees).length >= quorum || isUndisputed(voting) || (isDevnet && isUndisputed(peers)))

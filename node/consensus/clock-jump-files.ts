@@ -1,4 +1,7 @@
-/** The files in the data directory that keep a node paused after a jump of its clock, and carry its operator's confirmation. */
+/**
+ * Files in the data directory that persist the pause after a clock jump, and pass the operator's confirmation
+ * to the node.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';

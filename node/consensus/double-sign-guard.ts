@@ -31,7 +31,7 @@ export class DoubleSignGuard {
   #silentThrough: number | 'unknown' = 0;
   #toRemember: number | undefined;
   #listened = 0;
-  /** Validators that have shown the block which the joined restart would abandon. */
+  /** Validators that already have a block at the height that the pending restart would decide again. */
   readonly #overtakers = new Set<number>();
 
   constructor(init: DoubleSignGuardInit) {
@@ -66,8 +66,8 @@ export class DoubleSignGuard {
   }
 
   /**
-   * Whether other nodes must ignore this node's head when they work out their own silent heights. That
-   * includes a pending restart, which says nothing about the old term.
+   * Whether other nodes must ignore this node's head when they compute how long to abstain. This is also true
+   * during a pending restart, when its head says nothing about the old term.
    */
   hasLostVotes(): boolean {
     return this.silentThrough() !== undefined || this.#init.votes.isRestartPending;
@@ -87,8 +87,9 @@ export class DoubleSignGuard {
   }
 
   /**
-   * Joins the restart that the members agreed on, and says whether it was new. A silent node votes again only if its own
-   * administrator approved since the journal was created; otherwise it may have voted in that very term and lost it.
+   * Joins the restart that the members agreed on, and returns whether it was new. A silent node votes again
+   * only if its own administrator approved after the journal was created. Otherwise it may have voted in that
+   * same term and lost the vote.
    */
   async joinRestart(approvals: readonly RestartApproval[]): Promise<boolean> {
     const { ports, votes } = this.#init;
@@ -109,8 +110,10 @@ export class DoubleSignGuard {
   }
 
   /**
-   * Notes that a peer has a block of the old term right after this node's head. Such a validator never joins this restart.
-   * @returns whether the others are too few for a quorum, so that the restart has failed
+   * Records that a peer has a block of the old term directly after this node's head. Such a validator never
+   * joins this restart.
+   * @returns whether the remaining validators are too few for a quorum, which means that the restart has
+   * failed
    */
   overtakenBy(peer: number): boolean {
     const { ports, validatorIndex, votes } = this.#init;
@@ -120,7 +123,7 @@ export class DoubleSignGuard {
     return this.#overtakers.add(peer).size > n - quorum(n);
   }
 
-  /** Leaves a failed restart, unless this node has voted to commit meanwhile, and says whether it did. */
+  /** Leaves a failed restart, unless this node has since voted to commit. Returns whether it left. */
   async leaveRestart(): Promise<boolean> {
     const { ports, votes } = this.#init;
     if (!votes.mayLeaveRestart) return false;
@@ -154,9 +157,10 @@ export class DoubleSignGuard {
   }
 
   /**
-   * Sets the bound once this node has caught up with enough validators that remember their votes. One of them signed the
-   * newest certified block, and is at most one behind it, so this node may have voted up to two above its head. Silent
-   * validators prove nothing: they may all be restored from old backups. Where nobody has a block, the network is new.
+   * Sets the height through which this node abstains, once it has caught up with enough validators that still
+   * have their votes. One of those validators signed the newest certified block and is at most one block
+   * behind it, so this node may have voted up to two heights above its head. Silent validators prove nothing,
+   * since they may all have been restored from old backups. If no validator has a block, the network is new.
    */
   #learn(height: number): void {
     const { ports, heads, validatorIndex } = this.#init;

@@ -76,9 +76,11 @@ class Driver implements ConsensusDriver {
   #isOutdated = false;
   #isRestartCheckDue = false;
   #ticksSinceCommit = 0;
-  /** Blocks of the old term, which this node applies once it has left the restart that they overtook. */
+  /**
+   * Blocks of the old term that made a restart fail. This node applies them once it has left that restart.
+   */
   #overtaking: { readonly from: number; readonly blocks: readonly CertifiedBytes[] } | undefined;
-  /** The newest proposal that arrived while the clock could not be trusted to judge it. */
+  /** The newest proposal whose validation was deferred because the clock was not trusted. */
   #deferred: (Effect<BlockBody> & { kind: 'validate' }) | undefined;
   #state: 'new' | 'running' | 'stopped' = 'new';
 
@@ -230,7 +232,7 @@ class Driver implements ConsensusDriver {
         }
       }
     } catch (error) {
-      // The disk has failed, or a quorum disagrees with this node. It must never sign again.
+      // The disk has failed, or a quorum disagrees with this node, so the node must never sign again.
       this.#state = 'stopped';
       for (const cancel of this.#timers.values()) cancel();
       this.#ports.logger.error({ code: errorCode(error) }, 'consensus-stopped');
@@ -240,7 +242,10 @@ class Driver implements ConsensusDriver {
     }
   }
 
-  /** The restart is on disk before the core hears of it, and the core acts on it only with the next input. */
+  /**
+   * Joins an agreed restart. It is written to disk before the core is told, and the core acts on it only with
+   * the next input.
+   */
   async #joinAgreedRestart(): Promise<void> {
     this.#isRestartCheckDue = false;
     const approvals = this.#ports.application.agreedRestart();
@@ -348,7 +353,7 @@ class Driver implements ConsensusDriver {
     const roundMs = this.#rules.roundTimeoutMs(effect.round);
     const fresh = effect.fresh ? { proposer, roundMs, term: termOf(effect.round) } : undefined;
     const verdict = await validateProposal(this.#ports, body.block, fresh);
-    // The core remembers verdicts, and would act on this one as soon as the clock is right again.
+    // Defer validation: the core caches verdicts, and would act on this one as soon as the pause ends.
     if (this.#isPaused()) {
       this.#deferred = effect;
       return;
@@ -360,7 +365,7 @@ class Driver implements ConsensusDriver {
   async #commit(proposal: Proposal<BlockBody>, certificate: Certificate): Promise<void> {
     const { application, clock } = this.#ports;
     const { block, bytes } = proposal.body;
-    // This release cannot judge a block under unknown rules, so it leaves its disk unchanged.
+    // This release cannot validate a block under unknown rules, so it leaves its disk unchanged.
     if (!application.knowsRules()) return;
     const verdict = await application.validate(block, true);
     if (!verdict.ok) throw new ConsensusError('state-diverged', `height ${proposal.height}: ${verdict.code}`);
@@ -490,7 +495,10 @@ class Driver implements ConsensusDriver {
     }
   }
 
-  /** Unlike a range, gossip never overtakes a restart: a peer forwards blocks that it has not committed. */
+  /**
+   * Handles a gossiped block. Unlike a range, it never cancels a restart, because peers forward blocks that
+   * they have not committed.
+   */
   #takeGossip(block: GossipedBlock): void {
     const { application } = this.#ports;
     const { height, hash } = application.head();

@@ -17,9 +17,15 @@ export const HEAD_FRESH_MS = 5_000;
  */
 const HEAD_STATED_MS = 10_000;
 
-/** A delay only ever makes a peer's clock look slow, so the least delayed of this many statements measures it. */
+/**
+ * Number of recent statements used to estimate a peer's clock. Latency only makes a clock look slow, so the
+ * least delayed one is used.
+ */
 const CLOCK_SAMPLES = 5;
-/** How long the clock guard uses a statement. A missed disagreement is worse for it than a stale one. */
+/**
+ * How long the clock guard uses a statement. For the guard, missing a disagreement is worse than acting on a
+ * stale one.
+ */
 const WITNESS_MS = 15_000;
 
 interface ReceivedStatement {
@@ -37,7 +43,7 @@ interface ReceivedStatement {
 export class HeadStatements {
   readonly #ports: ConsensusPorts;
   readonly #validatorIndex: ValidatorIndex;
-  /** By peer number. */
+  /** Keyed by peer number. */
   readonly #received = new Map<number, ReceivedStatement>();
   #clockDiffers = false;
 
@@ -109,7 +115,10 @@ export class HeadStatements {
     return { statements, newest };
   }
 
-  /** How far the clocks of the others are ahead of ours (ms): the median of the unpaused ones heard just now, or 0 if fewer than two are. */
+  /**
+   * How far the other clocks are ahead of ours, in ms: the median over unpaused peers with a fresh statement,
+   * or 0 if there are fewer than two.
+   */
   clockOffsetMs(): number {
     const offsets = [...this.#received.values()]
       .filter(({ isPaused }) => !isPaused)
@@ -118,7 +127,8 @@ export class HeadStatements {
     if (offsets.length < 2) return 0;
     const middle = (offsets.length - 1) / 2;
     const [lower = 0, upper = 0] = [offsets[Math.floor(middle)], offsets[Math.ceil(middle)]];
-    // This node's own clock breaks a tie, so that one wrong peer of two does not put the blame here.
+    // Break a tie in favour of this node's clock, so that one wrong peer out of two does not make it look
+    // wrong.
     return Math.abs(lower) < Math.abs(upper) ? lower : upper;
   }
 
@@ -150,7 +160,10 @@ export class HeadStatements {
     });
   }
 
-  /** Measured in monotonic time, so that it stays true across a jump of this node's clock. */
+  /**
+   * A peer's clock offset. It is based on monotonic time, so that it stays correct if this node's clock
+   * jumps.
+   */
   #aheadMs({ seenAtMonotonicMs, clockSamples }: ReceivedStatement, withinMs: number): number | undefined {
     const { clock } = this.#ports;
     const monotonicMs = monotonicTime(clock);

@@ -18,7 +18,7 @@ import { MESSAGE_BYTES_MAX } from '#consensus/pbft';
 /** Maximum bytes of blocks in a range. The first block is always included. */
 export const RANGE_BYTES_MAX = 4 * 1024 * 1024;
 export const RANGE_BLOCKS_MAX = 64;
-/** Fits any message between validators: the largest vote message or a full range. */
+/** Large enough for any message between validators: the largest vote message or a full range. */
 export const PEER_MESSAGE_BYTES_MAX =
   RANGE_BYTES_MAX + BLOCK_BYTES_MAX + RANGE_BLOCKS_MAX * CERTIFICATE_BYTES_MAX + 4096;
 
@@ -31,7 +31,7 @@ export interface CertifiedBytes {
   readonly certificate: Uint8Array;
 }
 
-/** "At this time my newest block was this one", signed by a validator. */
+/** A validator's signed statement of its newest block at a given time. */
 export interface HeadStatement {
   readonly height: number;
   /** Hash of the block of that height; the chain id at height 0. */

@@ -26,7 +26,7 @@ import { decodePeerMessage, encodePeerMessage, type CertifiedBytes, type PeerMes
 import { errorCode } from '../runtime/logger.ts';
 import type { VoteSigning } from './vote-signing.ts';
 
-/** A validator that returns after a longer silence is at once sent what it missed. */
+/** A validator that was silent for longer than this is immediately sent the messages that it missed. */
 const SILENT_MS = 3_000;
 /**
  * A validator that votes on a decided block usually has that block a moment later. If it does not move on
@@ -34,13 +34,18 @@ const SILENT_MS = 3_000;
  */
 const LATE_VOTER_MS = 50;
 
-/** Minimum time between two requests of one member, so that nobody can keep the others busy with empty blocks. */
+/**
+ * Minimum interval between a member's requests for empty blocks, so that no member can keep the others busy.
+ */
 const REQUEST_INTERVAL_MS = 60_000;
 
-/** No node has to wait for more than this many blocks above the others' head (`DoubleSignGuard`). */
+/**
+ * Maximum number of blocks above the network's head that a silent node may have to wait for (see
+ * `DoubleSignGuard`).
+ */
 const AHEAD_MAX = 2;
 
-/** The last vote that came too early to be kept. */
+/** The last vote that was dropped because it arrived too early. */
 interface Dropped {
   readonly from: number;
   readonly height: number;
@@ -102,13 +107,13 @@ export class ConsensusPeers {
     return roundInTerm(round) > 0 || this.#emptyBlocks.hasWork();
   }
 
-  /** Announces this node's head and, if it must stay silent, the height above which it will vote. */
+  /** Announces this node's head and, if the node is abstaining, the height above which it will vote again. */
   announce(): void {
     const { heads, doubleSignGuard, ports, validatorIndex } = this.#init;
     if (validatorIndex.seatAt(ports.application.head().height + 1).self < 0) return;
     const height = doubleSignGuard.silentThrough();
     const statement = heads.own();
-    // Checked after the statement is dated, so that a time from after a jump is never sent as a voter's.
+    // Check after taking the timestamp, so that a time from after a jump is always marked as paused.
     const isPaused = ports.clockGuard?.isPaused() === true;
     this.send('all', { kind: 'head', statement, isSilent: doubleSignGuard.hasLostVotes(), isPaused });
     if (typeof height === 'number') this.send('all', { kind: 'await', height });
@@ -136,7 +141,7 @@ export class ConsensusPeers {
     );
   }
 
-  /** Notes that a member has forwarded a transaction and waits for its block. */
+  /** Records that a member has forwarded a transaction and is waiting for the block that includes it. */
   waits(id: Uint8Array): void {
     const peer = this.#init.validatorIndex.numberOf(id);
     if (peer !== undefined) this.#standby.waits(peer);
@@ -153,7 +158,7 @@ export class ConsensusPeers {
     const standby = this.#standby.decided(height, round);
     const block = standby.length === 0 ? undefined : this.#init.ports.application.blockAt(height);
     if (block === undefined) return;
-    // Let the responses to this node's own waiting clients go first.
+    // Yield first, so that this node's own waiting clients get their responses before the block is sent.
     await new Promise((resolve) => process.nextTick(resolve));
     for (const peer of standby) this.send(peer, { kind: 'range', blocks: [block] });
   }
@@ -171,7 +176,10 @@ export class ConsensusPeers {
     timers.set('dropped', ports.clock.setTimeout(ask, ANSWER_INTERVAL_MS));
   }
 
-  /** A standby validator gets its block without asking, and that block may overtake the previous one. */
+  /**
+   * Handles a range of blocks. A standby validator is sent blocks unrequested, so they may arrive out of
+   * order.
+   */
   #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
     const { catchUp, core, takeRange } = this.#init;
     const [block] = blocks;
@@ -242,7 +250,7 @@ export class ConsensusPeers {
         const validator = this.#init.validatorIndex.indexAt(this.#init.core.status().height, from);
         // A node that is far behind does not know a newer member as a validator, but can still sync from it.
         if (silentMs === undefined && validator >= 0) {
-          // The same goes for a validator whose new key this node has not learned yet.
+          // A node can also sync from a validator whose new key it has not learned yet.
           const { height } = message.statement;
           if (height >= this.#init.validatorIndex.knownHeight) catchUp.claim(from, height);
           return;
@@ -354,7 +362,7 @@ class EmptyBlockRequests {
     this.#through = Math.max(this.#through, height);
   }
 
-  /** Whether there is something to decide, even an empty block that somebody is waiting for. */
+  /** Whether a block is needed, including an empty block that a member has requested. */
   hasWork(): boolean {
     const { application } = this.#ports;
     return application.hasWork() || application.head().height < this.#through;

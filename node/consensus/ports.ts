@@ -11,7 +11,7 @@ import type { Logger } from '../runtime/logger.ts';
 
 export type BlockVerdict = { readonly ok: true } | { readonly ok: false; readonly code: string };
 
-/** An administrator's approval to decide the height after the head afresh, in a new term. */
+/** An administrator's approval to decide the next height again in a new term. */
 export interface RestartApproval {
   readonly term: number;
   readonly institution: Uint8Array;
@@ -70,7 +70,7 @@ export interface ConsensusPorts {
   };
   readonly chainId: Uint8Array;
   readonly clock: Clock;
-  /** Without it, the node votes whatever its clock does. */
+  /** If omitted, the node keeps voting after a clock jump. */
   readonly clockGuard?: Pick<ClockGuard, 'isPaused' | 'compare'>;
   readonly journal: Pick<Journal, 'append' | 'sync' | 'replay' | 'rewrite' | 'bytes'>;
   /**
@@ -82,27 +82,27 @@ export interface ConsensusPorts {
   readonly publishBlock?: (message: Uint8Array) => Promise<void>;
   readonly application: ConsensusApplication;
   readonly logger: Logger;
-  /** Timer of round 0 in ms; default ROUND_TIMEOUT_MS. */
+  /** Timeout of round 0 in ms. Defaults to `ROUND_TIMEOUT_MS`. */
   readonly roundTimeoutMs?: number;
 }
 
 export interface PeerHead {
   readonly id: Uint8Array;
   readonly height: number;
-  /** When its last statement arrived, by this node's clock. */
+  /** When the peer's last statement arrived, by this node's clock. */
   readonly seenAtMs: number;
-  /** The peer says that it signs nothing, because it may have lost votes. */
+  /** The peer reports that it is abstaining because it may have lost votes. */
   readonly isSilent: boolean;
-  /** The peer says that it signs nothing, because its clock has jumped. */
+  /** The peer reports that it is abstaining because its clock has jumped. */
   readonly isPaused: boolean;
-  /** How far its clock is ahead of this node's; undefined unless it was heard just now. */
+  /** How far the peer's clock is ahead of this node's; undefined without a fresh statement. */
   readonly aheadMs: number | undefined;
 }
 
 export interface DriverStatus {
   /** Committed height. */
   readonly height: number;
-  /** Term, round within the term, and phase of the height after it. */
+  /** Term, round within the term, and phase of the height being decided. */
   readonly term: number;
   readonly round: number;
   readonly phase: 'idle' | 'proposing' | 'preparing' | 'committing' | 'deciding';
@@ -116,7 +116,7 @@ export interface DriverStatus {
   readonly journal: Uint8Array | undefined;
   /** Time since the last commit or the start, counted by timers so that a change of the clock does not affect it. */
   readonly sinceCommitMs: number;
-  /** How far the others' clocks are ahead of this node's; 0 when fewer than two were heard. */
+  /** How far the other clocks are ahead of this node's; 0 if fewer than two peers have reported. */
   readonly othersAheadMs: number;
   readonly lastSeen: readonly PeerHead[];
 }
@@ -124,7 +124,7 @@ export interface DriverStatus {
 export interface HeadFreshness {
   /** Validators heard within 5 s, including this one, that are not ahead of this node. */
   readonly statements: number;
-  /** The highest height any of them stated. */
+  /** The highest height that any of these validators reported. */
   readonly newest: number;
 }
 
@@ -133,17 +133,22 @@ export interface OpenBlock {
   readonly height: number;
   /** The id of the block's proposer. */
   readonly proposer: Uint8Array;
-  /** False while the block before it is still being prepared: more transactions may come until then. */
+  /**
+   * False while the previous block is still in its prepare phase, during which more transactions may arrive.
+   */
   readonly isNear: boolean;
 }
 
 export interface ConsensusDriver {
-  /** Reads the journal and begins. Rejects with `journal-foreign`, or what the journal throws. */
+  /**
+   * Replays the journal and starts the driver. Rejects with `journal-foreign` or with the journal's own
+   * error.
+   */
   start(): Promise<void>;
   stop(): Promise<void>;
   /** Signals that there is new work. `from` is the member that forwarded it. */
   notifyWork(from?: Uint8Array): void;
-  /** Validates a gossiped block, takes it if it is new, and says whether to forward it. */
+  /** Validates a gossiped block, applies it if it is new, and returns whether to forward it. */
   receiveGossip(from: Uint8Array, message: Uint8Array): GossipVerdict;
   status(): DriverStatus;
   freshness(): HeadFreshness;

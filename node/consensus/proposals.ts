@@ -4,12 +4,15 @@ import { proposalOf, type BlockBody, type Proposal } from '#consensus/pbft';
 import type { BlockVerdict, ConsensusPorts } from './ports.ts';
 import { errorCode } from '../runtime/logger.ts';
 
-/** A proposer's clock may be this far ahead of ours. */
+/** How far a proposer's clock may be ahead of ours. */
 export const PROPOSAL_AHEAD_MS_MAX = 500;
 /** Maximum age of a fresh proposal on arrival, in addition to its round's timeout. */
 export const PROPOSAL_BEHIND_MS_MAX = 10_000;
 
-/** Builds a block on the head, dated after its parent whatever the clock says. Returns null if it cannot. */
+/**
+ * Builds the next block. Its time is later than its parent's, regardless of the clock. Returns null on
+ * failure.
+ */
 export async function buildProposal(ports: ConsensusPorts): Promise<Proposal<BlockBody> | null> {
   const { application, clock, identity } = ports;
   if (!application.knowsRules()) return null;
@@ -61,7 +64,7 @@ export async function validateProposal(
     const hidesRestart = verdict.ok && beginsTerm && application.restartTermAfter(block) < fresh.term;
     return hidesRestart ? refused('restart-missing') : verdict;
   } catch (error) {
-    // A block that cannot be executed is refused. It is no reason to stop the node.
+    // Refuse a block that cannot be executed, rather than stopping the node.
     return refused(errorCode(error));
   }
 }

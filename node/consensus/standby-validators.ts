@@ -3,9 +3,12 @@ import { isWithin, type Rules, type SignedVote } from '#consensus/pbft';
 import type { Clock } from '../runtime/clock.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 
-/** A height that takes longer is not quick: the members are far apart, or one of them is failing. */
+/** Heights that take longer than this count as slow: the members are far apart, or one of them is failing. */
 export const STANDBY_TIMEOUT_MS = 25;
-/** Executing a larger block costs more than voting on it, so all validators should do so at the same time. */
+/**
+ * Maximum block size for using standby validators. A larger block costs more to execute than to vote on, so
+ * all validators should execute it in parallel.
+ */
 export const STANDBY_BLOCK_BYTES_MAX = 2_048;
 
 export interface StandbyValidatorsInit {
@@ -27,15 +30,16 @@ export class StandbyValidators {
   /** The standby validators of a height, by their indexes in its set. */
   #named = { height: 0, validators: [] as readonly number[] };
   /**
-   * The newest height at which this node voted. The next fields hold when it began, and the withheld votes by
-   * peer.
+   * The newest height at which this node voted. The next two fields hold its start time and the withheld
+   * votes by peer.
    */
   #height = 0;
   #begunAtMs = 0;
   #withheld = new Map<number, Uint8Array[]>();
   readonly #waiting = new Set<number>();
   /**
-   * Consecutive quick heights. Once they outnumber the validators, each has proposed in time and so is alive.
+   * Number of consecutive fast heights. Once it exceeds the number of validators, each has proposed in time
+   * and is therefore alive.
    */
   #quick = 0;
 

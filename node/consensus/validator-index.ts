@@ -5,7 +5,8 @@ import type { Seat } from '#consensus/pbft';
 import type { ConsensusPorts } from './ports.ts';
 
 /**
- * Maximum number of distinct peers. Only members can connect, and all past and present ones are far fewer.
+ * Maximum number of distinct peers. Only members can connect, and there are far fewer past and present
+ * members than this.
  */
 const PEERS_MAX = 1_024;
 const SETS_MAX = 16;

@@ -14,7 +14,7 @@ import type { ConsensusPorts } from './ports.ts';
 export const JOURNAL_COMPACT_BYTES = 8 * 1024 * 1024;
 const OPENING_BYTES_MAX = 256;
 
-/** Limits what a node may sign after a restart. */
+/** The state recovered from the journal, which limits what a node may sign after a restart. */
 export interface RecoveredVoteState {
   /** Votes and locks of the height after the head. */
   readonly records: readonly JournalRecord<BlockBody>[];
@@ -25,7 +25,10 @@ export interface RecoveredVoteState {
   readonly silentThrough: number | 'unknown';
 }
 
-/** The newest restart that this node has joined: above `height` it accepts nothing of an earlier term. */
+/**
+ * The newest restart that this node has joined. Above `height`, the node rejects everything from earlier
+ * terms.
+ */
 interface JoinedRestart {
   readonly term: number;
   readonly height: number;
@@ -57,7 +60,7 @@ export class VoteJournal {
     this.#ports = ports;
   }
 
-  /** Random, and new whenever the journal was lost. Undefined before `open`. */
+  /** A random id, regenerated whenever the journal is lost. Undefined before `open`. */
   get id(): Uint8Array | undefined {
     return this.#id;
   }
@@ -80,7 +83,7 @@ export class VoteJournal {
     const { height: head } = application.head();
     const [opening, ...rest] = [...journal.replay()];
     if (opening === undefined) {
-      // A sole validator has nobody to contradict, and a new key has signed nothing.
+      // A sole validator cannot conflict with another node, and a new key has not signed anything.
       const lost = !isNewKey && application.validatorsAt(head + 1).length > 1;
       this.#id = backend.random(32);
       this.#silentThrough = lost ? HEIGHT_MAX : 0;
@@ -90,7 +93,7 @@ export class VoteJournal {
     const { silentThrough, headThen, id, restart } = this.#checkOpening(opening);
     this.#id = id ?? backend.random(32);
     this.#restart = restart;
-    // Every height up to `headThen` was decided, and an older ledger no longer knows how.
+    // Every height up to `headThen` was decided, but the older ledger no longer has those blocks.
     this.#silentThrough = headThen > head ? Math.max(silentThrough, headThen) : silentThrough;
     const records = rest.map(decodeRecord);
     for (const record of records) {
@@ -147,7 +150,10 @@ export class VoteJournal {
     return this.#restart.term > 0 && this.#restart.height === this.#ports.application.head().height;
   }
 
-  /** Whether it can still leave that restart: no certificate of the new term can have its signature. */
+  /**
+   * Whether this node can still leave the restart, which is true while no certificate of the new term can
+   * contain its signature.
+   */
   get mayLeaveRestart(): boolean {
     return this.isRestartPending && ![...this.#cast.values()].some(({ kind }) => kind === 'commit');
   }
@@ -161,8 +167,8 @@ export class VoteJournal {
   }
 
   /**
-   * Called after a commit, when the old records are obsolete. The journal is emptied only once that is worth
-   * two syncs.
+   * Called after a commit, which makes the old records obsolete. Truncating the journal costs two syncs, so
+   * it is done only when the journal is large.
    */
   async committed(): Promise<void> {
     this.#cast = new Map();

@@ -16,8 +16,8 @@ import type { LedgerStore } from '#storage';
 
 export const EVIDENCE_TOPIC = 'phr/evidence/1';
 /**
- * Fits a fork proof: two headers certified by 64 validators, and the validator changes since the genesis
- * (about 50 changes with 64 members, or 400 with five).
+ * Large enough for a fork proof: two headers certified by 64 validators, and the validator changes since the
+ * genesis (about 50 changes with 64 members, or 400 with five).
  */
 const MESSAGE_BYTES_MAX = 768 * 1024;
 const ROW_NAMESPACE = 'alarms';
@@ -69,7 +69,8 @@ export class EvidenceRelay {
 
   /**
    * Spot-checks one conversion, chosen by `pick`, in every proxy answer that passes through this node.
-   * Clients check all of them, but reporting an invalid conversion should not depend on its victim.
+   * Clients check all conversions, but an invalid one should be reported even if the client does not report
+   * it.
    */
   answers(answers: readonly Uint8Array[], pick: (items: number) => number): void {
     for (const bytes of answers) {

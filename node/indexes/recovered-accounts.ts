@@ -6,9 +6,9 @@ import type { LedgerStore } from '#storage';
 const ROW_NAMESPACE = 'recovered-accounts';
 
 /**
- * Maps the keys from a recovery or a key replacement to their owner. A person's id is the hash of her first
- * keys, so a new recovery code does not reveal it, and she cannot read the ledger before she signs in. The id
- * and the keys are both on the ledger; an outsider knows neither.
+ * Maps the keys from a recovery or key replacement to their owner. A person's id is the hash of their
+ * original keys, so it cannot be derived from a new recovery code, and the ledger cannot be read before
+ * signing in. The id and the keys are both on the ledger; an outsider knows neither.
  */
 export class RecoveredAccounts {
   readonly #rows: Pick<LedgerStore, 'get' | 'put'>;
@@ -22,7 +22,7 @@ export class RecoveredAccounts {
   committed(events: readonly Pick<LedgerEvent, 'kind' | 'persons'>[]): void {
     for (const { kind, persons } of events) {
       if (kind !== 'recovery.finish' && kind !== 'person.rotate-keys') continue;
-      // The event also names her doctors. A person who still has her first keys needs no row.
+      // The event also lists the person's doctors. Anybody who still has their original keys needs no row.
       for (const person of persons.flatMap((id) => readPerson(this.#get, id) ?? [])) {
         const keys = personIdOf(person.keys);
         if (readPerson(this.#get, keys) === undefined) this.#rows.put(ROW_NAMESPACE, keys, person.id);

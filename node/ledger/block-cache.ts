@@ -2,14 +2,17 @@ import { decodeBlock, type Block } from '#consensus';
 import type { LedgerStore } from '#storage';
 import { HeightRingBuffer } from './height-ring-buffer.ts';
 
-/** Readers of the chain rarely lag further than this, except while the node catches up. */
+/**
+ * Number of cached blocks. Readers of the chain rarely lag further than this, except while the node catches
+ * up.
+ */
 const BLOCKS_KEPT_MAX = 16;
 
 type Stored = NonNullable<ReturnType<LedgerStore['blockAt']>>;
 
 const decoded = new WeakMap<Uint8Array, Block>();
 
-/** Like `decodeBlock`, but free for a byte array that `RecentBlockCache` returned. */
+/** Like `decodeBlock`, but reuses the cached result for a byte array that `RecentBlockCache` returned. */
 export const decodeBlockCached = (bytes: Uint8Array): Block => decoded.get(bytes) ?? decodeBlock(bytes);
 
 /**

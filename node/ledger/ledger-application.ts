@@ -63,7 +63,7 @@ import { StateStore } from './state-store.ts';
 export const PROPOSAL_BYTES_MAX = 1024 * 1024;
 /** A block's time may run this far ahead of the validator's own clock. */
 export const CLOCK_AHEAD_MS_MAX = 500;
-/** An idle network makes a block this often, so that the certified head is always recent. */
+/** Interval between heartbeat blocks on an idle network, which keep the certified head recent. */
 export const IDLE_BLOCK_INTERVAL_MS = 60_000;
 /** This many blocks before a change of validators or rules are produced without waiting for work. */
 export const CHANGE_NEAR_HEIGHTS = 8;
@@ -154,7 +154,7 @@ export class LedgerApplication {
   /** A caching `decodeTransaction`, since a block's transactions may already have arrived on their own. */
   readonly decode = (wire: Uint8Array): DecodedTransaction => this.#decoder.decode(wire);
 
-  /** As `decode`, for code that walks the chain. */
+  /** Like `decode`, for code that iterates over committed blocks. */
   readonly decodeCommitted = (wire: Uint8Array): DecodedTransaction => this.#decoder.peek(wire);
 
   get state(): LedgerState {
@@ -300,8 +300,8 @@ export class LedgerApplication {
   }
 
   /**
-   * Accepts a peer's state changes for a certified block on the head if they lead to the root in its header,
-   * and returns whether they do. The block then need not be executed, and only its quorum is trusted.
+   * Accepts a peer's state changes for the next certified block if they produce the root in its header, and
+   * returns whether they do. The block then need not be executed; only its quorum is trusted.
    */
   takeChanges({ header }: Block, changes: StateChange[]): boolean {
     const state = this.#state.with(changes);

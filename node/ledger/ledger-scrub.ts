@@ -6,10 +6,10 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 import { sleep, startTimeSlice, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
-/** The pause after each time slice, so that a pass takes a quarter of the processor at most. */
+/** Pause after each time slice, so that a pass uses at most a quarter of a core. */
 const PAUSE_MS = 30;
 const REST_MS_MIN = 10 * MINUTE_MS;
-/** A large ledger rests this many times as long as its pass took. */
+/** For a large ledger, the pause between passes is this multiple of the last pass's duration. */
 const REST_FACTOR = 20;
 
 interface LedgerScrubInit {

@@ -1,4 +1,7 @@
-/** Counts the administrators' approvals of a restart while they wait for a block that only the restart can bring. */
+/**
+ * Counts the administrators' approvals of a restart. They are read from the mempool, because no block can be
+ * committed until the restart happens.
+ */
 import { equalBytes, toHex } from '#crypto';
 import {
   membershipMajority,
@@ -13,7 +16,7 @@ export interface PendingApproval extends RestartApproval {
   readonly decoded: DecodedTransaction;
 }
 
-/** The approvals that name exactly this head, among transactions that the ledger has accepted for the next block. */
+/** Returns the approvals for exactly this head among the transactions that are valid for the next block. */
 export function approvalsOfHead(
   transactions: readonly DecodedTransaction[],
   get: Get,

@@ -53,12 +53,12 @@ export class RulesVersionGate {
   }
 
   /**
-   * Refuses a proposal of newer rules while too many members do not support them; undefined for anything
-   * else. The ledger cannot see which releases its members run, so this is a local check on new blocks, like
-   * that of their time.
+   * Refuses a proposal of newer rules while too many members do not support them; returns undefined for any
+   * other transaction. The ledger cannot see which releases its members run, so this is a local check on new
+   * blocks, like the timestamp check.
    *
    * While version 1 is in force, a member may run the first release, which does not know such proposals. It
-   * would refuse the block, and stop once the others commit it, so every member must be ready. Later releases
+   * would refuse the block and stop once the others commit it, so every member must be ready. Later releases
    * know the proposal and wait safely under unknown rules, so a quorum is enough and no member can hold up
    * the others.
    */
@@ -74,7 +74,7 @@ export class RulesVersionGate {
     return { ok: false, code: 'rules-not-ready', facts: { version, institutions } };
   }
 
-  /** Whether a new block contains a proposal of rules that comes too early. */
+  /** Whether a new block proposes rules that too few members support. */
   isEarly(transactions: readonly Uint8Array[]): boolean {
     return transactions.some((wire) => {
       try {

@@ -3,7 +3,7 @@ import { StoredStates, type LedgerState, type StateChange } from '#consensus/led
 import { StorageError, type LedgerStore, type StatePages, type StateRow } from '#storage';
 import type { Logger } from '../runtime/logger.ts';
 
-/** A state up to this size is held entirely in memory, where it takes eight times as much. */
+/** A state up to this size is held entirely in memory, where it takes about eight times as much space. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
 /**
  * Maximum changes since the state was last stored. They stay in memory, and are replayed from the blocks at
@@ -11,9 +11,9 @@ const HELD_BYTES_MAX = 32 * 1024 * 1024;
  */
 const CHANGED_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * The cost of a changed key besides its value. `READ_KEY_BYTES` covers the page that it keeps in memory.
- * `HELD_KEY_BYTES`, for a state that is held in memory, is set so that start-up replays all changes in a
- * second or two.
+ * Overhead per changed key, in addition to its value. `READ_KEY_BYTES` covers the page that the key keeps in
+ * memory. `HELD_KEY_BYTES` applies to an in-memory state, and is chosen so that start-up replays all changes
+ * in a second or two.
  */
 const READ_KEY_BYTES = 6 * 1024;
 const HELD_KEY_BYTES = 1024;
@@ -23,8 +23,8 @@ const HELD_KEY_BYTES = 1024;
  */
 const SHARING_WEIGHT_MAX = 100_000_000;
 /**
- * A running node holds up to this multiple of the limit: the changes being written, and the next. So may
- * start-up.
+ * Multiple of the limit that start-up may hold in memory. A running node holds as much: the changes being
+ * written, plus newer ones.
  */
 const HELD_AT_START = 3;
 /** Maximum bytes of rows that are sorted before they are written, so that neighbouring keys share a page. */
@@ -37,8 +37,8 @@ const LIMITS = {
   changedBytesMax: CHANGED_BYTES_MAX,
   sortedBytesMax: SORTED_BYTES_MAX,
   /**
-   * The pages to write with a block that changed `keys` keys. A state held in memory must write all its pages
-   * before the next save; otherwise each key changes little more than one page.
+   * Number of pages to write with a block that changed `keys` keys. An in-memory state must write all its
+   * pages before the next save; otherwise each key changes little more than one page.
    */
   pagesWithBlock: (keys: number, isHeld: boolean): number => 10 + (isHeld ? 0.5 : 2.5) * keys,
 };
@@ -57,7 +57,7 @@ interface Changes {
   height: number;
 }
 
-/** The pages are the store's own, or separate ones that are built from its rows. */
+/** The source of the pages: the store's own, or a separate set that is built from its rows. */
 type StateSource =
   | { readonly store: LedgerStore; readonly pages?: undefined }
   | { readonly store: Pick<LedgerStore, 'stateRows'>; readonly pages: StatePages };
@@ -91,7 +91,7 @@ export class StateStore {
     this.#states = this.#saved();
   }
 
-  /** Opens the state after the newest block, which has this root if the store is intact. */
+  /** Opens the state after the newest block. If the store is intact, that state has the given root. */
   open(root: Uint8Array): LedgerState {
     try {
       const state = this.#catchUp();
@@ -120,7 +120,7 @@ export class StateStore {
    * @throws StorageError `read-failed` if a page was found damaged; the node must then restart
    */
   advance(state: LedgerState, height: number, changes: readonly StateChange[]): LedgerState {
-    // The reader of the damaged page has already had an error. The next start rebuilds all pages.
+    // The read of the damaged page has already failed. The next start rebuilds all pages.
     if (this.#pages.isDamaged) throw new StorageError('read-failed', { facts: { height } });
     const { keys, bytes } = this.#changed;
     this.#changed = { keys: keys + changes.length, bytes: bytes + bytesOf(changes) };
@@ -143,8 +143,8 @@ export class StateStore {
   }
 
   /**
-   * Whether enough has changed to write the state. One held in memory waits longer, as almost all its pages
-   * change.
+   * Whether enough has changed to write the state. An in-memory state is written less often, since almost all
+   * its pages change.
    */
   #isWorthStoring({ keys, bytes }: typeof NOTHING, times = 1): boolean {
     const { isHeld, weight } = this.#states;
@@ -188,7 +188,9 @@ export class StateStore {
     return this.#states.open().with(newest.values());
   }
 
-  /** Stores all but the most recent changes, and returns those, which are too few to be worth writing yet. */
+  /**
+   * Stores the older changes, and returns the most recent ones, which are too few to be worth writing yet.
+   */
   *#storeOlderChanges(): Generator<Step, Changes> {
     const { baseHeight } = this.#rows;
     if (this.#pages.saved.height < baseHeight) {

@@ -6,7 +6,8 @@ export const LINGER_MS_MAX = 40;
 /** Minimum number of repeat senders that makes delaying a block worthwhile. */
 export const REPEAT_SENDERS_MIN = 8;
 /**
- * After this many consecutive delays in which most senders did not come, the next few blocks are not delayed.
+ * After this many consecutive delays in which most expected senders sent nothing, the next few blocks are not
+ * delayed.
  */
 export const WASTED_LINGERS_MAX = 3;
 export const LINGER_BACKOFF_BLOCKS = 16;
@@ -22,9 +23,9 @@ export interface BatchLingerInit {
 
 /**
  * Delays a block briefly for repeat senders. Imports and gateways send their next transaction as soon as the
- * last is answered. They would just miss the next block, and the resulting half-full blocks would double the
- * votes and disk syncs. A repeat sender is one who was in the last block and in one of the two before it, so
- * occasional senders cause no delay.
+ * previous one is confirmed. They would just miss the next block, and the resulting half-full blocks would
+ * double the votes and disk syncs. A repeat sender is one who was in the last block and in one of the two
+ * before it, so occasional senders cause no delay.
  */
 export class BatchLinger {
   readonly #init: BatchLingerInit;

@@ -19,9 +19,9 @@ export const MEMPOOL_PARKED_MAX = 512;
 
 /** The mempool's queries to the ledger, against the newest committed state. */
 export interface MempoolLedger {
-  /** Signature, nonce, expiry and rules. */
+  /** Checks the signature, nonce, expiry and ledger rules. */
   check(decoded: DecodedTransaction): { ok: true } | Refusal;
-  /** Institution of the sender as hex, '' when unknown: blocks are filled round-robin over institutions. */
+  /** The sender's institution as hex, or '' if unknown. Blocks are filled round-robin over institutions. */
   homeOf(sender: Uint8Array): string;
   /** Overrides `decodeTransaction`. */
   decode?(wire: Uint8Array): DecodedTransaction;
@@ -40,8 +40,8 @@ export type MempoolAdmission =
   | { kind: 'full' };
 
 /**
- * Refusals that no later block can lift. A peer's transaction with most other refusals is parked, since it
- * may have overtaken the block that it depends on.
+ * Permanent refusals. After most other refusals a peer's transaction is parked, since it may have arrived
+ * before the block that it depends on.
  */
 const MALICIOUS: ReadonlySet<string> = new Set([
   'malformed',
@@ -57,7 +57,10 @@ interface Entry {
   readonly sender: string;
   readonly home: string;
   readonly own: boolean;
-  /** Whether it can go into the next block; false while an earlier transaction of its sender is missing. */
+  /**
+   * Whether the transaction can go into the next block; false while an earlier one from its sender is
+   * missing.
+   */
   ready: boolean;
 }
 
@@ -80,7 +83,7 @@ export class Mempool {
     this.#ledger = ledger;
   }
 
-  /** Transactions of peers that wait for a block this node has not seen. */
+  /** Number of peers' transactions that are waiting for a block that this node has not seen. */
   get parked(): number {
     return this.#parked.size;
   }
@@ -98,8 +101,8 @@ export class Mempool {
   }
 
   /**
-   * Admits a transaction, or says why not. An `own` transaction is never parked: its sender gets the refusal
-   * at once.
+   * Admits a transaction, or returns the reason for refusing it. An `own` transaction is never parked: its
+   * sender gets the refusal at once.
    */
   admit(wire: Uint8Array, own: boolean): MempoolAdmission {
     let decoded: DecodedTransaction;
@@ -174,7 +177,7 @@ export class Mempool {
     return [...chosen].slice(0, countMax);
   }
 
-  /** Transactions of one kind that the next block could take. */
+  /** Transactions of one kind that are ready for the next block. */
   ready(kind: TransactionKind): DecodedTransaction[] {
     const found: DecodedTransaction[] = [];
     for (const { decoded, ready } of this.#entries.values())
@@ -201,7 +204,7 @@ export class Mempool {
    * After a block, settles its transactions, drops those that it made invalid, and retries the parked ones.
    */
   committed(height: number, included: readonly { hash: Uint8Array; sender: Uint8Array }[]): void {
-    // Most members see a transaction first in its block.
+    // Fast path: most members first see a transaction in its block, so their pool is empty.
     if (this.#entries.size + this.#waiting.size + this.#parked.size === 0) return;
     const senders = new Set<string>();
     for (const { hash, sender } of included) {
@@ -284,7 +287,8 @@ export class Mempool {
     const sender = toHex(decoded.transaction.sender);
     const ofSender = this.#perSender.get(sender) ?? 0;
     if (ofSender >= MEMPOOL_SENDER_MAX) return { kind: 'full' };
-    // A stopped network fills its pools, and only these approvals can empty them. The limit per sender bounds them.
+    // Restart approvals are admitted even to a full pool, since a stopped network cannot drain its pools
+    // without them. The per-sender limit still applies.
     const isRestart = ready && decoded.transaction.kind === 'network.restart';
     if (!isRestart && !this.#hasRoom(decoded) && !(ready && this.#makeRoom(decoded))) return { kind: 'full' };
     const home = this.#ledger.homeOf(decoded.transaction.sender);

@@ -11,8 +11,8 @@ import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
  */
 export const FORWARD_TIMEOUT_MS = 200;
 /**
- * A transaction that went to more proposers than this is gossiped too: an earlier nonce is missing, or blocks
- * are full.
+ * A transaction that was sent to more proposers than this is also gossiped. Either an earlier nonce is
+ * missing, or blocks are full.
  */
 export const FORWARD_ATTEMPTS_MAX = 3;
 
@@ -38,7 +38,7 @@ export interface TransactionForwarderInit {
 interface Waiting {
   readonly hash: Uint8Array;
   readonly wire: Uint8Array;
-  /** Number of proposers that it was sent to. */
+  /** Number of proposers that the transaction was sent to. */
   times: number;
   /** The height of the last of those proposers. */
   height: number;
@@ -59,7 +59,7 @@ export class TransactionForwarder {
   #isMoving = false;
   /** The transactions of the block that is being decided. */
   #proposed: readonly Uint8Array[] = [];
-  /** The newest height whose proposer was sent something. */
+  /** The newest height whose proposer was sent any transactions. */
   #height = 0;
   #cancel: (() => void) | undefined;
   #cancelAgain: (() => void) | undefined;
@@ -71,7 +71,7 @@ export class TransactionForwarder {
   stop(): void {
     this.#cancel?.();
     this.#cancelAgain?.();
-    // With these placeholders, no further timer is set.
+    // These placeholders prevent any further timer from being set.
     this.#cancel = this.#cancelAgain = () => undefined;
   }
 
@@ -110,7 +110,7 @@ export class TransactionForwarder {
     for (const wire of decodeBatch(bytes)?.transactions ?? []) {
       const admission = this.#init.mempool.admit(wire, false);
       if (admission.kind === 'new') this.#taken.push(admission.hash);
-      // An honest member never sends these, so the remaining signatures are not worth verifying.
+      // An honest member never sends malformed transactions, so skip verifying the rest of the batch.
       else if (admission.kind === 'malformed') break;
       else if (admission.kind === 'refused' && admission.refusal.code === 'signature-invalid') break;
     }
@@ -126,11 +126,11 @@ export class TransactionForwarder {
     if (open === undefined) return this.#spread(this.#own.splice(0));
     if (!open.isNear || equalBytes(open.proposer, self)) return;
     if (open.height <= this.#height && !isAgain) return this.#sendLater();
-    // The proposer is offline or runs an earlier release. Everybody must know of the work, so that its round
-    // times out.
+    // The proposer is offline or runs an earlier release. Gossip the transactions, so that every member sees
+    // pending work and times out the round.
     if (!link.reaches(open.proposer)) return this.#spread(this.#own.splice(0));
-    // Hashes are compared by identity. If the block has another copy of a transaction, it is merely sent
-    // needlessly.
+    // Hashes are compared by identity. If the block holds a different copy of a transaction, the only cost is
+    // a redundant send.
     const proposed = new Set(this.#proposed.map((wire) => this.#init.hashOf(wire)));
     const due = this.#own.filter(({ hash, height }) => height < open.height && !proposed.has(hash));
     for (const waiting of due) [waiting.times, waiting.height] = [waiting.times + 1, open.height];
@@ -162,8 +162,8 @@ export class TransactionForwarder {
   #forwardIfDue(): void {
     const { mempool } = this.#init;
     if (!this.#isMoving && this.#init.openBlock()?.isNear !== false) {
-      // A transaction that a later block made invalid would stay until this node proposes, and make it time
-      // out rounds.
+      // Revalidate, or a transaction that a later block made invalid would stay until this node proposes, and
+      // cause round timeouts here.
       for (const hash of this.#taken.splice(0)) mempool.recheck(hash);
       this.#spread(this.#own.splice(0).filter(({ hash }) => mempool.recheck(hash)));
     }

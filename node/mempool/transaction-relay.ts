@@ -7,16 +7,16 @@ import { sleep } from '../runtime/clock.ts';
 
 export const TRANSACTIONS_TOPIC = 'phr/transactions/1';
 /**
- * Transactions that are not in a block after this long are gossiped again, in a message that no seen-cache
- * knows.
+ * Transactions that are not in a block after this long are gossiped again, in a new message that bypasses the
+ * seen-cache.
  */
 const REPEAT_MS = 2_000;
 
-/** Delay between gossip messages. A lone transaction leaves at once, and a busy node sends batches. */
+/** Delay between gossip messages. A lone transaction is sent immediately, and a busy node sends batches. */
 const BATCH_DELAY_MS = 8;
-/** Where earlier releases stored pending submissions. */
+/** The namespace in which earlier releases stored pending submissions. */
 const ROW_NAMESPACE = 'submissions';
-/** Covers several seconds of a busy network, by which time a missed transaction has been resent. */
+/** Large enough for several seconds of a busy network, by which time a missed transaction has been resent. */
 const UNFORWARDED_MAX = 4096;
 
 export interface TransactionRelayInit extends Omit<TransactionForwarderInit, 'spread'> {
@@ -126,7 +126,7 @@ export class TransactionRelay {
     return false;
   }
 
-  /** Publishes one batch at a time. Transactions that arrive meanwhile share the next. */
+  /** Publishes one batch at a time. Transactions that arrive in the meantime go into the next batch. */
   async #flush(): Promise<void> {
     if (this.#flushing) return;
     this.#flushing = true;

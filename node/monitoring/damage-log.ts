@@ -18,14 +18,16 @@ const entrySchema = z.object({
   file: z.string(),
   place: z.string(),
   foundAtMs: z.int(),
-  /** Rebuilt, or set aside so that it is fetched from the other members. */
+  /** Whether the part was rebuilt, or set aside to be fetched from the other members. */
   isHandled: z.boolean(),
 });
 export type DamageEntry = z.infer<typeof entrySchema>;
 
 const isRepairedAtStart = ({ part }: Damage): boolean => part !== 'chain' && part !== 'records';
 
-/** The damage that a node has found on its disk. It outlives the process, and tells the next start what to rebuild. */
+/**
+ * A persistent log of the damage that a node has found on its disk. It tells the next start what to rebuild.
+ */
 export class DamageLog {
   readonly #file: string;
   readonly #now: () => number;

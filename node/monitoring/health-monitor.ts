@@ -11,7 +11,7 @@ import { findProblems } from './problems.ts';
 
 const INTERVAL_MS = 1_000;
 const LOW_SPACE_BYTES = 2e9;
-/** Members need a moment to connect after a start. */
+/** Grace period after start-up, while members connect. */
 const QUIET_MS = 15_000;
 /** Rounds in which transactions wait and no block arrives, before the network counts as stopped. */
 const STALLED_ROUNDS = 30;
@@ -48,7 +48,7 @@ export class HealthMonitor {
     return this.#waiting.height === this.#parts.application.height && this.#waiting.rounds >= STALLED_ROUNDS;
   }
 
-  /** While the newest block is dated in the future, the last one that is not. */
+  /** If the newest block is dated in the future, the height of the last block that is not. */
   get lastGoodHeight(): number | undefined {
     return this.#lastGoodHeight;
   }
@@ -86,7 +86,7 @@ export class HealthMonitor {
 
   async #measure(): Promise<void> {
     const { config, damage, clock } = this.#context;
-    // The write probe reports a data directory that is gone.
+    // Ignore errors here: the write probe reports a missing data directory.
     const freeBytes = await new DiskSpace(config.dataDir).freeBytes().catch(() => Number.POSITIVE_INFINITY);
     const entries = damage.entries();
     const backup = readBackupStatus(config.dataDir, clock.now());

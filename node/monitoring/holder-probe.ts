@@ -6,9 +6,15 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 import type { Clock } from '../runtime/clock.ts';
 
 const INTERVAL_MS = 5_000;
-/** An earlier release passes the probe unless its disk is full, so a real refusal outweighs this many probes. */
+/**
+ * Number of successful probes needed to clear a real refusal. An earlier release passes the probe unless its
+ * disk is full.
+ */
 const REAL_REFUSAL_PROBES = 6;
-/** Answers that blame the member. Others, such as `malformed` or `block-erased`, blame the request, which a user chooses. */
+/**
+ * Error codes that indicate a fault in the member. Others, such as `malformed` or `block-erased`, depend on
+ * the request, which a user controls.
+ */
 const MEMBER_FAULTS: ReadonlySet<string> = new Set([
   'disk-full',
   'write-failed',
@@ -27,7 +33,9 @@ interface Refusal {
 
 export interface HolderProbeInit {
   readonly connected: () => readonly NodeId[];
-  /** Asks a member to store no blocks. Every release takes that request, and refuses it when its disk is full. */
+  /**
+   * Sends a member an empty store request. Every release accepts it, and refuses it when its disk is full.
+   */
   readonly ask: (node: NodeId, signal: AbortSignal) => Promise<unknown>;
   readonly clock: Pick<Clock, 'setTimeout'>;
 }
@@ -35,9 +43,9 @@ export interface HolderProbeInit {
 export class HolderProbe {
   readonly #init: HolderProbeInit;
   readonly #task: BackgroundTask;
-  /** By node id in hex. */
+  /** Keyed by node id (hex). */
   readonly #refusals = new Map<string, Refusal>();
-  /** Members that have stored a record since the last probes, and need none. */
+  /** Members that have stored a record since the last round of probes, and so need no probe. */
   readonly #working = new Set<string>();
 
   constructor(init: HolderProbeInit) {

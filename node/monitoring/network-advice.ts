@@ -1,4 +1,6 @@
-/** What the operator of a stopped network can do. It recommends `phr recover` only where that command can help. */
+/**
+ * Advice for the operator of a stopped network. It recommends `phr recover` only if that command can help.
+ */
 import { MINUTE_MS } from '#base';
 import { RULES } from '#consensus/ledger';
 import type { NodeStatus } from '#node/api';
@@ -12,7 +14,7 @@ export const namesOf = (members: Members): string => members.map(({ name }) => n
 export const withLostVotes = ({ validators }: NodeStatus): Members =>
   validators.filter(({ silence }) => silence === 'lost-votes');
 
-/** Whether the network would stay stopped even if every member that is away came back. */
+/** Whether the network would stay stopped even if every offline member came back. */
 export const needsRestart = (status: NodeStatus): boolean =>
   status.condition !== 'working' && status.validators.length - withLostVotes(status).length < status.quorum;
 
@@ -20,7 +22,9 @@ export const needsRestart = (status: NodeStatus): boolean =>
 export const allowsRestart = ({ rules }: NodeStatus): boolean =>
   (rules?.inForce ?? 0) >= RULES.networkRestart;
 
-/** The newest block, if it lies in the future for the other members too, so that no block can follow it. */
+/**
+ * The newest block, if it is also in the future by the other members' clocks, so that no block can follow it.
+ */
 export function blockingBlock({
   futureBlock,
   othersAheadMs = 0,
@@ -30,7 +34,7 @@ export function blockingBlock({
     : undefined;
 }
 
-/** It takes two other clocks to tell which one is wrong. */
+/** At least two other clocks are needed to tell which clock is wrong. */
 export const canCompareClocks = ({ validators }: NodeStatus): boolean =>
   validators.filter(({ self, connected, isClockPaused }) => connected && !self && !isClockPaused).length >= 2;
 
@@ -79,5 +83,5 @@ function futureBlockAdvice(status: NodeStatus, block: NonNullable<NodeStatus['fu
 }
 
 export const NO_RESTART = `A restart by agreement needs version ${RULES.networkRestart} of the ledger rules, which this network has not adopted.`;
-/** A restore at every member takes longer than this, and gives up blocks. */
+/** Below this delay, waiting is better than restoring every member, which takes longer and loses blocks. */
 const WORTH_WAITING_MS = 15 * MINUTE_MS;

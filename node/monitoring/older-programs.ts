@@ -13,17 +13,17 @@ import { tryReadJson, writeJson } from '../runtime/json-file.ts';
 const FILE = 'older-clients.json';
 export const OLDER_PROGRAM_DAYS = 30;
 export const OLDER_PROGRAMS_MAX = 200;
-/** So that one account cannot push the others off the list. */
+/** Limits the addresses per account, so that one account cannot evict the others from the list. */
 const ADDRESSES_PER_ACCOUNT_MAX = 8;
-/** The addresses of these roles are those of people's homes, so they are not recorded. */
+/** Addresses are not recorded for these roles, because they identify people's homes. */
 const PRIVATE_ROLES: ReadonlySet<string> = new Set(['patient', 'device']);
 
 const programSchema = z.object({
-  /** The account number that the pages show. */
+  /** The account number as shown in the web app. */
   account: z.string(),
   role: z.string(),
   address: z.optional(z.string()),
-  /** Start of the last day (UTC) on which it signed in. */
+  /** Start of the last day (UTC) on which the program signed in. */
   dayMs: z.int(),
 });
 export type OlderProgram = z.infer<typeof programSchema>;
@@ -35,7 +35,7 @@ export interface SignIn {
   readonly address: string | undefined;
 }
 
-/** Newest first. */
+/** Returns the recorded programs, newest first. */
 export function readOlderPrograms(dataDir: string, nowMs: number): OlderProgram[] {
   const programs = tryReadJson(join(dataDir, FILE), z.array(programSchema)) ?? [];
   return programs.filter(({ dayMs }) => dayMs >= nowMs - (OLDER_PROGRAM_DAYS + 1) * DAY_MS);

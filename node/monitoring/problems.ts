@@ -1,4 +1,7 @@
-/** The problems in a node's status that need an operator. `phr status`, `phr doctor`, `/readyz` and the log all say the same. */
+/**
+ * Finds the problems in a node's status that need an operator. `phr status`, `phr doctor`, `/readyz` and the
+ * log all use this list.
+ */
 import type { NodeStatus } from '#node/api';
 import { bucketAdvice } from '../bucket/bucket-advice.ts';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
@@ -22,7 +25,7 @@ export interface Problem {
     | 'erasure';
   /** A failure needs action now, and makes `phr status` and `phr doctor` exit with 3. */
   readonly state: 'warning' | 'failed';
-  /** What is wrong and what to do. */
+  /** Describes the problem and how to fix it. */
   readonly text: string;
 }
 
@@ -131,7 +134,7 @@ function clockProblem({
       state: 'warning',
       text: `${offset}, so some proposals are refused and saving is slower. ${ntp}`,
     };
-  // From here, a wrong majority looks the same as a wrong clock of our own.
+  // This node cannot tell whether its own clock is wrong or the majority's is.
   const block = futureBlock
     ? ` By this clock, the newest block lies in the future: ${describeTime(timeMs)}.`
     : '';

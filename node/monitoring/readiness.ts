@@ -8,7 +8,7 @@ const SAVING_ROUTES = ['POST /store', 'POST /receipts', 'POST /transactions'];
 export const isReady = (status: NodeStatus): boolean =>
   status.condition === 'working' && savingObstacle(status) === undefined;
 
-/** What keeps this node from saving records even while blocks arrive, in a few words. */
+/** A short reason why this node cannot save records even though blocks arrive, if there is one. */
 export function savingObstacle(status: NodeStatus): string | undefined {
   if (status.disk?.space === 'full') return 'its disk is full';
   if (status.storageFault !== undefined) return 'its storage is failing';
@@ -18,7 +18,7 @@ export function savingObstacle(status: NodeStatus): string | undefined {
   return undefined;
 }
 
-/** Receipts that a record needs. */
+/** Number of receipts that a record needs. */
 export const holdersNeeded = ({ validators }: NodeStatus): number => faultBound(validators.length) + 1;
 
 export function lacksHolders(status: NodeStatus): boolean {

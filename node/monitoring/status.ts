@@ -43,7 +43,7 @@ export interface NodeStatusInit {
   /** How many folders a restore or a repair has set aside. */
   setAside?: number;
   isFetchingAccounts?: boolean;
-  /** The node may have lost blocks, and has yet to hear how far the others are. */
+  /** The node may have lost blocks, and has not yet learned the other members' heights. */
   mayBeBehind?: boolean;
   health?: Pick<NodeStatus, 'disk' | 'backup' | 'bucket' | 'isErasureLate' | 'storageFault'>;
   clockJump?: ClockJump | undefined;
@@ -88,7 +88,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     stateRoot: toHex(init.stateRoot),
     timeMs: init.head.time,
     round: consensus.round,
-    // A node that may have lost votes does everything except vote, which the operator needs to see.
+    // A node that may have lost votes works normally but does not vote, which the operator needs to see.
     phase: isOutdated || (consensus.abstains && !consensus.syncing) ? 'not-voting' : consensus.phase,
     condition: conditionOf(
       init,

@@ -1,4 +1,4 @@
-/** Times and durations as an operator reads them. */
+/** Formats times and durations for operators. */
 
 export function describeDuration(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
@@ -11,7 +11,7 @@ export function describeDuration(ms: number): string {
   return seconds === 1 ? '1 second' : `${seconds} seconds`;
 }
 
-/** The distance between two clocks, for which fractions of a second matter. */
+/** Formats a clock offset, including fractions of a second. */
 export function describeOffset(aheadMs: number): string {
   const ms = Math.abs(aheadMs);
   return `${ms < 10_000 ? `${ms / 1000} s` : describeDuration(ms)} ${aheadMs < 0 ? 'behind' : 'ahead of'}`;

@@ -1,4 +1,7 @@
-/** Finds out whether a node can store a block, from the outcome of real writes and from a probe that leaves nothing behind. */
+/**
+ * Checks whether a node can store a block, using the outcome of real writes and a probe that leaves no data
+ * behind.
+ */
 import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, fdatasync, openSync, unlinkSync, write } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +15,7 @@ import type { Clock } from '../runtime/clock.ts';
 import { errorCode } from '../runtime/logger.ts';
 
 const INTERVAL_MS = 5_000;
-/** A probe that takes longer counts as failed while it lasts. */
+/** A probe that runs longer than this counts as failed until it finishes. */
 const PROBE_MS_MAX = 30_000;
 const PROBE_BYTES = 64;
 
@@ -32,7 +35,7 @@ export class WriteProbe {
   readonly #seen = new Set<string>();
   #missing: string | undefined;
   #blocksError: string | undefined;
-  /** A real write has failed, so only another real write shows that the store works again. */
+  /** Set when a real write fails. Only another real write can then show that the store works again. */
   #isStoreSuspect = false;
 
   constructor(init: WriteProbeInit) {
@@ -92,7 +95,10 @@ export class WriteProbe {
     }
   }
 
-  /** Deleting the block makes its pack due for a rewrite, which is why a healthy store is not probed in this way. */
+  /**
+   * Writes and deletes a test block. The deletion forces a rewrite of its pack, so a healthy store is not
+   * probed this way.
+   */
   async #writeBlock(): Promise<void> {
     const bytes = new Uint8Array(randomBytes(PROBE_BYTES));
     const cid = linkOf('raw', bytes);

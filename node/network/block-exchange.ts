@@ -103,7 +103,7 @@ export class BlockExchange implements BlockBroker {
     const missing = new Set(cids.slice(0, BATCH_LINKS_MAX));
     const [first] = missing;
     if (first === undefined) return [];
-    // Long enough to get past one member that hangs, however many members there are.
+    // The deadline allows for one unresponsive member, regardless of the number of members.
     const deadline = new Deadline(2 * limits.blockTimeoutMs, [signal]);
     const found: Block[] = [];
     let size = 0;
@@ -155,7 +155,7 @@ export class BlockExchange implements BlockBroker {
     return block;
   }
 
-  /** A block that is refused looks like one that is absent. */
+  /** Serves a batch request. A refused block is reported in the same way as a missing one. */
   async #serveBatch(from: NodeId, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const blocks: (Uint8Array | null)[] = [];
     let size = 0;

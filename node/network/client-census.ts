@@ -14,7 +14,7 @@ const TIMEOUT_MS = 3_000;
 const ROW = ['older-clients', utf8(`rules-${RULES_KNOWN}`)] as const;
 const ROW_BYTES_MAX = 256 * 1024;
 const DAYS_KEPT = 30;
-/** Counting stops here for the day, so that a busy program does not cost a write for every sign-in. */
+/** Daily cap on counted sign-ins, so that a busy program does not cause a write for every sign-in. */
 export const DAILY_SIGN_INS_MAX = 1_000;
 
 type Count = ClientReport['clients'][number];
@@ -28,7 +28,7 @@ interface ClientCensusInit {
   readonly clock: { now(): number };
 }
 
-/** Other members get one number for each version and kind of account, and nothing about who signed in. */
+/** Other members receive only a count per version and kind of account, and nothing about who signed in. */
 export class ClientCensus {
   readonly #init: ClientCensusInit;
   #daily: ClientReport;
@@ -79,7 +79,7 @@ export class ClientCensus {
       const answer = await this.#init.network.request(node, PROTOCOL, encode([]), options);
       return clientReportSchema.parse(decode(answer, options.bytesMax));
     } catch {
-      // The member is away, runs an earlier release, or sent something else.
+      // The member is offline, runs an earlier release, or sent an invalid response.
       return null;
     }
   }

@@ -51,7 +51,7 @@ export class DirectChannel {
     if (this.#queue.length >= BATCH_FRAMES || this.#queue.bytes >= BATCH_BYTES) return this.#flush();
     if (this.#isDue) return;
     this.#isDue = true;
-    // Messages sent in the same tick, such as a proposal and its prepare, leave in one write.
+    // Messages sent in the same tick, such as a proposal and its prepare, are combined into one write.
     void NOW.then(this.#flush);
   }
 
@@ -114,7 +114,7 @@ export class DirectChannel {
     const stream: Stream = await libp2p.dialProtocol(member.peer, protocol, {
       signal: this.#stallSignal(),
     });
-    // Nothing is ever read on this half.
+    // This stream is write-only.
     return new FrameStream(stream, 0);
   }
 

@@ -11,7 +11,7 @@ const RESULT: Record<GossipVerdict, TopicValidatorResult> = {
   reject: TopicValidatorResult.Reject,
 };
 
-/** Gossip on a fixed set of topics; nothing is forwarded before its validator accepted it. */
+/** Gossip on a fixed set of topics. A message is forwarded only after its validator has accepted it. */
 export class MemberGossip implements NetworkGossip {
   readonly #init: NetworkContext;
   readonly #topics: ReadonlySet<string>;

@@ -83,7 +83,10 @@ export class HeliaBlocks implements NetworkBlocks {
     }
   }
 
-  /** Helia's brokers fetch one block at a time, so the batch comes from the exchange and is then put. */
+  /**
+   * Helia's brokers fetch one block at a time, so the batch is fetched through `BlockExchange` and then
+   * stored.
+   */
   async prefetch(cids: readonly CID[], { signal }: { signal: AbortSignal }): Promise<void> {
     const missing: CID[] = [];
     for (const cid of cids) if (!(await this.has(cid))) missing.push(cid);
@@ -130,7 +133,7 @@ export class HeliaBlocks implements NetworkBlocks {
   }
 }
 
-/** Helia answers for an identity CID without asking the store, which would pass for a durable copy. */
+/** Rejects identity CIDs. Helia resolves them without the store, which would look like a durable copy. */
 function requireHashed(cid: CID): CID {
   const { code } = cid.multihash;
   if (code === identity.code) throw new StorageError('block-unsupported', { facts: { hash: code } });

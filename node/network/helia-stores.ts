@@ -23,7 +23,7 @@ export interface StoreOptions {
   readonly replace?: boolean;
   /** Makes `has` read and verify the block, and leave it in `bytes` for the `get` that follows. */
   readonly read?: { readonly evenErased: boolean; bytes?: Uint8Array | undefined };
-  /** For a fetched block: whether to store it if the disk takes it. */
+  /** Whether to store a fetched block, if the write succeeds. */
   readonly keep?: boolean;
 }
 
@@ -90,7 +90,7 @@ export class PinDatastore extends BaseDatastore {
     return this.#isPinned(decodeMultihash(base36.decode(name.slice(PINNED_BLOCK_PREFIX.length))).digest);
   }
 
-  /** A release of Helia with another layout of keys refuses to start on this version. */
+  /** Serves the datastore version, so that a Helia release with a different key layout refuses to start. */
   override async get(key: Key): Promise<Uint8Array> {
     return key.toString() === VERSION_KEY ? utf8('1') : super.get(key);
   }

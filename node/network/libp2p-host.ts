@@ -82,7 +82,7 @@ export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
   });
 }
 
-/** The text form of the peer id that `peerSeed` (32 bytes) gives. */
+/** Derives the peer id, as text, from a 32-byte `peerSeed`. */
 export async function peerIdFromSeed(peerSeed: Uint8Array): Promise<string> {
   return peerIdFromPrivateKey(await privateKeyFromSeed(peerSeed)).toString();
 }
@@ -93,9 +93,10 @@ export async function privateKeyFromSeed(peerSeed: Uint8Array): Promise<PrivateK
 }
 
 /**
- * Only rejected messages count, by their square. About 30 in a burst make a member's gossip go unread, and a minute
- * without any halves that count. An honest member can cause a few, such as a transaction signed with keys that this node
- * has not seen yet. Votes and catching up use direct streams, which no score affects.
+ * Peer scoring counts only rejected messages, and the penalty is the square of their number. After a burst of
+ * about 30, a member's gossip is ignored; the count halves every minute. An honest member can cause a few
+ * rejections, for example with a transaction signed with keys that this node has not seen yet. Votes and
+ * catch-up use direct streams, which scores do not affect.
  */
 const TOPIC_SCORE = createTopicScoreParams({
   topicWeight: 1,
@@ -123,8 +124,8 @@ function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<ty
     awaitRpcHandler: true,
     awaitRpcMessageHandler: true,
     idontwantMinDataSize: 64 * 1024,
-    // One RPC may carry several messages, such as all the blocks that a peer requested. A longer one closes
-    // the stream.
+    // One RPC may carry several messages, such as all the blocks that a peer requested. An RPC above this
+    // limit closes the stream.
     maxInboundDataLength: 16 * limits.gossipBytesMax,
     maxOutboundBufferSize: 16 * MIB,
     maxTopicBytesPerPeer: 32 * 1024,
@@ -137,7 +138,7 @@ function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<ty
       maxControlMessages: 64,
       maxPeerInfos: 0,
     },
-    // Members are known, so many on one address are not an attack, and a quiet topic is not penalized.
+    // All peers are known members, so neither a shared IP address nor a quiet topic is penalized.
     scoreParams: {
       IPColocationFactorWeight: 0,
       behaviourPenaltyThreshold: 6,

@@ -23,7 +23,7 @@ export function memberRouting(membership: Membership): () => MemberRouting {
   const infoOf = (member: KnownMember): PeerInfo => ({ id: member.peer, multiaddrs: [...member.addresses] });
   const closest = (key: Uint8Array): KnownMember[] => holderOrder(membership, key);
   const content: ContentRouting = {
-    // Any member may hold any block, and placement decides who should, so there is nothing to announce or
+    // Any member may hold any block, and placement chooses the holders, so there is nothing to announce or
     // withdraw.
     async provide() {},
     async cancelReprovide() {},

@@ -16,7 +16,7 @@ export interface NetworkContext {
 /** A member with its libp2p forms parsed. */
 export interface KnownMember {
   readonly node: NodeId;
-  /** Hex of `node`: a map key. */
+  /** `node` as hex, for use as a map key. */
   readonly key: string;
   readonly peer: PeerId;
   readonly addresses: readonly Multiaddr[];

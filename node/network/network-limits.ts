@@ -7,20 +7,23 @@ export const NETWORK_LIMITS = {
   /** Maximum frames and bytes queued for one peer before the oldest are dropped. */
   directQueueFramesMax: 1024,
   directQueueBytesMax: 16 << 20,
-  /** A peer that accepts no data for this long loses its stream. */
+  /** A peer's stream is closed if it accepts no data for this long. */
   directStallMs: 30_000,
   responseBytesMax: 8 << 20,
   requestTimeoutMs: 20_000,
-  /** Time one holder has to serve one block before the next is asked. */
+  /** Timeout for fetching one block from one holder, after which the next holder is asked. */
   blockTimeoutMs: 5_000,
-  /** Blocks served at the same time, all peers together. */
+  /** Maximum blocks served concurrently, across all peers. */
   blocksServedMax: 64,
   /** Timeout for dialling each of a peer's addresses. */
   dialTimeoutMs: 5_000,
-  /** How often missing members are looked for. */
+  /** Interval between checks for disconnected members. */
   keepIntervalMs: 500,
   keepBackoffMsMax: 10_000,
-  /** How often each silent member is pinged; after `heartbeatMissesMax` unanswered pings the connection is given up. */
+  /**
+   * Interval between pings to each silent member. The connection is closed after `heartbeatMissesMax`
+   * unanswered pings.
+   */
   heartbeatMs: 5_000,
   heartbeatTimeoutMs: 10_000,
   heartbeatMissesMax: 3,

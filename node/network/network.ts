@@ -11,7 +11,7 @@ export type NodeId = Uint8Array;
 /** One institution's node. Only members can connect, gossip and exchange requests. */
 export interface NetworkMember {
   readonly id: NodeId;
-  /** Text form of the libp2p peer id, as `peerIdFromSeed(peerSeed)` gives it. */
+  /** The libp2p peer id as text, as returned by `peerIdFromSeed(peerSeed)`. */
   readonly peerId: string;
   /** Multiaddrs without the peer id, such as `/ip4/10.0.0.7/tcp/4001`. */
   readonly addresses: readonly string[];
@@ -34,7 +34,10 @@ export interface NetworkInit {
   /** The only gossip topics that this node supports. */
   readonly topics: readonly string[];
   readonly logger: Logger;
-  /** Whether a member may fetch a block from here. Anything but `true`, a throw included, refuses. */
+  /**
+   * Whether a member may fetch a block from this node. Any result other than `true`, including an exception,
+   * is a refusal.
+   */
   readonly authorizeBlock: (node: NodeId, cid: CID) => boolean | Promise<boolean>;
   readonly limits?: Partial<NetworkLimits>;
 }
@@ -60,16 +63,22 @@ export interface NetworkBlocks {
     cid: CID,
     options?: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean },
   ): Promise<Uint8Array>;
-  /** Fetches and stores, in one bounded batch, the small blocks that are not here. Whatever it misses is left to `get`. */
+  /**
+   * Fetches and stores missing small blocks in one bounded batch. Blocks that it does not get are left to
+   * `get`.
+   */
   prefetch(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
   /**
    * Reads an intact block from the local store. `evenErased` also finds one that awaits deletion.
    * @throws StorageError
    */
   getLocal(cid: CID, options?: { evenErased?: boolean }): Promise<Uint8Array | undefined>;
-  /** Stores durably; returns after the disk has it. @throws StorageError `block-mismatch` | `block-too-large` | `write-failed` */
+  /**
+   * Stores a block, and resolves once it is synced to disk. @throws StorageError `block-mismatch` |
+   * `block-too-large` | `write-failed`
+   */
   put(cid: CID, bytes: Uint8Array): Promise<void>;
-  /** As `put`; the blocks share their disk syncs. */
+  /** Like `put`, but the blocks share their disk syncs. */
   putMany(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>;
   /** Whether the local store has the block. */
   has(cid: CID): Promise<boolean>;
@@ -107,7 +116,7 @@ export interface NetworkDirect {
 
 export interface HandleOptions {
   readonly requestBytesMax: number;
-  /** Requests answered at the same time, all peers together; one peer gets at most half, at least one. */
+  /** Maximum concurrent requests across all peers. One peer may use half of them, or at least one. */
   readonly concurrentMax: number;
   /** Longest answer in bytes; default `NetworkLimits.responseBytesMax`. */
   readonly responseBytesMax?: number;
@@ -141,9 +150,9 @@ export interface Network {
   /** Transactions for the proposer of the next block. */
   readonly forwarding: NetworkDirect;
   /**
-   * One request, one answer.
-   * @throws NetworkError `unknown-peer` | `not-connected` | `timeout` | `aborted` | `busy` | `refused` | `remote-failed` |
-   *   `frame-too-large` | `stream-closed`
+   * Sends a request and returns the response.
+   * @throws NetworkError `unknown-peer` | `not-connected` | `timeout` | `aborted` | `busy` | `refused` |
+   * `remote-failed` | `frame-too-large` | `stream-closed`
    */
   request(to: NodeId, protocol: ProtocolId, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array>;
   handle(protocol: ProtocolId, handler: RequestHandler, options: HandleOptions): void;

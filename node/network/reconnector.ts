@@ -5,7 +5,7 @@ import type { KnownMember, NetworkContext } from './membership.ts';
 import type { NodeId } from './network.ts';
 import { errorName } from '../runtime/logger.ts';
 
-/** Number of a peer's advertised addresses that one attempt allows time for. */
+/** Number of advertised addresses that the timeout of one dial attempt allows for. */
 const ADVERTISED_ADDRESSES_MAX = 8;
 const GOSSIP_PROTOCOL = /^\/meshsub\//;
 
@@ -98,7 +98,10 @@ export class Reconnector {
     }
   };
 
-  /** Gossipsub drops a stream whose buffer overflows, as blocks can make it on a slow link, and reopens it only on a new connection. */
+  /**
+   * Checks the gossip stream. Gossipsub drops a stream whose buffer overflows, which blocks can cause on a
+   * slow link, and reopens it only on a new connection.
+   */
   #checkGossip(member: KnownMember): void {
     const { libp2p, limits, logger } = this.#init;
     const connections = libp2p.getConnections(member.peer);

@@ -1,6 +1,9 @@
 import { abortCause } from './frame-stream.ts';
 
-/** Keeps this node's requests of one protocol within what each peer serves at once. Further ones wait, oldest first. */
+/**
+ * Limits this node's concurrent requests of one protocol to the number that each peer accepts. Further
+ * requests wait in FIFO order.
+ */
 export class RequestQueue {
   readonly #max: number;
   readonly #peers = new Map<string, { running: number; waiting: Set<() => void> }>();
@@ -19,7 +22,7 @@ export class RequestQueue {
     try {
       return await send();
     } finally {
-      // The slot passes straight to the next request, so that no newcomer overtakes it.
+      // Hand the slot directly to the next waiting request, so that a new one cannot jump the queue.
       const [next] = line.waiting;
       if (next !== undefined) next();
       else if (--line.running === 0) this.#peers.delete(peer);

@@ -7,7 +7,7 @@ import type { HandleOptions, NodeId, ProtocolId, RequestHandler, RequestOptions 
 import { errorName } from '../runtime/logger.ts';
 import { RequestQueue } from './request-queue.ts';
 
-/** First byte of an answer: what follows is the answer itself, or the code of an error. */
+/** The first byte of a response, which says whether a result or an error code follows. */
 const STATUS = { ok: 0, failed: 1, busy: 2 } as const;
 const CODE = /^[a-z0-9-]{1,64}$/;
 const STREAMS_PER_CONNECTION_MAX = 256;
@@ -21,7 +21,7 @@ interface Served {
   readonly queue: RequestQueue;
 }
 
-/** Requests and answers, one stream each, with caps on size, time and number. */
+/** Request-response messaging, with one stream per request and limits on size, time and concurrency. */
 export class RequestResponse {
   readonly #init: NetworkContext;
   readonly #served = new Map<ProtocolId, Served>();
@@ -228,7 +228,7 @@ class RequestLimiter {
     this.maxOfPeer = Math.max(1, Math.ceil(max / 2));
   }
 
-  /** A release function, or undefined when the bound is reached. */
+  /** Takes a slot and returns a function that releases it, or undefined if the limit is reached. */
   take(peer: string): (() => void) | undefined {
     const ofPeer = this.#activeByPeer.get(peer) ?? 0;
     if (this.#taken >= this.#max || ofPeer >= this.maxOfPeer) return undefined;

@@ -96,7 +96,8 @@ export class PeerRoster {
         // address.
         const configured = findById(fromConfig, peer.id) ?? peer;
         const addresses = [...new Set([...configured.addresses, ...peer.addresses])];
-        // A ledger that is behind does not know a new key yet. A key that it knows as replaced never counts.
+        // A lagging ledger may not have a member's new key yet, so prefer the configured one, unless the
+        // ledger lists it as replaced.
         const isReplaced = this.formerKeys(peer.id).some(({ peerId }) => peerId === configured.peerId);
         return [toHex(peer.id), { ...peer, addresses, peerId: isReplaced ? peer.peerId : configured.peerId }];
       }),

@@ -10,7 +10,7 @@ export const VERSION_EXCHANGE_LIMITS = {
   responseBytesMax: VERSION_MESSAGE_BYTES_MAX,
   concurrentMax: 64,
 };
-/** Interval between polls, which notice when a member has been upgraded. */
+/** Interval between polls, which detect when a member has been upgraded. */
 const POLL_INTERVAL_MS = 30_000;
 /** The shorter interval while some member has not answered. */
 const POLL_SOON_MS = 2_000;

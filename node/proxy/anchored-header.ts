@@ -80,7 +80,7 @@ export async function loadAnchoredHeader(
   // An erased record is refused even if the request was committed before the erasure.
   if (record === undefined || record.erasedHeight !== null) throw new ProxyRefusal('record-unknown');
   if (!equalBytes(record.patient, patient)) throw new ProxyRefusal('other-patient');
-  // Erasing a patient erases all of her records.
+  // Erasing a patient also erases all of the patient's records.
   if (readPerson(get, patient)?.status === 'revoked') throw new ProxyRefusal('record-unknown');
   const signKeys = readSignKeysAt(get, record.writer, record.height);
   const bytes = await fetchBlock(record.header, signal);

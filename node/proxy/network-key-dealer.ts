@@ -52,8 +52,8 @@ interface Round {
 }
 
 /**
- * Decides what this node must send to create and re-share the network keys (SCHEME 12). Each step follows from the state
- * and the node's key alone, so a node that was killed continues where the ledger stands.
+ * Decides what this node must send to create and re-share the network keys (SCHEME 12). Each step follows
+ * from the state and the node's key alone, so a node that was killed resumes from the current ledger state.
  */
 export class NetworkKeyDealer {
   readonly #init: NetworkKeyDealerInit;
@@ -66,7 +66,10 @@ export class NetworkKeyDealer {
     this.#shares = new NetworkKeyShares(init);
   }
 
-  /** True when no key waits for any member in the block `height`. Cheap enough to ask after every block. */
+  /**
+   * True if no key needs action from any member at block `height`. It is cheap enough to call after every
+   * block.
+   */
   isIdle(get: Get, height: number): boolean {
     if (rulesAt(get, height) < RULES.networkKey) return true;
     return dueNetworkKeys(get, epochAt(get, height)).length === 0 && this.#confirmLate(get) === undefined;
@@ -144,8 +147,8 @@ export class NetworkKeyDealer {
 
   /**
    * Confirms a key that settled without this node, since only confirmed holders count when a member is
-   * removed. A node that was dealt an invalid box names only the valid deals, so that the cheat cannot block
-   * its own removal.
+   * removed. A node that was dealt an invalid box lists only the valid deals, so that the dishonest dealer
+   * cannot block its own removal.
    */
   #confirmLate(get: Get): NetworkKeyStep | undefined {
     for (const key of readNetworkKeys(get)) {

@@ -12,7 +12,7 @@ import { readInstitution, STATE, type Get, type NetworkKey } from '#consensus/le
 export interface NetworkKeySharesInit {
   backend: Backend;
   keys: NodeKeys;
-  /** Keys that `keys` replaced. They open the shares that have not been dealt again yet. */
+  /** Keys that `keys` replaced. They are needed to open shares that have not been re-shared yet. */
   formerKeys?: readonly NodeKeys[];
 }
 

@@ -31,7 +31,7 @@ export const PROXY_REFUSAL_CODES = [
 ] as const;
 export type ProxyRefusalCode = (typeof PROXY_REFUSAL_CODES)[number];
 
-/** A proxy's refusal: fail closed, with the reason as a code. */
+/** A proxy's refusal, with the reason as a code. The proxy fails closed. */
 export class ProxyRefusal extends CodedError<ProxyRefusalCode> {
   override readonly name = 'ProxyRefusal';
   constructor(code: ProxyRefusalCode, options?: ErrorOptions) {

@@ -46,7 +46,8 @@ export interface ReencryptionProxyInit extends CommittedView, HeaderSource {
   formerKeys?: readonly NodeKeys[];
   head: CommittedView['head'];
   /**
-   * Number of blocks for which a committed access request is valid (SCHEME 5), so that none can be saved up.
+   * Number of blocks for which a committed access request is valid (SCHEME 5), so that requests cannot be
+   * stockpiled.
    */
   accessWindowHeights: number;
   /** Durable storage for refusals. Without it, they are kept only in memory. */

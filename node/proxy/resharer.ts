@@ -48,7 +48,9 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 import { errorName } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
 
-/** Grants and deposits that are re-shared at a time. Few deals in a block keep it quick to validate. */
+/**
+ * Maximum grants and deposits that are re-shared concurrently. A block with few deals is quick to validate.
+ */
 export const RESHARE_CONCURRENCY = 8;
 /** Maximum entries scanned in one round, so that a long list does not block the event loop. */
 const SCAN_MAX = 256;
@@ -90,8 +92,8 @@ export interface ResharerInit {
   /** Resolves when the transaction is in a block or refused, or `signal` aborts. */
   submit(wire: Uint8Array, signal: AbortSignal): Promise<void>;
   /**
-   * The network keys' transactions are sent from here too, because a node has one sequence of nonces. They wait for a fresh
-   * view, so that a node that is catching up does not deal a key that settled long ago.
+   * This class also sends the network keys' transactions, because a node has a single nonce sequence. They
+   * wait for a fresh view, so that a node that is catching up does not deal a key that settled long ago.
    */
   networkKeys?: { dealer: NetworkKeyDealer; fresh(): boolean };
   clock: Clock;
@@ -229,7 +231,7 @@ export class Resharer {
         this.#done(name, id);
         continue;
       }
-      // Move the entry to the back, so that one that waits for other nodes does not block the rest.
+      // Move the entry to the back, so that an entry waiting for other nodes does not block the rest.
       this.#due.delete(name);
       this.#due.set(name, id);
       const submitted = (await this.#deal(held, signal, boxes)) ?? (await this.#confirm(held, signal));
@@ -242,7 +244,10 @@ export class Resharer {
     await this.#send(bodies, height, signal);
   }
 
-  /** One transaction at a time: a deal that arrives after its key settled is refused, and would block the nonces after it. */
+  /**
+   * Sends one transaction at a time. A deal that arrives after its key has settled is refused, and would
+   * block later nonces.
+   */
   async #stepNetworkKeys(signal: AbortSignal): Promise<void> {
     const { networkKeys, head } = this.#init;
     const { height } = head();

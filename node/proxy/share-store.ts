@@ -29,7 +29,7 @@ const OPEN_MAX = 1024;
 export interface ShareStoreInit {
   backend: Backend;
   keys: NodeKeys;
-  /** Keys that `keys` replaced. They open the shares that have not been dealt again yet. */
+  /** Keys that `keys` replaced. They are needed to open shares that have not been re-shared yet. */
   formerKeys?: readonly NodeKeys[];
   state(): LedgerState;
   fetchBlock(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
@@ -129,7 +129,7 @@ export class ShareStore {
   async #issued(held: Held, signal: AbortSignal): Promise<HeldPart> {
     const { keys, state, fetchBlock } = this.#init;
     const ownShare = held.shares.find(({ node }) => toHex(node) === toHex(keys.id));
-    // The issuer may have replaced her keys since, so use those that were valid at the issuing block.
+    // The issuer's keys may have been replaced since, so use the keys that were valid at the issuing block.
     const signKeys = readSignKeysAt((key) => state().get(key), held.issuer, held.height);
     const [link] = ownShare?.boxes ?? [];
     if (link === undefined || signKeys.length === 0) throw new ProxyRefusal('no-share');

@@ -21,7 +21,7 @@ import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { NetworkKeyShares, type NetworkKeySharesInit } from './network-key-shares.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
 
-/** How long a box that no peer supplies may delay the other items. */
+/** Timeout for fetching a box, so that an unavailable one does not hold up the other items. */
 const BOX_TIMEOUT_MS = 3_000;
 
 interface UnlockerInit extends CommittedView, NetworkKeySharesInit {
@@ -31,7 +31,7 @@ interface UnlockerInit extends CommittedView, NetworkKeySharesInit {
 
 export type UnlockQuery = Pick<KeyRequest, 'id' | 'height'>;
 
-/** The message that asks a holder for its answer over the proxy protocol. */
+/** Encodes the proxy protocol message that requests a holder's answer. */
 export const encodeUnlockQuery = ({ id, height }: UnlockQuery): Uint8Array => encode({ unlock: id, height });
 
 /** Answers committed key requests with this node's share of the network key (SCHEME 12). */
@@ -47,10 +47,12 @@ export class Unlocker {
   /** Returns this node's id, followed by a box that only the requester can open. @throws ProxyRefusal */
   async answer({ id, height }: UnlockQuery, signal: AbortSignal): Promise<Uint8Array> {
     const { backend, chainId, keys, head, fresh } = this.#init;
-    // A holder that is one block behind waits. If it refused, the asking node would wait for a dead holder instead.
+    // A holder that is one block behind waits to catch up. If it refused, the requesting node would have to
+    // wait for an offline holder.
     await waitForFreshView({ ...this.#init, fresh: () => fresh() && head().height >= height }, signal);
     const boxes = await this.#fetchEmergencyBoxes(this.#authorize(id).request, signal);
-    // A right may have ended while the boxes were fetched. Nothing is awaited after this second check.
+    // The requester may have lost access while the boxes were fetched. Nothing is awaited after this second
+    // check.
     await waitForFreshView(this.#init, signal);
     const { request, key, requester, own } = this.#authorize(id);
     const innerKeys = request.items.map(({ label }, item) => {

@@ -20,10 +20,10 @@ import { bodyBlocks } from './record-dag.ts';
 import { BandwidthLimiter } from './repair-jobs.ts';
 
 const ROUND_MS = 1_000;
-/** Missing records are checked this often, which replaces copies that the disk has lost. */
+/** Interval between sweeps for missing records, which replace any copies that the disk has lost. */
 const SWEEP_MS = HOUR_MS;
 const RETRY_MS = 30_000;
-/** When more records have failed than one round retries, a sweep finds the rest. */
+/** Delay before a sweep when more records have failed than one round can retry. */
 const SWEEP_RETRY_MS = 300_000;
 const FETCH_TIMEOUT_MS = 30_000;
 const CONCURRENCY = 4;
@@ -31,7 +31,7 @@ const CONCURRENCY = 4;
 const BATCH_RECORDS = 128;
 /** Records that one round takes from each source, so that a long history does not hold up new records. */
 const ROUND_RECORDS = 256;
-/** With more waiting patients than this, a sweep finds their records instead. */
+/** Maximum queued patients. Beyond this, a sweep finds their records instead. */
 const PATIENTS_MAX = 10_000;
 
 /** Transactions after which another institution may be caring for the patient. */
@@ -41,7 +41,7 @@ const changesCare = (kind: TransactionKind): boolean => CARE_CHANGE.test(kind);
 interface WantedRecord {
   readonly id: Uint8Array;
   readonly header: CID;
-  /** Blocks that may have been stored for it in this round. */
+  /** Blocks that may have been stored for this record in this round. */
   readonly fetched: CID[];
 }
 
@@ -54,15 +54,15 @@ export interface ChartFetcherInit {
   isReady(): boolean;
   /** See `ReplicaRepair.absent`. */
   absent(from: number, limit: number): { ids: Uint8Array[]; next: number };
-  /** A page of the ids that keep blocks for a patient. Her records are among them. */
+  /** Returns a page of the ids that own blocks for a patient, including the ids of the patient's records. */
   ownersBy(patient: Uint8Array, after: Uint8Array | undefined): Uint8Array[];
   has(cid: CID): Promise<boolean>;
   read(cid: CID): Promise<Uint8Array | undefined>;
   /** Fetches a block from any member and stores it durably. */
   fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
-  /** Fetches and stores as many of these blocks as a few requests bring. */
+  /** Fetches and stores as many of these blocks as possible in a few requests. */
   prefetch(cids: readonly CID[], signal: AbortSignal): Promise<void>;
-  /** Deletes a block unless something on the ledger keeps it. */
+  /** Deletes a block unless the ledger still references it. */
   discard(cid: CID): Promise<void>;
   /** Tells retention and the inventory that blocks of a record have arrived. */
   stored(recordId: Uint8Array, header: CID): Promise<void>;
@@ -147,7 +147,7 @@ export class ChartFetcher {
     return ids;
   }
 
-  /** A page of the first waiting patient, who then goes to the end of the queue. */
+  /** Returns a page of records for the first patient in the queue, and moves that patient to the end. */
   #olderRecords(): Uint8Array[] {
     const [patient] = this.#patients.values();
     if (patient === undefined) return [];
@@ -177,7 +177,9 @@ export class ChartFetcher {
     return this.#failed.splice(0);
   }
 
-  /** Whether the patient, or one of her doctors, guardians or teams, belongs to this institution. */
+  /**
+   * Whether the patient, or any of the patient's doctors, guardians or teams, belongs to this institution.
+   */
   #isCaredFor(patient: Uint8Array): boolean {
     const { clock, get, self } = this.#init;
     const isWanted = (ground: Ground): boolean => isInCharge({ grounds: [ground] });
@@ -227,7 +229,7 @@ export class ChartFetcher {
     const wanted = await this.#wanted(ids);
     while (wanted.length > 0 && !this.#task.isStopped) {
       const batch = wanted.splice(0, BATCH_RECORDS);
-      // Whatever this leaves out is fetched block by block, which also reports a failure.
+      // Blocks that the prefetch misses are fetched one by one, and any failure is reported then.
       await this.#prefetch(batch, budget).catch(() => undefined);
       const open = batch.values();
       await Promise.all(Array.from({ length: CONCURRENCY }, () => worker(open)));
@@ -254,7 +256,7 @@ export class ChartFetcher {
     }
   }
 
-  /** Fetches what is still missing. Blocks that have arrived are accounted for even when the node is stopping. */
+  /** Fetches the remaining blocks. Blocks that have arrived are recorded even if the node is stopping. */
   async #complete({ id, header, fetched }: WantedRecord, budget: BandwidthLimiter): Promise<void> {
     const { discard, fetch, has, read, stored } = this.#init;
     const bring = async (cid: CID): Promise<Uint8Array> => {
@@ -269,7 +271,7 @@ export class ChartFetcher {
       for (const cid of body ?? []) if (!(await has(cid))) await bring(cid);
     } finally {
       if (fetched.length > 0) await stored(id, header);
-      // An erasure during the fetch cannot have found the blocks that were still on their way.
+      // If the record was erased during the fetch, retention missed the blocks that were still in transit.
       if (this.#retained(id) === undefined) for (const cid of fetched) await discard(cid);
     }
   }

@@ -16,7 +16,10 @@ const MISSED_STEP_MS = 60_000;
  */
 const HEADERS_AT_ONCE = 2048;
 const REFRESH_MS = 10 * MINUTE_MS;
-/** How many records beyond this node's own are tracked for a member. It bounds the memory that a false summary can take. */
+/**
+ * Maximum records tracked for a member beyond this node's own count. It bounds the memory that a false
+ * summary can consume.
+ */
 const RECORDS_AHEAD_MAX = 2 ** 20;
 
 export interface InventoryPollerInit {

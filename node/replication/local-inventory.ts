@@ -12,8 +12,8 @@ const KEY = utf8('all');
 /** The same counts, in a row that also exists while the node runs. */
 const NOTED = utf8('noted');
 /**
- * Records sampled at start-up to detect data loss. Losing a twentieth goes unnoticed at most once in
- * thousands of starts.
+ * Number of records sampled at start-up to detect data loss. A loss of 5% is missed at most once in thousands
+ * of starts.
  */
 const SAMPLES = 256;
 const NONE = new Uint8Array(0);
@@ -35,7 +35,7 @@ export interface LocalInventoryInit {
  */
 export class LocalInventory {
   readonly held = new RecordBitmap();
-  /** Records that were erased, or whose patient was. Nobody should hold them. */
+  /** Records that were erased or belong to an erased patient. No node should hold them. */
   readonly gone = new RecordBitmap();
   readonly #init: LocalInventoryInit;
   #through = 0;
@@ -139,7 +139,7 @@ export class LocalInventory {
       this.erased(number);
       return false;
     }
-    // An unreachable bucket says nothing about its contents, so keep the previous answer.
+    // If the bucket is unreachable, its contents are unknown, so keep the previous result.
     const isHere =
       (await this.#hasAllBlocks(record.header).catch(absentIfUnreadable)) ?? this.held.has(number);
     this.held.set(number, isHere);

@@ -12,7 +12,7 @@ export class PeerInventory {
   readonly id: Uint8Array;
   readonly #held = new RecordBitmap();
   #through = 0;
-  /** The mark of each section when it was fetched, so that a poll that timed out continues where it stopped. */
+  /** The digest of each section when it was fetched, so that a poll that timed out can resume. */
   #marks: string[] = [];
   #proofs: boolean[] = [];
   #isDoubted = false;
@@ -62,7 +62,7 @@ export class PeerInventory {
     this.#held.replace(index, bits);
   }
 
-  /** Records which of the records from `through` on a member of an earlier release holds. */
+  /** Records which records a member of an earlier release holds, starting at `through`. */
   recordHeld(held: readonly boolean[], expected: number, nowMs: number): void {
     for (const isHeld of held) {
       this.#held.set(this.#through, isHeld);
@@ -118,16 +118,16 @@ export class PeerInventory {
     return this.claims(number) && !this.isDoubted && !this.#refuted.has(number);
   }
 
-  /** Like `holds`, for the word of records that starts at `from`. */
+  /** Like `holds`, for the 32-record word that starts at `from`. */
   holding(from: number): number {
     if (this.#isDoubted) return 0;
     return this.#held.word(from) & maskBefore(this.#through, from) & ~this.#refutedBits.word(from);
   }
 
   /**
-   * The copies to count in the word that starts at `from`. A member that is briefly away, or has not checked
-   * these records yet, gets the benefit of the doubt. After `awayMs` without a complete report, none of its
-   * copies counts.
+   * The copies to count in the word that starts at `from`. A member that is briefly offline, or has not
+   * checked these records yet, gets the benefit of the doubt. After `awayMs` without a complete report, none
+   * of its copies counts.
    */
   counted(from: number, nowMs: number, awayMs: number): number {
     const isGood = nowMs - this.#confirmedAtMs < awayMs && !this.#isDoubted;

@@ -22,7 +22,7 @@ export interface ReceiptCollectionInit {
   readonly needed: number;
   /** Gets one verified receipt. Rejects if the node cannot provide it. */
   readonly ask: (node: NodeId) => Promise<ReplicaReceipt>;
-  /** How long stragglers are waited for once `needed` have signed. */
+  /** How long to wait for slower holders once `needed` have signed. */
   readonly stragglerMs: number;
   readonly signal: AbortSignal;
   readonly logger: Logger;

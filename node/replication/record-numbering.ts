@@ -84,7 +84,7 @@ export class RecordNumbering {
     return last < height();
   }
 
-  /** Advances for one time slice. Errors are ignored, because the next `advance` meets them again. */
+  /** Advances for one time slice. Errors are ignored, because the next `advance` hits them again. */
   follow(): void {
     const isOver = startTimeSlice();
     try {

@@ -14,7 +14,7 @@ import { SECTION_RECORDS } from './record-bitmap.ts';
 /** The protocol with which nodes exchange inventories and proofs of possession. */
 export const REPAIR_PROTOCOL = '/phr/copies/1.0.0';
 const REPAIR_REQUEST_BYTES_MAX = 256;
-/** Record numbers have 32 bits. The summary of that many records takes 512 KiB. */
+/** Record numbers have 32 bits. A summary of the maximum number of records takes 512 KiB. */
 const RECORDS_MAX = 2 ** 32;
 export const SECTIONS_MAX = RECORDS_MAX / SECTION_RECORDS;
 /** Size of the digest that shows whether a section has changed. */

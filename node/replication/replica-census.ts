@@ -6,7 +6,8 @@ import { maskBefore, WORD_RECORDS } from './record-bitmap.ts';
 /** Maximum records that a node repairs before it counts again. */
 const WORK_MAX = 1024;
 /**
- * Consecutive records assigned to the same holder. They mostly belong to one patient, and so share a request.
+ * Number of consecutive records assigned to the same holder. They mostly belong to one patient, and so share
+ * a request.
  */
 const RUN = 64;
 /** Responsibility for a record rotates this often, so a holder that does nothing only delays the repair. */
@@ -17,10 +18,10 @@ export interface ReplicaCounts {
   /** Records with too few copies. */
   readonly short: number;
   /**
-   * Of those, the records that no reachable institution holds, while some institutions have not been asked.
+   * The subset of `short` that no reachable institution holds, while some institutions have not been asked.
    */
   readonly away: number;
-  /** Of those, the records that nobody holds, after every institution was asked. */
+  /** The subset of `short` that no institution holds, after all of them were asked. */
   readonly lost: number;
 }
 
@@ -59,7 +60,8 @@ export class ReplicaCensus {
   }
 
   /**
-   * Counts a word of records at a time, which is fast even for a hundred million. `first` must start a word.
+   * Counts copies one word at a time, which is fast even for a hundred million records. `first` must be
+   * word-aligned.
    */
   count(first: number, to: number): void {
     const { own, others, copies, nowMs, awayMs } = this.#init;

@@ -40,15 +40,15 @@ export interface PendingBlockPolicy {
   take(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>;
   /** Called with every block of the records before a receipt is signed; durable on return. */
   promise(cids: readonly CID[]): Promise<void>;
-  /** Called after that, with the records whose receipt was signed. */
+  /** Called after `promise`, with the records whose receipt was signed. */
   signed(records: RecordDag['records']): void;
   /** Suspends deletion while `run` checks which blocks are stored. */
   withoutDeletions<T>(run: () => Promise<T>): Promise<T>;
 }
 
 /**
- * The holder's side of replication. It stores what members send, and signs only for what it has read back
- * intact.
+ * The holder's side of replication. It stores the blocks that members send, and signs a receipt only after
+ * reading them back intact.
  */
 export class ReplicaHolder {
   readonly #init: ReplicaHolderInit;
@@ -58,7 +58,9 @@ export class ReplicaHolder {
     this.#init = init;
   }
 
-  /** Answers one request of the replica protocol. @throws NetworkError `malformed` | `refused`; StorageError */
+  /**
+   * Handles one request of the replica protocol. @throws NetworkError `malformed` | `refused`; StorageError
+   */
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeReplicaRequest(bytes);
     switch (request.kind) {

@@ -24,9 +24,9 @@ import { SECTION_RECORDS, sectionCount } from './record-bitmap.ts';
 /** A member that has not reported its inventory for this long is replaced as a holder. */
 export const HOLDER_TIMEOUT_MS = 10 * MINUTE_MS;
 const ROUND_MS = 10_000;
-/** Younger records are not counted, since their last copies may be in transit or not reported yet. */
+/** Records newer than this are not counted, since their last copies may be in transit or not reported yet. */
 const YOUNG_MS = 15_000;
-/** Delay after a block, during which the copies that were in transit arrive. */
+/** Delay after a block, to let copies that are in transit arrive. */
 const SETTLE_MS = 2_000;
 /**
  * Scales the delay between counts with the number of records, so that counting takes at most 2.5% of the
@@ -306,7 +306,7 @@ export class ReplicaRepair {
     return census.work;
   }
 
-  /** The number of records at least `YOUNG_MS` ago, or at the first count if that was more recent. */
+  /** The record count as of at least `YOUNG_MS` ago, or the first count if none is that old. */
   #settled(): number {
     const { through } = this.#own;
     const nowMs = this.#init.clock.now();
@@ -410,7 +410,7 @@ export class ReplicaRepair {
     return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(ASK_TIMEOUT_MS)]);
   }
 
-  /** Pauses to free the processor or the network. Throws if the node is stopping. */
+  /** Pauses to limit CPU or network use. Throws if the node is stopping. */
   async #pause(ms: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.#init.clock.setTimeout(resolve, ms);

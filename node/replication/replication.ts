@@ -59,7 +59,7 @@ export interface ReplicationInit extends ReplicaHolderInit {
   readonly nodes: () => readonly NodeId[];
   /** Verifies a node's signature over the stored hash. A holder with an invalid receipt is replaced. */
   readonly verifyReceipt: (node: NodeId, storedHash: Uint8Array, signature: Uint8Array) => boolean;
-  /** How long holders are waited for once `receiptsNeeded` have signed; default 2 s. */
+  /** How long to wait for slower holders once `receiptsNeeded` have signed. Defaults to 2 s. */
   readonly stragglerMs?: number;
   /** Called with the outcome of each attempt to store blocks at a member. */
   readonly onOutcome?: (node: NodeId, error?: unknown) => void;

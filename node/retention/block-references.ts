@@ -21,7 +21,7 @@ const ID_BYTES = 32;
 /** Maximum links that are read for one owner. A body of 1 GiB has 1,093 blocks. */
 const LINKS_MAX = 4096;
 const OWNERS_MAX = 1024;
-/** Sorts after every owner, so that no number of disputed links hides the ones that count. */
+/** Sorts after every owner, so that disputed links cannot crowd out undisputed ones. */
 const DISPUTED = new Uint8Array(ID_BYTES).fill(0xff);
 const UNSEEN = 1;
 
@@ -35,8 +35,8 @@ export const REFERENCE_KIND = { header: 1, body: 2, attachment: 3 } as const;
 export type ReferenceKind = (typeof REFERENCE_KIND)[keyof typeof REFERENCE_KIND];
 
 /**
- * A block that an owner links. `isKept` means that another owner also keeps it, and `isDisputed` that only
- * its owner mark can show whose it is.
+ * A block that an owner links. `isKept` means that another owner also keeps it. `isDisputed` means that only
+ * the block's owner mark can show who it belongs to.
  */
 export interface LinkedBlock {
   readonly cid: CID;

@@ -88,10 +88,13 @@ export class BlockRetention {
    */
   #unreadFrom: Uint8Array | undefined = NONE;
   #isRecalled = false;
-  /** Leaving owners whose blocks could not be read, as when a bucket is away, with the time of the last attempt. */
+  /**
+   * Owners whose deletion was postponed because their blocks could not be read, for example during a bucket
+   * outage, with the time of the last attempt.
+   */
   readonly #postponed = new Map<string, number>();
   #isOnlyPostponedLeft = false;
-  /** Deletions under way, each with the condition under which its block is still unpinned. */
+  /** Deletions in progress, each with a check of whether its block is still unpinned. */
   readonly #deleting = new Set<{ readonly digest: Uint8Array; readonly isDue: () => boolean }>();
 
   constructor(init: BlockRetentionInit) {
@@ -120,7 +123,9 @@ export class BlockRetention {
     return this.#through() >= height() && !isPending;
   }
 
-  /** As `settled`, but it does not wait for the deletion of blocks that are already refused and cannot be read. */
+  /**
+   * Like `settled`, but does not wait for the deletion of unreadable blocks that are already being refused.
+   */
   isSafeToServe(): boolean {
     return this.settled() || (this.#isOnlyPostponedLeft && this.#through() >= this.#init.height());
   }
@@ -140,7 +145,7 @@ export class BlockRetention {
     return [...this.#deleting].some((one) => equalBytes(one.digest, digest) && one.isDue());
   }
 
-  /** Deletes a block that arrived after its record was erased, unless something on the ledger keeps it. */
+  /** Deletes a block that arrived after its record was erased, unless the ledger still references it. */
   async discard(cid: CID): Promise<void> {
     await this.#delete(cid, () => !this.#init.references.isLinked(cid.multihash.digest));
   }
@@ -167,7 +172,7 @@ export class BlockRetention {
         await yieldToEventLoop(clock);
       await this.#leave();
     } catch (error) {
-      // The failure may have come between processing an anchor and reading its header.
+      // The failure may have occurred between processing an anchor and reading its header.
       if (this.#reached !== height()) this.#unreadFrom = NONE;
       logger.warn({ code: errorCode(error) }, 'retention-waits');
       this.#schedule(RETRY_MS);
@@ -285,7 +290,10 @@ export class BlockRetention {
     }
   }
 
-  /** Schedules the deletion of an owner whose person has been erased, whether before or after this link. */
+  /**
+   * Schedules the deletion of an owner that belongs to an erased person, whether the erasure came before or
+   * after this link.
+   */
   #deletionRowsIfErased({ owner, person }: { owner: Uint8Array; person: Uint8Array }): PrivateRow[] {
     return this.#isErased(person) ? [[LEAVING, owner, person]] : [];
   }
@@ -345,11 +353,14 @@ export class BlockRetention {
     for (const rows of this.#pages(LEAVING))
       for (const [owner, person] of rows) await this.#releaseOrPostpone(owner, person);
     this.#isOnlyPostponedLeft = this.#postponed.size > 0;
-    // Scheduling replaces any wake that came during this round.
+    // Scheduling overrides any `wake` call made during this round, so check for new blocks here.
     if (this.#isOnlyPostponedLeft) this.#schedule(this.#through() < this.#init.height() ? 0 : RETRY_MS);
   }
 
-  /** An owner with an unreadable block is refused now and deleted later, so that it holds up no other erasure. */
+  /**
+   * If one of an owner's blocks is unreadable, its blocks are refused now and deleted later, so that other
+   * erasures are not delayed.
+   */
   async #releaseOrPostpone(owner: Uint8Array, person: Uint8Array): Promise<void> {
     const { store, clock, onRelease, logger } = this.#init;
     const id = toHex(owner);
@@ -365,7 +376,9 @@ export class BlockRetention {
     await yieldToEventLoop(clock);
   }
 
-  /** The rows of a namespace, in batches: there may be one for every record that other nodes hold. */
+  /**
+   * Yields the rows of a namespace in batches, since there may be one for every record that other nodes hold.
+   */
   *#pages(namespace: string, first: Uint8Array = NONE): Generator<[key: Uint8Array, value: Uint8Array][]> {
     for (let from = first; ;) {
       const rows = this.#init.store.range(namespace, NONE, ROWS_AT_ONCE, from);
@@ -411,13 +424,13 @@ export class BlockRetention {
       if (bytes !== undefined) marks.set(String(cid), markedOwner(bytes));
     }
     const deletable: LinkedBlock[] = [];
-    // Listed again, because another record may have come to keep a block during the reads.
+    // List the blocks again, because another record may have linked one during the reads.
     const rows = references.blocksOf(owner).flatMap((block) => {
       const person = marks.get(String(block.cid));
       if (person !== undefined && !this.#isErased(person)) return references.restore(block.cid, person);
       if (person === undefined && block.isKept) return [];
       const isSeen = marks.has(String(block.cid));
-      // A disputed block may be arriving just now, and be somebody else's key box.
+      // Keep an unread disputed block: it may be arriving right now, and be another person's key box.
       if (isSeen || !block.isDisputed) deletable.push(block);
       return [references.erased(block, isSeen)];
     });

@@ -5,7 +5,10 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
-/** Deletions gather for this long, since each compaction rewrites whole packs. It leaves most of a day for retries. */
+/**
+ * Interval over which deletions are batched, since each compaction rewrites whole packs. It leaves most of a
+ * day for retries.
+ */
 const INTERVAL_MS = 6 * HOUR_MS;
 const RETRY_MS = 10 * MINUTE_MS;
 const VERIFY_PAUSE_MS = 60_000;
@@ -89,7 +92,7 @@ export class PackCompactor {
       const present = new Set(local);
       this.#unverified = this.#unverified.filter((name) => present.has(name));
       if (this.#unverified.length === 0) this.#unverified = local;
-      // A random order needs no saved position: restarts favour no pack.
+      // Random order needs no saved position, and restarts do not bias it towards any pack.
       for (const name of this.#unverified.splice(randomInt(this.#unverified.length || 1), 1)) {
         for await (const blocks of blockstore.scanPack(name)) {
           const erased = blocks.map(({ cid }) => cid).filter((cid) => blockstore.isErased(cid));

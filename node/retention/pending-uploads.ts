@@ -13,7 +13,7 @@ const PROMISED = 'promised-blocks';
 
 const NONE = new Uint8Array(0);
 const ID_BYTES = 32;
-/** Stands for an unknown uploader, as when another member replicates its users' blocks. */
+/** Placeholder for an unknown uploader, for example when another member replicates its users' blocks. */
 const NOBODY = new Uint8Array(ID_BYTES);
 const SWEEP_MS = 10 * MINUTE_MS;
 
@@ -128,7 +128,7 @@ export class PendingUploads {
     const { store, references } = this.#init;
     const digests = cids
       .map(({ multihash }) => multihash.digest)
-      // The first lookup is in memory for a new block, and the second is not.
+      // Check `UNFINISHED` first: for a new block, that lookup is served from memory and the other is not.
       .filter((digest) => store.get(UNFINISHED, digest) !== undefined || !references.isLinked(digest));
     if (digests.length === 0) return;
     const unwritten = this.#sinceWritten();
@@ -169,7 +169,7 @@ export class PendingUploads {
       const gone = this.#init.delete(linkOfDigest('raw', row.digest));
       this.#deleting = gone.catch(() => undefined);
       await gone;
-      // A block that was pinned again meanwhile may have stayed.
+      // The block may have been pinned again in the meantime, and so not deleted.
       if (!this.isAbandoned(row.digest)) continue;
       this.#drop([row]);
       deleted += 1;
@@ -178,7 +178,7 @@ export class PendingUploads {
     return deleted;
   }
 
-  /** Call before the rows of a block change. */
+  /** Call this before changing a block's rows. */
   #noteChange(digest: Uint8Array, isNew: boolean): void {
     const [unwritten, name] = [this.#sinceWritten(), toHex(digest)];
     if (!unwritten.has(name)) unwritten.set(name, isNew);
@@ -191,7 +191,7 @@ export class PendingUploads {
     return this.#unwritten;
   }
 
-  /** Removes a person's committed blocks from her quota. */
+  /** Stops counting a person's committed blocks against their quota. */
   #settle(person: Uint8Array): void {
     const { references } = this.#init;
     this.#drop(

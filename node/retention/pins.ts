@@ -2,8 +2,9 @@ import type { BlockRetention } from './block-retention.ts';
 import type { PendingUploads } from './pending-uploads.ts';
 
 /**
- * Helia's pins. A block is pinned from the moment it is stored until retention releases it or its upload expires. That
- * includes a block without any row: a power cut may have taken its rows, or they may not be rebuilt from the chain yet.
+ * Helia's pins. A block is pinned from the moment it is stored until retention releases it or its upload
+ * expires. That includes a block without any row: its rows may have been lost in a power cut, or not yet
+ * rebuilt from the chain.
  */
 export function isBlockPinned(
   digest: Uint8Array,

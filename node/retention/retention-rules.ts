@@ -122,7 +122,7 @@ export function retentionEffects(
       const owner = sharingIdOf(sender, person, nonce);
       return [
         { kind: 'keep', owner, person, cids: shares.map(({ box }) => box) },
-        // The sealed block has an owner of its own, so that it stays when a re-sharing replaces the boxes.
+        // The sealed block has its own owner, so that it is kept when a re-sharing replaces the boxes.
         { kind: 'keep', owner: hash, person, cids: [sealed] },
         ...newestOf(transaction.kind, person, { boxes: owner, sealed: hash }),
       ];
@@ -174,7 +174,7 @@ function newestOf(
   ];
 }
 
-/** Releases what the current holders no longer need: earlier shares and unused deals. */
+/** Releases the earlier shares and unused deals, which the current holders no longer need. */
 function obsoleteOf(held: Held, state: LedgerState): RetentionEffect[] {
   const { id, patient: person } = held;
   if (held.dealers.length === 0) return [];

@@ -1,4 +1,7 @@
-/** What a restore or a repair sets aside in the data directory. Erasure does not reach it, so it must not stay. */
+/**
+ * Cleans up the data that a restore or repair sets aside in the data directory. Erasure does not cover that
+ * data, so it must be deleted.
+ */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,7 +14,10 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
-/** Besides our own folders: `ledger-damaged`, which earlier manuals asked for, and the work of an interrupted command. */
+/**
+ * Matches set-aside folders, including `ledger-damaged`, which earlier manuals told operators to create, and
+ * leftovers of interrupted commands.
+ */
 const FOLDERS =
   /^(?:(?:before-restore|(?:ledger|journal|accounts)-damaged)(?:-\d+)?|restore-[0-9a-f]{16}|ledger-copy)$/;
 const CHECK_PAGES = /^check-\d+\.pages$/;
@@ -52,7 +58,10 @@ interface SetAsideRemoverInit {
   readonly logger: Logger;
 }
 
-/** Deletes what was set aside once the node is complete. Until then it may hold the only copy of something. */
+/**
+ * Deletes set-aside data once the node has fully recovered. Until then, that data may include the only copy
+ * of something.
+ */
 export class SetAsideRemover {
   readonly #init: SetAsideRemoverInit;
   readonly #task: BackgroundTask;
@@ -90,7 +99,10 @@ export class SetAsideRemover {
     this.start(RETRY_MS);
   }
 
-  /** A ledger with blocks that the network has given up is their only trace, so the operator decides about it. */
+  /**
+   * Deletes a set-aside folder. A ledger with blocks that the network abandoned is their only record, so it
+   * is left for the operator.
+   */
   async #remove(path: string): Promise<void> {
     const { ledger, blocks } = dataLayout(path);
     const chain = this.#compareChain(existsSync(ledger) ? ledger : path);

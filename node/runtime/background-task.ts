@@ -20,14 +20,14 @@ export class BackgroundTask {
     return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(timeoutMs)]);
   }
 
-  /** Replaces the run that is scheduled, if any. A run that is under way finishes first. */
+  /** Schedules a run, replacing any that is already scheduled. A run in progress finishes first. */
   schedule(delayMs: number, work: () => Promise<void>): void {
     if (this.isStopped) return;
     this.#cancel?.();
     this.#cancel = this.#clock.setTimeout(() => void (this.#running = this.#running.then(work)), delayMs);
   }
 
-  /** Resolves when the run that is under way has ended. */
+  /** Resolves when the run in progress has ended. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#cancel?.();

@@ -1,8 +1,8 @@
-/** Time as an injected capability, so that tests and simulations own it. */
+/** An injectable clock, so that tests and simulations can control time. */
 export interface Clock {
   /** Unix milliseconds. */
   now(): number;
-  /** Milliseconds since any fixed moment, unaffected when the clock is set. Without it, `now` is taken never to jump. */
+  /** Monotonic milliseconds, unaffected when the clock is set. If omitted, `now` is assumed never to jump. */
   monotonicMs?(): number;
   /** Calls `fn` once after `ms`; the returned function cancels. */
   setTimeout(fn: () => void, ms: number): () => void;

@@ -12,7 +12,10 @@ export function tryReadJson<T>(file: string, schema: z.ZodMiniType<T>): T | unde
   }
 }
 
-/** Replaces a JSON file atomically and durably. Not for secrets: a node must be able to read what root has written. */
+/**
+ * Replaces a JSON file atomically and durably. Do not use it for secrets: the file must be readable by the
+ * node even if root wrote it.
+ */
 export function writeJson(file: string, value: unknown): void {
   const temporary = `${file}.new`;
   writeFileSync(temporary, `${JSON.stringify(value, undefined, 2)}\n`, { mode: 0o644, flush: true });

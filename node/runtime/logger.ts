@@ -1,9 +1,8 @@
 import { pino, type DestinationStream } from 'pino';
 
 /**
- * Structured log: facts and an event name in kebab-case, one JSON object a line.
- *
- * Facts are ids, counts and codes. Never plaintext, keys, keywords or names of people.
+ * A structured logger that writes one JSON object per line, with a kebab-case event name and facts. Facts are
+ * ids, counts and codes, and must never include plaintext, keys, keywords or people's names.
  */
 export interface Logger {
   debug(facts: Record<string, unknown>, event: string): void;

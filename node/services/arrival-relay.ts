@@ -1,13 +1,14 @@
 /**
- * Passes sealed notes between an institution's HL7 server and its desks, which have no other way to reach each other. The
- * node cannot read them, keeps them in memory for minutes, and puts nothing on the ledger.
+ * Relays sealed notes between an institution's HL7 server and its front desks, which have no other way to
+ * reach each other. The node cannot read the notes, keeps them in memory for a few minutes, and puts nothing
+ * on the ledger.
  */
 import { fromHex, toHex } from '#crypto';
 import { findMember, worksFor, type Get } from '#consensus/ledger';
 import { ARRIVAL_NOTE_BYTES_MAX, ARRIVAL_NOTES_MAX, type ArrivalNoteKind } from '#node/api';
 import { ServiceError } from './service-types.ts';
 
-/** A server posts its lists every minute, and looks for confirmations every few seconds. */
+/** An HL7 server posts its lists every minute, and polls for confirmations every few seconds. */
 const LIFETIME_MS = { list: 300_000, confirmation: 120_000 };
 const NOTES_MAX = { list: 256, confirmation: 4096 };
 
@@ -24,7 +25,7 @@ type Notes = Map<string, ArrivalNote & { readonly expiresMs: number }>;
 export class ArrivalRelay {
   readonly #get: Get;
   readonly #now: () => number;
-  /** By team and writer, oldest first. */
+  /** Keyed by team and writer, oldest first. */
   readonly #notes: Record<ArrivalNoteKind, Notes> = { list: new Map(), confirmation: new Map() };
 
   constructor(get: Get, now: () => number) {
@@ -32,7 +33,10 @@ export class ArrivalRelay {
     this.#now = now;
   }
 
-  /** @throws ServiceError `forbidden` outside the team, and for a receptionist's list; `malformed`, `unavailable` */
+  /**
+   * @throws ServiceError `forbidden` if the writer is not in the team or is a receptionist posting a list;
+   * `malformed`, `unavailable`
+   */
   post(writer: Uint8Array, kind: ArrivalNoteKind, note: Omit<ArrivalNote, 'writer'>): void {
     const team = fromHex(note.team);
     const isAllowed =
@@ -45,7 +49,7 @@ export class ArrivalRelay {
     notes.set(name, { ...note, writer: toHex(writer), expiresMs: this.#now() + LIFETIME_MS[kind] });
   }
 
-  /** The newest notes of those teams that the reader works for. */
+  /** Returns the newest notes of the given teams that the reader belongs to. */
   read(reader: Uint8Array, kind: ArrivalNoteKind, teams: readonly string[]): ArrivalNote[] {
     const asked = new Set(teams);
     return [...this.#current(kind).values()]

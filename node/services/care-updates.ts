@@ -1,4 +1,4 @@
-/** Counts what has happened for a clinician's patients, from the ledger's change lists. */
+/** Counts the activity for a clinician's patients, using the ledger's change lists. */
 import { equalBytes, toHex } from '#crypto';
 import {
   findMember,
@@ -19,10 +19,13 @@ import {
 } from '#consensus/ledger';
 import type { CareUpdates } from '../api/index.ts';
 
-/** How many of a person's newest teams, and of her newest grants, one answer reads. */
+/** Maximum teams, and maximum grants, that are read for one response, newest first. */
 const LIST_ITEMS_MAX = 256;
 
-/** Undefined before the rules that keep change lists. A receptionist is told nothing about her team's patients. */
+/**
+ * Returns undefined under rules without change lists. A receptionist gets no updates about the team's
+ * patients.
+ */
 export function readCareUpdates(
   get: Get,
   now: Moment,

@@ -44,9 +44,9 @@ export interface RelayedNote {
 }
 
 /**
- * Relays sealed notes between the issuer of a grant and the doctor who received it, from one's home node to
- * the other's. Notes bypass the ledger: it has no transaction kind for them, and any existing kind would
- * appear in the patient's access history as something else.
+ * Relays sealed notes between the issuer of a grant and the doctor who received it, via their home nodes.
+ * Notes bypass the ledger: it has no transaction kind for them, and any existing kind would appear in the
+ * patient's access history as something else.
  */
 export class ConsultRelay {
   readonly #init: ConsultRelayInit;
@@ -69,7 +69,7 @@ export class ConsultRelay {
   }
 
   /**
-   * Delivers a note. The writer's copy is stored last, so a note that she sees as sent has been delivered.
+   * Delivers a note. The writer's copy is stored last, so a note that is shown as sent has been delivered.
    * @throws ServiceError `forbidden`, `quota-reached`, `rate-limited`; `unavailable` if the recipient's node
    * did not accept it
    */

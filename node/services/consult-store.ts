@@ -10,7 +10,10 @@ const THREADS = 'advice-threads';
 const BOXES = 'advice-boxes';
 const ID_BYTES = 32;
 const THREAD_BYTES_MAX = 8 * 1024;
-/** How long notes are kept after the grant's expiry date. Advice that must last belongs in the record. */
+/**
+ * How long notes are kept after the grant expires. Advice that must be kept longer belongs in the patient's
+ * record.
+ */
 export const CONSULT_RETENTION_MS = 366 * DAY_MS;
 
 export type ConsultRows = Pick<LedgerStore, 'get' | 'write' | 'range' | 'list' | 'scrub'>;

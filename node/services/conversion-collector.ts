@@ -62,8 +62,7 @@ export async function collectConversions(
 
 /**
  * Asks every holder of a deposit, including this node, for its release; otherwise like `collectConversions`.
- * The answers are sealed to the person whom the ledger names, so asking on another's behalf gains nothing.
- *
+ * The answers are sealed to the person whom the ledger names, so nobody else can use them.
  * @throws ServiceError `not-found` unless the emergency or recovery is the requester's own
  */
 export async function collectReleases(
@@ -96,7 +95,7 @@ export async function collectKeyAnswers(
   return await askHolders(init, encodeUnlockQuery(request), sharing, args.without, signal);
 }
 
-/** The deposit that a request is about, if it is the requester's own request. */
+/** Returns the deposit that a request refers to, if the request belongs to the requester. */
 function sharingFor(
   get: (key: Uint8Array) => Uint8Array | undefined,
   { ground, id }: ReleaseRequest,

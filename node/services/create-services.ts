@@ -73,7 +73,7 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   institutions(): readonly Uint8Array[];
   chainId: Uint8Array;
   now(): number;
-  /** The longest that a submission waits for its block. */
+  /** Maximum time that a submission waits for its block. */
   submitTimeoutMs: number;
   genesis: Uint8Array;
   application: LedgerApplication;
@@ -196,10 +196,13 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
 const isCutOff = ({ validators }: NodeStatus): boolean =>
   validators.every(({ self, connected, silence }) => self || !connected || silence === 'unresponsive');
 
-/** Building a status costs more than admitting a transaction, so a sufficient count of votes is trusted for this long. */
+/**
+ * How long a sufficient vote count is cached, since building a status costs more than admitting a
+ * transaction.
+ */
 const VOTES_TRUSTED_MS = 250;
 
-/** Returns a test for whether too few members vote. */
+/** Returns a function that checks whether too few members are voting. */
 function voteShortage(init: NodeServicesInit): () => boolean {
   let enoughAtMs = Number.NEGATIVE_INFINITY;
   return () => {
@@ -233,7 +236,8 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
       return addressed.map(({ cid }) => cid);
     },
     getBlock: async (cid, { signal }) => {
-      // A chart with gaps must not wait for a timeout at each member for each missing block.
+      // Fail fast when cut off, so that loading an incomplete chart does not wait for a timeout per member
+      // and missing block.
       if (!(await network.blocks.has(cid)) && isCutOff(init.status()))
         throw new ServiceError('block-unavailable');
       try {
@@ -354,11 +358,12 @@ async function submit(
   signal: AbortSignal,
 ): Promise<{ hash: Uint8Array; height: number }> {
   const { hash, transaction: sent } = decoded(init, transaction);
-  // A committed transaction has a spent nonce, so the lookup is needed only then.
+  // A committed transaction has used its nonce, so look it up only if the nonce is spent.
   const isSpent = sent.nonce < readNonce(readsOf(init.application.state), sent.sender);
   const committed = isSpent ? init.store.findTransaction(hash) : undefined;
   if (committed !== undefined) return { hash, height: committed.height };
-  // A reader waits for this answer before a chart opens, and can queue the report instead.
+  // Reject a report immediately: the chart does not open until this call returns, and the client can queue
+  // the report instead.
   const isFutileReport = sent.kind === 'access.report' && lacksVotes();
   if (isFutileReport || !init.quorumInReach())
     throw new ServiceError('no-quorum', { transaction: toHex(hash) });

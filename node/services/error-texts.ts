@@ -25,15 +25,17 @@ export type ApiErrorCode = ServiceErrorCode | HttpErrorCode;
 export interface ErrorText {
   /** The HTTP status of the answer. */
   readonly status: number;
-  /** What happened. */
+  /** Describes what went wrong. */
   readonly message: string;
-  /** What is still safe despite the error. */
+  /** Tells the user what the error did not affect. */
   readonly safe: string;
-  /** What the person can do. */
+  /** The suggested next step for the user. */
   readonly action: string;
 }
 
-/** Speaks only of the request: the command that sent it may have completed earlier steps. */
+/**
+ * This text refers only to the request, because the command that sent it may have completed earlier steps.
+ */
 const UNCHANGED = 'This request changed nothing.';
 
 const SERVICE_TEXTS: Record<ServiceErrorCode, ErrorText> = {
@@ -227,5 +229,5 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
   },
 };
 
-/** The text of every code; docs/ERRORS.md documents the same codes (a test compares both ways). */
+/** The text for every code. A test checks that docs/ERRORS.md lists exactly the same codes. */
 export const ERROR_TEXTS: Readonly<Record<ApiErrorCode, ErrorText>> = { ...SERVICE_TEXTS, ...HTTP_TEXTS };

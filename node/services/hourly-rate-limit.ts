@@ -1,6 +1,6 @@
 import { HOUR_MS } from '#base';
 
-/** A limit for each name in a fixed one-hour window, which starts with the name's first use. */
+/** A fixed-window rate limiter. Each name has its own one-hour window, which starts on first use. */
 export class HourlyRateLimit {
   readonly #countMax: number;
   readonly #clock: { now(): number };

@@ -27,9 +27,8 @@ export interface IdentityCollectorInit {
 /**
  * Sends one query to every institution, including this one. The answers are not verified here: the client
  * checks each proof against the published keys.
- *
  * @throws ServiceError `forbidden` unless an administrator of this institution asks about one of its
- * applicants or patients, or one of its doctors, auditors or staff searches under her own id
+ * applicants or patients, or one of its doctors, auditors or staff searches under their own id
  */
 export async function collectIdentities(
   init: IdentityCollectorInit,

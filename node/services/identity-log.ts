@@ -16,7 +16,10 @@ export interface IdentityLogInit {
   rows: Pick<LedgerStore, 'get' | 'range' | 'write' | 'writeSoon'>;
 }
 
-/** One doctor's emergency searches on one UTC day, and the emergencies that she requested after the first of them. */
+/**
+ * One doctor's emergency searches on one UTC day, and the emergencies that the doctor requested after the
+ * first search.
+ */
 export interface EmergencySearches {
   readonly doctor: Uint8Array;
   readonly lastMs: number;
@@ -27,8 +30,9 @@ export interface EmergencySearches {
 type Reader = { readonly id: Uint8Array; readonly role: string; readonly home: Uint8Array };
 
 /**
- * What people must follow up after identity checks: emergency searches, for auditors, and enrolments whose check failed,
- * for administrators. Every institution logs the emergency searches that it answers, so a doctor's own cannot hide them.
+ * Logs identity checks that need follow-up: emergency searches, for auditors, and enrolments whose check
+ * failed, for administrators. Every institution logs the emergency searches that it answers, so the doctor's
+ * own institution cannot hide them.
  */
 export class IdentityLog {
   readonly #init: IdentityLogInit;
@@ -59,7 +63,8 @@ export class IdentityLog {
       )
         rows.write([[UNTAGGED, body.patient, encode(timeMs)]]);
     } else if (kind === 'person.correct' && body.identifiers !== null) {
-      // An empty list settles it too: the administrator has found her to be a namesake.
+      // An empty list also resolves the entry: the administrator has found that the patient is only a
+      // namesake.
       if (rows.get(UNTAGGED, body.person) !== undefined) rows.writeSoon([[UNTAGGED, body.person, null]]);
     }
   }
@@ -91,7 +96,7 @@ export class IdentityLog {
 
   readonly #get: Get = (key) => this.#init.state().get(key);
 
-  /** False once she has moved or been erased. */
+  /** False once the patient has moved, been erased or been given identifiers. */
   #isUntagged(patient: Uint8Array): boolean {
     const person = readPerson(this.#get, patient);
     if (person?.status !== 'active' && person?.status !== 'suspended') return false;
@@ -104,7 +109,7 @@ export class IdentityLog {
   }
 }
 
-/** Later days sort first. */
+/** The row key for a doctor's searches on one day. Later days sort first. */
 const searchesKey = (doctor: Uint8Array, timeMs: number): Uint8Array =>
   concatBytes(uint32(0xffff_ffff - Math.floor(timeMs / DAY_MS)), doctor);
 

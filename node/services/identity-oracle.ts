@@ -17,9 +17,12 @@ export const IDENTITY_LIMITS = {
  * Lifetime limit for one application: three checks of two inputs. Further guesses need another registration.
  */
 export const IDENTITY_EVALUATIONS_MAX = 6;
-/** Evaluations in a day for one person's searches, for a doctor's emergency searches, and for an institution's corrections. */
+/**
+ * Daily limit on evaluations. It applies separately to a person's searches, a doctor's emergency searches and
+ * an institution's corrections.
+ */
 export const IDENTITY_SEARCHES_PER_DAY = 20;
-/** Evaluations for one institution in an hour, for each purpose. */
+/** Hourly limit on evaluations, per institution and purpose. */
 export const IDENTITY_EVALUATIONS_PER_HOUR = 240;
 /** Namespace of the private rows in the ledger database. */
 const ROW_NAMESPACE = 'identity-evaluations';
@@ -44,10 +47,13 @@ export interface IdentityOracleInit extends IdentityLogInit {
 
 /** A query: the person whom it is charged to, and the blinded inputs (32 bytes each). */
 export interface IdentityQuery {
-  /** A patient who applies at or belongs to the asking institution, or a doctor or auditor there who looks for a patient. */
+  /**
+   * Either a patient or applicant of the requesting institution, or one of its doctors or auditors who is
+   * searching for a patient.
+   */
   readonly applicant: Uint8Array;
   readonly blinded: readonly Uint8Array[];
-  /** Earlier releases neither send nor read it. */
+  /** Earlier releases neither send nor read this field. */
   readonly purpose?: IdentityPurpose | undefined;
 }
 
@@ -159,9 +165,9 @@ const emergencyAllowance = (doctor: Uint8Array): Allowance => ({
 });
 
 /**
- * The allowances that a query may draw on, in order, and the purpose for its hourly limit. Corrections share
- * one daily allowance of the institution: with one for each patient, a hospital would hold a stock of guesses
- * that grows with its size and leaves no trace on the ledger.
+ * The allowances that a query may draw on, in order, and the purpose for its hourly limit. An institution's
+ * corrections share one daily allowance. With a separate allowance per patient, a hospital's supply of
+ * guesses would grow with its size and leave no trace on the ledger.
  */
 function allowancesFor(
   get: Get,
@@ -172,7 +178,8 @@ function allowancesFor(
   if (maySearchPatientsAt(get, applicant, institution)) {
     const searches: Allowance = { name: 'searches', key: applicant };
     if (purpose !== 'emergency') return { allowances: [searches], purpose };
-    // Only a doctor can open an emergency. She may use her ordinary searches for one, but not the other way round.
+    // Only a doctor can open an emergency. An emergency search may use the ordinary allowance, but not the
+    // other way round.
     if (person?.role !== 'doctor') return { allowances: [searches], purpose: 'search' };
     return { allowances: [emergencyAllowance(applicant), searches], purpose };
   }
@@ -203,12 +210,15 @@ function refundFor(
   return home && { allowance: { name: 'corrections', key: home }, count };
 }
 
-/** A patient who applies at this institution, asks it to be her home, or belongs to it and may need a correction. */
+/**
+ * Whether the patient is applying to this institution, has asked to move to it, or belongs to it and may need
+ * a correction.
+ */
 export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint8Array): boolean {
   const person = readPerson(get, applicant);
   if (person?.role !== 'patient') return false;
   if (person.status === 'pending') return equalBytes(person.home, institution);
-  // Her details can be corrected during a suspension, but she cannot move.
+  // A suspended patient's details can be corrected, but the patient cannot move.
   if (person.status === 'suspended') return equalBytes(person.home, institution);
   const homes = [person.home, readMove(get, applicant)?.home];
   return (
@@ -217,7 +227,7 @@ export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint
 }
 
 /**
- * Whether a person may search for patients: she must be an active doctor, auditor or member of staff there.
+ * Whether a person may search for patients. Only the institution's active doctors, auditors and staff may.
  */
 export function maySearchPatientsAt(get: Get, person: Uint8Array, institution: Uint8Array): boolean {
   const found = readPerson(get, person);

@@ -1,4 +1,7 @@
-/** The daemon's interface to its HTTP server, which may import nothing else of it but `#node/api`. */
+/**
+ * The daemon's interface to its HTTP server. The server may import only this module and `#node/api` from the
+ * daemon.
+ */
 export {
   asAccountsDamage,
   createRowVerifier,

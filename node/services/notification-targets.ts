@@ -26,10 +26,10 @@ import {
 /**
  * A notification that a committed transaction causes, and its recipients. The kinds are:
  * - `emergency`: an emergency access.
- * - `request`: something awaits their decision.
+ * - `request`: something awaits the recipients' decision.
  * - `news`: there is something new to read.
- * - `alert`: a step to which they can object, such as one towards taking over or erasing an account, or a use
- *   of the card of a patient without an account.
+ * - `alert`: an action that the recipients can object to, such as a step towards taking over or erasing an
+ *   account, or the use of a card by a patient without an account.
  * - `gone`: their account at this institution has ended.
  * - `urgent-value`: this patient may have a new open notice.
  */
@@ -72,7 +72,7 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
   return [...urgent, ...notifications];
 }
 
-/** The person whose objectors must hear of this transaction at once. */
+/** The person whose objectors must be alerted to this transaction immediately. */
 function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get): Uint8Array | undefined {
   switch (kind) {
     case 'guardianship.create':
@@ -87,7 +87,7 @@ function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get)
     case 'recovery.finish':
       return body.person;
     case 'recovery.veto':
-      // A disputed recovery waits for somebody's decision; a stopped one needs nobody.
+      // Alert only if the recovery is disputed and needs a decision, not if it was stopped.
       return readRecoveryDispute(get, body.person) && body.person;
     default:
       return undefined;
@@ -103,7 +103,10 @@ function circleOf({ nodeId, get }: NotificationTargetsInit, moment: Moment) {
     timeMs,
     objectors,
     peopleWith: (patient: Uint8Array, act: Act) => peopleWith(get, patient, act, moment),
-    /** Those who watch over a patient who cannot read her own access history. Empty if she can. */
+    /**
+     * The people who monitor access for a patient who cannot read the access history. Empty for other
+     * patients.
+     */
     standIns: (patient: Uint8Array) =>
       wasGivenKeys(get, patient, patient, timeMs) ? [] : objectors(patient),
     withGuardians: (patient: Uint8Array) => [patient, ...readGuardians(get, patient, timeMs)],
@@ -118,7 +121,7 @@ function circleOf({ nodeId, get }: NotificationTargetsInit, moment: Moment) {
 
 type Circle = ReturnType<typeof circleOf>;
 
-/** Admissions, cards and bars. */
+/** Notification targets for admissions, cards and bars. */
 function targetsForCare(
   { kind, sender, body }: DecodedTransaction['transaction'],
   hash: Uint8Array,
@@ -146,7 +149,8 @@ function targetsForCare(
       if (role === 'patient') return { kind: 'news', people: concerned(patient) };
       if (role === 'doctor' && !isSameId(readCare(get, patient).card, cardIdOf(card)))
         return { kind: 'request', people: standIns(patient), isForOffice: isHere(person(patient)?.home) };
-      // Her doctors must activate the card or, if an administrator printed it, can block it during its hold.
+      // The patient's doctors must activate the card. If an administrator printed it, they can block it
+      // during the hold period.
       return { kind: 'alert', people: circle.objectors(patient) };
     }
     case 'card.block':
@@ -156,7 +160,10 @@ function targetsForCare(
   }
 }
 
-/** An extension of care, or the waking of a dormant team. Administrators are asked, and their answer goes to her doctors. */
+/**
+ * Notification targets for extending care or reactivating a dormant team. The request goes to administrators,
+ * and the decision to the patient's doctors.
+ */
 function extensionTargets(
   { patient, team }: Bodies['care.extend'],
   isRequest: boolean,

@@ -1,4 +1,6 @@
-/** Reads a patient's open urgent notices, and reports on the ledger that her doctors were emailed. */
+/**
+ * Reads a patient's open urgent notices, and records on the ledger that the patient's doctors were emailed.
+ */
 import { equalBytes, type Backend, type NodeKeys } from '#crypto';
 import {
   peopleWith,
@@ -12,7 +14,7 @@ import {
   type Get,
 } from '#consensus/ledger';
 
-/** Long enough for a slow block, and short enough that a report that was lost does not arrive much later. */
+/** Long enough for a slow block, but short enough that a lost report cannot be committed much later. */
 const EXPIRY_HEIGHTS = 200;
 
 /** The notices of one patient that nobody has acknowledged. */
@@ -20,15 +22,15 @@ export interface OpenAlert {
   /** Heights of the oldest and the newest notice. */
   readonly firstHeight: number;
   readonly lastHeight: number;
-  /** Block time of the oldest. */
+  /** Block time of the oldest notice. */
   readonly sinceMs: number;
   /** The responders who belong to this node's institution. */
   readonly doctors: readonly Uint8Array[];
   /** The members of staff at this institution who may acknowledge the notices. */
   readonly nurses: readonly Uint8Array[];
-  /** The patient and her guardians, at any institution. */
+  /** The patient and the patient's guardians, at any institution. */
   readonly family: readonly Uint8Array[];
-  /** Who wrote the newest urgent record. */
+  /** The author of the newest urgent record. */
   readonly writer: Uint8Array | undefined;
 }
 

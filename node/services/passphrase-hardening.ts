@@ -22,7 +22,10 @@ import type { Network } from '../network/network.ts';
 
 export const HARDENING_PROTOCOL = '/phr/hardening/1.0.0';
 const HARDENING_MESSAGE_BYTES_MAX = 2048;
-/** Replaced keys with which a node still evaluates, for passphrases that have not been used since. */
+/**
+ * Maximum replaced keys that a node still evaluates with, for passphrases that have not been used since the
+ * replacement.
+ */
 const FORMER_KEYS_MAX = 4;
 export const HARDENING_LIMITS = {
   requestBytesMax: HARDENING_MESSAGE_BYTES_MAX,
@@ -31,7 +34,7 @@ export const HARDENING_LIMITS = {
 };
 /**
  * Maximum evaluations for one institution's accounts in an hour. That is more than its users need, and allows
- * about 90 million guesses a year. The pages reject any passphrase that 10 billion guesses would find.
+ * about 90 million guesses a year. The web app rejects any passphrase that 10 billion guesses would find.
  */
 export const HARDENINGS_PER_HOUR = 10_000;
 /**
@@ -59,7 +62,7 @@ interface PassphraseHardenerInit {
 export class PassphraseHardener {
   readonly #init: PassphraseHardenerInit;
   readonly #limit: HourlyRateLimit;
-  /** The present key first. */
+  /** The current key comes first. */
   readonly #keys: readonly { readonly pair: IdentityKeys; readonly signature: Uint8Array }[];
 
   constructor(init: PassphraseHardenerInit) {
@@ -94,7 +97,9 @@ export class PassphraseHardener {
   }
 }
 
-/** The node's signed statement that it answers under this host name, with which a client checks the node's id (SCHEME 7). */
+/**
+ * Signs a statement that the node serves this host name. A client uses it to verify the node's id (SCHEME 7).
+ */
 export function signHostStatement(
   { backend, chainId, keys }: Pick<PassphraseHardenerInit, 'backend' | 'chainId' | 'keys'>,
   host: string,
@@ -123,7 +128,7 @@ export async function collectHardenings(
 ): Promise<HardeningAnswer[]> {
   const others = init.institutions().filter((id) => !equalBytes(id, init.nodeId));
   if (isNew) {
-    // Each member's first answer is that of its present key.
+    // Each member's first answer uses its current key.
     const all = await askAll(init, others, blinded, signal, TIMEOUT_MS);
     return all.filter(({ node }, i) => node !== all[i - 1]?.node);
   }

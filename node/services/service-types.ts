@@ -74,9 +74,11 @@ export interface NodeServices {
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /** The notifications that a committed block causes; none if this node lacks the block. */
   notificationTargets(height: number): NotificationTarget[];
-  /** A patient's urgent records that nobody has acknowledged, if she agreed to notices of them. */
+  /** A patient's unacknowledged urgent records, if the patient has agreed to notices about them. */
   openAlert(patient: Uint8Array): OpenAlert | undefined;
-  /** What has happened for a clinician's patients since a block time; undefined if the ledger cannot say. */
+  /**
+   * Activity for a clinician's patients since a given block time; undefined if the ledger does not track it.
+   */
   careUpdates(person: Uint8Array, sinceMs: number): CareUpdates | undefined;
   /**
    * Records on the ledger that these doctors were emailed about the patient's urgent records.
@@ -98,9 +100,15 @@ export interface NodeServices {
   getBlock(cid: CID, options: { signal: AbortSignal }): Promise<Uint8Array>;
   /** Reads a local block; undefined if it is missing or damaged. */
   getLocalBlock(cid: CID): Promise<Uint8Array | undefined>;
-  /** Fetches one batch of small blocks from other members, as far as they answer, so that `getLocalBlock` finds them. */
+  /**
+   * Makes a best-effort fetch of one batch of small blocks from other members, so that `getLocalBlock` finds
+   * them.
+   */
   prefetchBlocks(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
-  /** Blocks of any member, for `phr backup`. @throws ServiceError `forbidden` unless this node's key sealed the request */
+  /**
+   * Fetches blocks from any member, for `phr backup`. @throws ServiceError `forbidden` unless this node's key
+   * sealed the request
+   */
   backupBlocks(request: Uint8Array, options: { signal: AbortSignal }): Promise<(Uint8Array | null)[]>;
   receipts(
     args: { patient: Uint8Array; headers: CID[] },
@@ -131,7 +139,7 @@ export interface NodeServices {
     args: { blinded: Uint8Array; isNew: boolean },
     options: { signal: AbortSignal },
   ): Promise<HardeningAnswer[]>;
-  /** Signs that this node answers under a host name. The caller must have checked that it does. */
+  /** Signs a statement that this node serves a host name. The caller must have checked that it does. */
   signHost(host: string): Uint8Array;
   /** Asks the holders of a deposit, except those in `without`, for their parts, sealed to the requester. */
   releases(
@@ -173,7 +181,8 @@ export interface PeerBackupSource {
   /** Merges a page that other members kept. Local changes made after `revision` are preserved. */
   merge(page: number, revision: number, bytes: Uint8Array): void;
   /**
-   * Starts counting changes as revisions. Before this call, a lost source could be mistaken for a new one.
+   * Starts counting changes as revisions. It is called only once enough members have answered, so that a lost
+   * source is not mistaken for a new one.
    */
   settle(): void;
 }
@@ -249,7 +258,7 @@ export type ServiceEvent =
   /** A consult note has arrived for a user of this institution. Notes do not appear in blocks. */
   | { kind: 'advice'; reader: Uint8Array };
 
-/** Every code a service can refuse with; each has its text in node/services/error-texts.ts. */
+/** Every error code that a service can return. The texts are in node/services/error-texts.ts. */
 export const SERVICE_ERROR_CODES = [
   'malformed',
   'too-large',

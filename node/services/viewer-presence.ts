@@ -7,7 +7,7 @@ const PRESENCE_TTL_MS = 10 * MINUTE_MS;
 /** How long a poll waits for a viewer, and how many polls may wait. Further ones are answered at once. */
 const WAIT_MS = 25_000;
 const WAITING_MAX = 1_024;
-/** A patient is forgotten when no gateway has polled for this long. */
+/** A patient's entry is removed when no gateway has polled for this long. */
 const ASKED_MS = HOUR_MS;
 
 /** The transaction kinds that record a read of a patient's record, at any institution. */
@@ -92,6 +92,9 @@ export class ViewerPresence {
   }
 }
 
-/** Shortens a key for a quick lookup on every state read. Keys are hashes, so 6 bytes tell them apart. */
+/**
+ * Shortens a key for a quick lookup on every state read. Keys are hashes, so 6 bytes are enough to
+ * distinguish them.
+ */
 const nameOf = (key: Uint8Array): number =>
   Buffer.from(key.buffer, key.byteOffset, key.length).readUIntBE(0, 6);

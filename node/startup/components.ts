@@ -167,7 +167,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const core: Core = { ...context, ...parts, isOffloaded, files, references, gate };
   const relay = openTransactionRelay(core, linger);
   const attachments = openAttachments(core);
-  // As for serving blocks: a quorum has confirmed this node's view, and retention has processed all of it.
+  // The same condition as for serving blocks: a quorum has confirmed this node's view, and retention has
+  // processed every block.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
   const wasDamaged = (): boolean => context.damage.entries().some(({ part }) => part === 'records');
   const remove = (cid: CID): Promise<void> => network.blocks.delete(cid);
@@ -337,12 +338,12 @@ function openReplication(
     pendingBlocks: {
       take: async (blocks) => {
         await disk.require(blocks.reduce((sum, { bytes }) => sum + bytes.length, 0));
-        // No blocks: this is another member's probe.
+        // An empty request is another member's probe.
         if (blocks.length === 0) writeProbe.requireWritable();
         else pendingUploads.stage(blocks);
       },
       promise: (cids) => pendingUploads.promise(cids),
-      // The receipt is already signed. If this fails, the next inventory check makes up for it.
+      // The receipt is already signed. If this step fails, the next inventory check corrects it.
       signed: (records) => {
         signed(records).catch((error: unknown) =>
           logger.debug({ code: errorCode(error) }, 'copies-not-noted'),
@@ -604,7 +605,7 @@ function openPeerBackup(core: Core): PeerBackup {
   return peerBackup;
 }
 
-/** Creates block retention, which keeps and deletes blocks as the ledger says. */
+/** Creates block retention, which keeps and deletes blocks according to the ledger. */
 function openRetention(
   core: Core,
   store: ChainReaderStore,

@@ -5,7 +5,10 @@ import { BlockReferences } from '../retention/block-references.ts';
 import { isBlockstoreEmpty, openBlockstore, openLedgerReader, type LedgerReader } from '#storage';
 import { dataLayout } from '../config.ts';
 
-/** Attachments are among a network's first blocks, and every node keeps all of them. */
+/**
+ * Number of links to sample. Attachments are among a network's first blocks, and every node keeps all of
+ * them.
+ */
 const LINK_SAMPLE_SIZE = 4096;
 
 /**

@@ -35,7 +35,7 @@ export interface NodeContext {
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
   readonly keys: NodeKeys;
-  /** Replaced keys, to open what was sealed to them. */
+  /** Replaced keys, kept to open data that was sealed to them. */
   readonly formerKeys: readonly NodeKeys[];
   readonly identityKeys: IdentityKeys;
   readonly hardeningKeys: IdentityKeys;
@@ -72,7 +72,7 @@ export function createNodeContext(init: NodeInit): NodeContext {
     chainId: chainIdOf(genesis),
     keys,
     formerKeys: formerRoots.map((root) => nodeKeysOf(init.backend, root, init.lineage)),
-    // Patients are found by tags of this key, so it changes only when it is lost.
+    // Patient lookup depends on tags made with this key, so it changes only if it is lost.
     identityKeys: deriveIdentityKeys(formerRoots[0] ?? init.nodeRoot),
     hardeningKeys: deriveHardeningKeys(init.nodeRoot),
     formerHardeningKeys: formerRoots.map(deriveHardeningKeys),

@@ -17,8 +17,9 @@ const VERIFIED_AT_START_BYTES_MAX = 32 * 1024 * 1024;
 const SQLITE_SUFFIXES = ['-wal', '-shm', '-journal', ''];
 
 /**
- * Replaces damaged accounts by their intact rows, and the node then takes the rest back from the other members. It deletes a
- * damaged cache or list of logins. The caller holds the directory lock, and nothing has opened the files yet.
+ * Rebuilds a damaged accounts database from its intact rows; the node later restores the rest from the other
+ * members. A damaged cache or list of logins is deleted. The caller must hold the directory lock, and the
+ * files must not be open yet.
  */
 export function repairAccounts(dataDir: string, log: DamageLog, nowMs: number): void {
   const { accounts } = dataLayout(dataDir);

@@ -55,8 +55,8 @@ export function readBackfillProgress(store: Pick<LedgerStore, 'get'>): Progress 
 }
 
 /**
- * Answers with as many certified blocks as fit, from the requested height. Throws if this node lacks the
- * first.
+ * Returns as many certified blocks as fit, starting at the requested height. Throws if this node lacks the
+ * first block.
  */
 export function serveBackfill(
   application: Pick<LedgerApplication, 'blockAt'>,
@@ -113,8 +113,8 @@ export class Backfill {
   }
 
   /**
-   * Whether the chain is complete; true until `start` has checked. Work that can wait for all blocks uses
-   * this.
+   * Whether the chain is complete; true until `start` has checked. Non-urgent work uses this to wait for the
+   * backfill.
    */
   get isWhole(): boolean {
     return this.#isComplete;

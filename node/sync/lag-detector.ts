@@ -23,12 +23,12 @@ const DISK_BYTES_PER_WEIGHT = 4;
  */
 const COSTS = {
   blockMs: 4,
-  /** Cost for each byte of a block, which stands for the number of keys that it changes. */
+  /** Cost per byte of a block, as a proxy for the number of keys that the block changes. */
   blockByteMs: 0.001,
-  /** No block is expected to take longer. */
+  /** Upper bound on the estimated cost of one block. */
   blockMsMax: 500,
   stateByteMs: 0.0002,
-  /** Fixed cost of a snapshot: consensus restarts, and listens before it signs. */
+  /** Fixed cost of a snapshot: consensus restarts, and waits to hear from peers before it signs. */
   installMs: 5_000,
   /** A smaller lag is always replayed, since a node in a busy network sometimes falls this far behind. */
   blocksMin: 64,
@@ -90,8 +90,8 @@ export class LagDetector {
     const { application, newest } = this.#init;
     const { blocksMin, blockMsMax } = this.#costs;
     const behind = newest() - application.height;
-    // The state rarely shrinks. If installing one of our own size would be too slow, do not ask peers for
-    // offers.
+    // The state rarely shrinks. If a snapshot the size of our own state would be too slow, do not ask peers
+    // for offers.
     const ownWeight = (): number => application.state.tree?.weight ?? 0;
     if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownWeight()) || !application.knowsRules()) {
       if (newest() > 0) this.#discardStaged();
@@ -108,7 +108,10 @@ export class LagDetector {
     return waitMs;
   }
 
-  /** Installs the first valid snapshot that is quicker than the missed blocks. @throws as `SnapshotSync.install` */
+  /**
+   * Installs the first valid snapshot that is faster than replaying the missed blocks. @throws as
+   * `SnapshotSync.install`
+   */
   async installSnapshot(): Promise<boolean> {
     const { snapshotSync, whilePaused } = this.#init;
     const outcome = { isTaken: false };

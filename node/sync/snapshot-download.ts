@@ -13,7 +13,7 @@ import { decodeStateRows } from './state-diff-sync.ts';
 
 /** Requests in flight, so that the next pieces arrive while one is verified. */
 const PIECE_CONCURRENCY = 4;
-/** A download can take hours, so it has to outlast a dropped connection. */
+/** Maximum attempts per piece. A download can take hours, so it must survive a dropped connection. */
 const ATTEMPTS_MAX = 4;
 const RETRY_MS = 3_000;
 /** Maximum staged bytes read for one piece. Its range comes from the peer, and may cover the whole state. */
@@ -25,7 +25,7 @@ export type OfferedPiece = Piece & { readonly number?: number };
 interface SnapshotDownloadInit {
   readonly height: number;
   readonly pieces: readonly OfferedPiece[];
-  /** The weight that the peer announced. No more than this is written. */
+  /** The weight that the peer announced, which is also the most that is written. */
   readonly weight: number;
   readonly staged: Pick<LedgerStore['stagedSnapshot'], 'between' | 'replace'>;
   readonly clock: Clock;
@@ -78,7 +78,7 @@ export class SnapshotDownload {
     const { staged, clock, onProgress } = this.#init;
     if (!this.#accept(piece, staged.between(piece.from, piece.to, STAGED_BYTES_MAX) ?? []))
       await this.#fetch(piece);
-    // Only verified rows earn time, so a peer gains nothing by sending tiny pieces or outlines.
+    // Only verified rows extend the deadline, so a peer gains nothing by sending tiny pieces or outlines.
     if (clock.now() > this.#beganMs + transferMsMax(this.#weight))
       throw new DOMException('pieces', 'TimeoutError');
     onProgress(this.#weight);

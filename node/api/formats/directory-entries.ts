@@ -32,7 +32,7 @@ export interface PersonEvent {
   /** The transaction's hash. All ids here are 32 bytes. */
   readonly transaction: Uint8Array;
   readonly sender: Uint8Array;
-  /** The people whom the event concerns; the sender if it names nobody else. */
+  /** The people whom the event concerns, or the sender if the transaction names nobody else. */
   readonly about: readonly Uint8Array[];
 }
 
@@ -59,7 +59,7 @@ export const directoryListKeys = {
   acts: (person: Uint8Array) => hash(DOMAIN.listKey, utf8('acts'), person),
 } as const;
 
-/** State that deriving the lists carries from block to block, under 32-byte keys. */
+/** State that is carried from block to block while the lists are derived. Keys are 32 bytes. */
 export interface DirectoryState {
   get(key: Uint8Array): Uint8Array | undefined;
   set(key: Uint8Array, value: Uint8Array): void;
@@ -139,7 +139,7 @@ function peopleLists(
       const home = memory.get(requestedHomeKey(person));
       if (home === undefined) return [];
       memory.set(homeKey(person), home);
-      // A patient's guardianships move with her.
+      // A patient's guardianships move to the new institution too.
       return [directoryListKeys.people(home, 'patient'), directoryListKeys.people(home, 'guardianship')];
     }
     case 'recovery.start':

@@ -33,8 +33,8 @@ export interface ReleaseRequest {
 }
 
 /**
- * The statement that a node signs for a release. It has the hash of the box, which only the requester can
- * open.
+ * The statement that a node signs for a release. It includes the hash of the box, which only the requester
+ * can open.
  */
 export interface ReleasePayload extends ReleaseRequest {
   readonly node: Uint8Array;

@@ -1,7 +1,10 @@
 /** The exact bytes that are signed for a sign-in, a change of credentials and a directory root. */
 import { concatBytes, DOMAIN, encode, hash } from '#crypto';
 
-/** The statement that a member signs about a key with which it evaluates passphrases. A replaced key opens accounts, but protects no new one. */
+/**
+ * The statement that a member signs about its passphrase-hardening key. A replaced key still unlocks existing
+ * accounts, but is not used for new ones.
+ */
 export const hardeningKeyStatement = (
   chainId: Uint8Array,
   node: Uint8Array,

@@ -1,4 +1,6 @@
-/** Number of 32-bit words stored for a tag, which is as much as every anchor has. See `SHORT_TAG_BYTES`. */
+/**
+ * Number of 32-bit words stored for each tag. Every anchor carries at least this many; see `SHORT_TAG_BYTES`.
+ */
 const TAG_WORDS = 2;
 const FREE = -1;
 const SLOTS_FIRST = 1 << 10;

@@ -1,4 +1,7 @@
-/** Evidence of a fork: a file that proves two certified blocks at one height to anybody who has the genesis. */
+/**
+ * Fork evidence: a file that proves that two blocks were certified at one height. Anybody who has the genesis
+ * can verify it.
+ */
 import { decode, encode, equalBytes, expectList, expectMap, toHex, type Backend } from '#crypto';
 import { decodeCertificate, decodeHeader, hashHeader, signersOf, termOf } from '#consensus';
 import {

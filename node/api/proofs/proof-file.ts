@@ -19,7 +19,10 @@ export type ProofFormat = (typeof PROOF_FORMATS)[number];
 /** A file's human-readable summary. The verifier recomputes it from the proof. */
 export type ProofFacts = Readonly<Record<string, string | number | readonly string[]>>;
 
-/** Fits an access request's 64 items with their headers, a proof and 64 proxies' answers, in base64url. */
+/**
+ * Large enough for an access request's 64 items with their headers, a proof and 64 proxies' answers, in
+ * base64url.
+ */
 export const PROOF_FILE_BYTES_MAX = 8 * 1024 * 1024;
 
 /** Encodes a proof file deterministically, as one line of JSON. `proof` is canonical DAG-CBOR. */

@@ -35,7 +35,10 @@ export const rosterUpdateKeys = (institutions: readonly Uint8Array[]): Uint8Arra
   ...institutions.map(stateKeys.administrators),
 ];
 
-/** The entries of the administrators whose keys have changed, so that an applicant can seal her profile to the present ones. */
+/**
+ * The state keys of administrators who have replaced their keys. An applicant needs them to seal a profile to
+ * the current keys.
+ */
 export function changedAdministratorKeys(
   genesis: Genesis,
   get: Get,
@@ -52,7 +55,10 @@ export function changedAdministratorKeys(
     .map(stateKeys.person);
 }
 
-/** The first keys of the administrators with whom an institution joined. Undefined if none of `admissions` admitted it. */
+/**
+ * The original keys of an institution's founding administrators, or undefined if none of `admissions`
+ * admitted it.
+ */
 export function foundingAdministrators(
   genesis: Genesis,
   get: Get,

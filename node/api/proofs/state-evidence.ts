@@ -32,7 +32,7 @@ export function verifyStateEvidence(
   return { height, entries: (keys) => provenReader(verifyProof(stateRoot, proof, keys)) };
 }
 
-/** Bytes that prove an answer to anybody who has the genesis file. */
+/** A state proof with its certified header. Anybody who has the genesis file can verify it. */
 export interface StateEvidence {
   readonly header: Uint8Array;
   readonly certificate: Uint8Array;

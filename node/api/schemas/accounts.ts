@@ -6,7 +6,7 @@ export const HARDENED_WRAPS_MAX = 255;
 
 /** Maximum length of a credential's label. */
 export const LABEL_LENGTH_MAX = 80;
-/** The credentials that can wrap a root key. Each one opens the account by itself. */
+/** The kinds of credential that can wrap a root key. Any one credential is enough to unlock the account. */
 export const WRAP_KINDS = ['passphrase', 'passkey', 'recovery-code'] as const;
 export type WrapKind = (typeof WRAP_KINDS)[number];
 /** A sealed box of at most ACCOUNT_BOX_BYTES_MAX bytes. */
@@ -49,8 +49,8 @@ export const wrapsSchema = z.object({
 });
 export const unlockRequestSchema = z.strictObject({ lookup: hex32 });
 /**
- * An unknown id also gets a box, which no key opens. `isFormer` means that this hardened wrap belongs to a
- * wrap that was made with a passphrase alone and should be replaced.
+ * An unknown id gets a decoy box that no key opens. `isFormer` means that this hardened wrap belongs to an
+ * older, passphrase-only wrap that should be replaced.
  */
 export const unlockedSchema = z.object({ box: base64Url, isFormer: z.optional(z.boolean()) });
 
@@ -59,7 +59,8 @@ export const recoveredRequestSchema = z.strictObject({ keys: hex32 });
 export const recoveredSchema = z.object({ person: z.nullable(hex32) });
 
 /**
- * A blinded value derived from a passphrase, for other institutions to evaluate. With `isNew`, all are asked.
+ * A blinded value derived from a passphrase, for other institutions to evaluate. With `isNew`, every
+ * institution is asked.
  */
 export const hardeningRequestSchema = z.strictObject({ blinded: hex32, isNew: z.boolean() });
 /**

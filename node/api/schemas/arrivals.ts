@@ -1,7 +1,10 @@
 import * as z from 'zod/mini';
 import { base64Url, boundedBase64Url, hex32 } from './fields.ts';
 
-/** An HL7 server posts a team's `list` of arrivals, and its desk posts the `confirmation` that one is a certain patient. */
+/**
+ * An HL7 server posts a team's `list` of arrivals. The team's front desk posts a `confirmation` that matches
+ * an arrival to a patient.
+ */
 const ARRIVAL_NOTE_KINDS = ['list', 'confirmation'] as const;
 export type ArrivalNoteKind = (typeof ARRIVAL_NOTE_KINDS)[number];
 export const ARRIVAL_NOTE_BYTES_MAX = { list: 132 * 1024, confirmation: 1024 } as const;
@@ -11,7 +14,10 @@ export const ARRIVAL_NOTES_MAX = { list: 4, confirmation: 256 } as const;
 const kind = z.enum(ARRIVAL_NOTE_KINDS);
 const keyNumber = z.uint32();
 
-/** It replaces the sender's earlier note of this kind for this team. `box` is sealed under the roster key `keyNumber`. */
+/**
+ * A note replaces the sender's earlier note of the same kind for the same team. `box` is sealed under the
+ * roster key `keyNumber`.
+ */
 export const arrivalNoteSchema = z.strictObject({
   kind,
   team: hex32,

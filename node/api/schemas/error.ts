@@ -2,7 +2,7 @@ import * as z from 'zod/mini';
 
 const fact = z.union([z.string(), z.number(), z.boolean(), z.null()]);
 
-/** A later release may send a fact of another type. It is dropped, like an unknown field. */
+/** A later release may send a fact of another type. Such a fact is dropped, like an unknown field. */
 const facts = z.pipe(
   z.transform((value: unknown) =>
     typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -16,9 +16,9 @@ export const errorSchema = z.object({
   error: z.object({
     code: z.string(),
     message: z.string(),
-    /** What is still safe despite the error. */
+    /** Tells the user what the error did not affect. */
     safe: z.string(),
-    /** What the person can do. */
+    /** The suggested next step for the user. */
     action: z.string(),
     facts: z.optional(facts),
   }),

@@ -4,7 +4,10 @@ import { base64Url, hex32, integer } from './fields.ts';
 /** Maximum entries in the lists of emergency searches and of patients without identity tags. */
 export const IDENTITY_LIST_MAX = 1_000;
 
-/** Why an identity is evaluated. Each purpose has its own hourly limit, so that one kind of work cannot stop another. */
+/**
+ * The purpose of an identity evaluation. Each purpose has its own hourly limit, so that one kind of request
+ * cannot block another.
+ */
 export const IDENTITY_PURPOSES = ['check', 'search', 'emergency'] as const;
 export type IdentityPurpose = (typeof IDENTITY_PURPOSES)[number];
 
@@ -21,9 +24,9 @@ export const identityLimitSchema = z.object({
   untilMs: z.nullable(integer.check(z.maximum(8.64e15))),
 });
 /**
- * A limit on guessing that refused a search or check. `searches` and `emergency-searches` are a person's for a day,
- * `corrections` the institution's for a day, and `institution` its limit for an hour. `application` never ends, so its
- * `untilMs` is null.
+ * The rate limit that refused a search or check. `searches` and `emergency-searches` are daily limits per
+ * person. `corrections` is a daily limit and `institution` an hourly limit per institution. `application`
+ * never resets, so its `untilMs` is null.
  */
 export type IdentityLimit = z.infer<typeof identityLimitSchema>;
 

@@ -19,7 +19,7 @@ export const submitRequestSchema = z.strictObject({
 });
 export const submittedSchema = z.object({ hash: hex32, height: integer });
 
-/** Half of the mempool's limit for one sender. */
+/** Maximum reports in one request: half of the mempool's limit for one sender. */
 export const REPORTS_MAX = 32;
 /** Signed `access.report` transactions with consecutive nonces. */
 export const reportsRequestSchema = z.strictObject({

@@ -1,13 +1,16 @@
-/** How clients name the ledger rules that they know, and what nodes report about those that know older ones. */
+/**
+ * How clients declare the version of the ledger rules that they support, and how nodes report outdated
+ * clients.
+ */
 import * as z from 'zod/mini';
 import { INSTITUTIONS_MAX, RULES_KNOWN } from '#consensus/ledger';
 import { hex32 } from './fields.ts';
 
 /** Sent in `Accept`, which every release of the node tolerates and which needs no CORS permission. */
 export const RULES_MEDIA_TYPE = `application/vnd.phr.rules-${RULES_KNOWN}`;
-/** Clients that name no version know this one at most. */
+/** The highest rules version that a client without a declared version can support. */
 const UNNAMED_RULES = 3;
-/** Clients that know this version (release 0.3.0) keep working under every later one. */
+/** Clients that support this version (release 0.3.0) keep working under all later versions. */
 export const LASTING_CLIENT_RULES = 4;
 
 export const rulesOfClient = (accept: string | undefined): number =>
@@ -21,7 +24,7 @@ export const clientReportSchema = z.object({
   clients: z
     .array(
       z.object({
-        /** The newest version of the rules that these clients may know. */
+        /** The newest rules version that these clients can support. */
         rules: count,
         by: z.enum(['people', 'devices']),
         signIns: count,

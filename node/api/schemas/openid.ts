@@ -4,7 +4,7 @@ import { hex32, integer } from './fields.ts';
 const CALLBACK_QUERY_LENGTH_MAX = 8192;
 
 export const openIdStatusSchema = z.object({
-  /** Null at a node without a provider. */
+  /** Null if the node has no OpenID provider. */
   provider: z.nullable(z.object({ name: z.string(), isDown: z.boolean(), outageHours: integer })),
   /** The user who has signed in at the provider in this browser. */
   user: z.optional(z.string()),
@@ -17,7 +17,7 @@ export type OpenIdStatus = z.infer<typeof openIdStatusSchema>;
 
 export const openIdRedirectSchema = z.object({ url: z.string() });
 
-/** `query`: the query string with which the provider sent the browser back. */
+/** `query` is the query string of the provider's redirect. */
 export const openIdCallbackRequestSchema = z.strictObject({
   query: z.string().check(z.maxLength(CALLBACK_QUERY_LENGTH_MAX)),
 });

@@ -42,13 +42,16 @@ export const tagsRequestSchema = z.strictObject({
     z.refine(({ length }) => TAG_QUERY_SIZES.some((tags) => length === textLengthOf(tags))),
   ),
 });
-/** One bit for each tag, least significant first, set if one of the patient's records has it. Not proven. */
+/**
+ * One bit for each tag, least significant first, set if one of the patient's records has that tag. The result
+ * carries no proof.
+ */
 export const tagsFoundSchema = z.object({ found: base64Url });
 
 /** The reserved writer id of the lane that lists a patient's erasures. */
 export const ERASURE_LANE = new Uint8Array(32);
 
-/** An erasure's position in that lane, which follows the order of the chain. */
+/** An erasure's position in `ERASURE_LANE`, in chain order. */
 export const erasurePosition = (height: number, index: number): number =>
   height * BLOCK_TRANSACTIONS_MAX + index;
 

@@ -36,7 +36,10 @@ export const conversionsSchema = z.object({
   refusals: z.array(z.object({ node: hex32, code: z.string() })),
 });
 
-/** Whether somebody is viewing the record, so that readings should be sent promptly. Not proven. */
+/**
+ * Whether somebody is viewing the record, in which case readings should be sent promptly. The result carries
+ * no proof.
+ */
 export const watchedSchema = z.object({ watched: z.boolean() });
 
 /** See node/backup/block-request.ts. The answer is a DAG-CBOR list of bytes or null. */
@@ -85,7 +88,10 @@ export const keyAnswersRequestSchema = z.strictObject({
   without: z.optional(z.array(hex32).check(z.maxLength(64))),
 });
 
-/** The recent refusals of the node's own proxy, with the times of the first and last attempt. Not proven. */
+/**
+ * Recent refusals by the node's own proxy, with the times of the first and last attempt. The list carries no
+ * proof.
+ */
 export const refusalsSchema = z.object({
   refusals: z.array(
     z.object({

@@ -8,7 +8,10 @@ export const sessionRequestSchema = z.strictObject({
   person: hex32,
   challenge: base64Url,
   signature: base64Url,
-  /** A suspended account gets a session only by asking for it, so that a running program stops at a suspension. */
+  /**
+   * A suspended account gets a session only if it sets this flag, so a running program stops when its account
+   * is suspended.
+   */
   toObject: z.optional(z.boolean()),
 });
 export const sessionSchema = z.object({ token: base64Url, expiresAtMs: integer });

@@ -9,7 +9,7 @@ const copiesSchema = z.object({
   short: integer,
   /** Records that no reachable institution holds, while some institutions have not been asked. */
   away: integer,
-  /** Records that nobody holds, after every institution was asked. */
+  /** Records that no institution holds, after all of them were asked. */
   lost: integer,
   /** Estimated time until all copies exist; null if unknown. */
   secondsLeft: z.nullable(integer),
@@ -64,28 +64,38 @@ export const statusSchema = z.object({
   validators: z.array(
     z.object({
       ...basicValidatorSchema.shape,
-      /**
-       * The newest rules version that its node supports, and its release; null if it has not reported them.
-       */
+      /** The newest rules version and the release of the member's node; null if it has not reported them. */
       rules: z.optional(z.nullable(integer)),
       release: z.optional(z.nullable(z.string())),
       /** Why a connected member casts no votes: it may have lost earlier ones, or it has stopped reporting its height. */
       silence: z.optional(z.enum(['lost-votes', 'unresponsive'])),
-      /** It casts no votes because its clock has jumped. Clients of release 0.3.0 would reject another `silence`. */
+      /**
+       * The member is not voting because its clock has jumped. This is a separate field because 0.3.0 clients
+       * reject unknown `silence` values.
+       */
       isClockPaused: z.optional(z.boolean()),
-      /** How far its clock is ahead of this node's, if that is enough for proposals to be refused. */
+      /**
+       * How far the member's clock is ahead of this node's. Present only if the offset can get proposals
+       * refused.
+       */
       clockAheadMs: z.optional(integer),
-      /** The error code with which it refuses to store records, such as `disk-full`. */
+      /** The error code with which the member refuses to store records, such as `disk-full`. */
       refusal: z.optional(z.string()),
     }),
   ),
-  /** Whether records can be saved through this node, as `/readyz` says. A `working` condition is only a part of that. */
+  /**
+   * Whether records can be saved through this node, as in `/readyz`. A `working` condition is necessary but
+   * not sufficient.
+   */
   isReady: z.optional(z.boolean()),
-  /** How many members are connected and vote, this one included. */
+  /** Number of members that are connected and voting, including this one. */
   voting: z.optional(integer),
   /** Time since this node's last block, or since its start. */
   sinceBlockMs: z.optional(integer),
-  /** What `phr recover` needs: this node's term and journal id, and the approvals of a restart from its newest block. */
+  /**
+   * Input for `phr recover`: this node's term and journal id, and the approvals of a restart from its newest
+   * block.
+   */
   restart: z.optional(
     z.object({
       term: integer,
@@ -95,15 +105,21 @@ export const statusSchema = z.object({
   ),
   /** How far the other members' clocks are ahead of this node's. */
   othersAheadMs: z.optional(integer),
-  /** While this node's votes are paused: how far its clock jumped, and what it reads now. */
+  /** Present while this node's votes are paused: the size of the clock jump and the current clock reading. */
   clockJump: z.optional(z.object({ byMs: integer, nowMs: integer })),
-  /** While the newest block is dated in the future by this node's clock: how far, and the last block that is not. */
+  /**
+   * Present while the newest block is dated in the future by this node's clock: the offset, and the last
+   * block with a valid time.
+   */
   futureBlock: z.optional(z.object({ aheadMs: integer, lastGoodHeight: z.optional(integer) })),
   /** The part of the data directory that is gone or cannot be written, and the system's error code. */
   storageFault: z.optional(z.object({ part: z.string(), code: z.string() })),
   /** API routes whose last requests have all ended in an unexpected error. */
   failingRoutes: z.optional(z.array(z.string())),
-  /** People whose urgent mail has failed and is being retried, and those whose address refused one in the last day. */
+  /**
+   * Number of people whose urgent email is being retried after a failure, and number whose urgent email
+   * bounced in the last day.
+   */
   urgentMail: z.optional(z.object({ undelivered: integer, bounced: integer })),
   /**
    * Versions of the ledger rules: in force for the next block, the newest supported here, and a scheduled
@@ -115,7 +131,7 @@ export const statusSchema = z.object({
       known: integer,
       next: z.nullable(z.object({ version: integer, fromHeight: integer })),
       /**
-       * The next version: the one decided, or else the newest that any member supports; null if there is
+       * The next version: the scheduled one, or else the newest that any member supports; null if there is
        * none.
        */
       coming: z.nullable(integer),
@@ -143,7 +159,10 @@ export const statusSchema = z.object({
   ),
   /** Whether deleted bytes have been on the disk or in the bucket for more than a day. */
   isErasureLate: z.optional(z.boolean()),
-  /** The last backup. `atMs` is null until a continuous backup succeeds, and `missing` if nobody counted what it lacks. */
+  /**
+   * The last backup. `atMs` is null until a continuous backup succeeds. `missing` is null if the missing
+   * blocks were not counted.
+   */
   backup: z.optional(
     z.object({
       atMs: z.nullable(integer),

@@ -3,19 +3,25 @@ import { boundedBase64Url, integer } from './fields.ts';
 
 const token = boundedBase64Url(1, 4096);
 
-/** A token with which a locked page, which has neither keys nor a session, asks whether anything is new. */
+/** A token that lets a locked page, which has neither keys nor a session, poll for updates. */
 export const updatesTokenSchema = z.object({ token });
 export const updatesRequestSchema = z.strictObject({ token, sinceMs: integer });
 
-/** What happened for a clinician's patients since a block time. It is the node's word, and names nobody. */
+/**
+ * Activity for a clinician's patients since a given block time. It carries no proof and identifies no
+ * patient.
+ */
 export interface CareUpdates {
-  /** The number of patients for whom anything but a read was committed. */
+  /** Number of patients with a committed transaction other than a read. */
   patients: number;
-  /** One of them has a new urgent notice that is still open. Urgent values of patients without alert emails raise none. */
+  /**
+   * Whether any of these patients has a new, unacknowledged urgent notice. Patients without alert emails
+   * never get such a notice.
+   */
   hasUrgent: boolean;
 }
 
-/** `updates` is null if the token does not count, and before version 5 of the rules. */
+/** `updates` is null if the token is invalid, and under rules older than version 5. */
 export const updatesSchema = z.object({
   updates: z.nullable(z.object({ patients: integer, hasUrgent: z.boolean() })),
 });
