@@ -79,7 +79,7 @@ export interface PhrClient {
   status(options?: CallOptions): Promise<NodeStatus>;
   /** Fetches and verifies the node's newest block header. */
   head(options?: CallOptions): Promise<Header>;
-  /** Starts a session. Other calls do this by themselves when they need one. */
+  /** Starts a session. Other calls do this automatically when they need one. */
   signIn(options?: SignInOptions): Promise<{ expiresAtMs: number }>;
   /** Ends the session. */
   signOut(options?: CallOptions): Promise<void>;
@@ -163,7 +163,7 @@ export interface PhrClient {
   readonly chain: Methods<Chain>;
   /** What changed in a chart, and for which patients of a doctor or a team. */
   readonly changes: Methods<Changes>;
-  /** The sealed tables of contents of long charts. `chart` uses them by itself. */
+  /** The encrypted tables of contents of long charts. `chart` uses them automatically. */
   readonly checkpoints: Methods<Checkpoints>;
   /** The institutions of the network, and votes on joining and leaving. */
   readonly consortium: Methods<Consortium>;
@@ -189,7 +189,7 @@ export interface PhrClient {
   readonly recoveries: Methods<Recoveries>;
   /** Changes that were undone when the network was restored after a disaster. */
   readonly restarts: Methods<Restarts>;
-  /** Replacing a person's keys, and finishing any change of them. */
+  /** Replacing a person's keys, and completing any key change. */
   readonly rotation: Methods<Rotation>;
   /** Requesting, granting and revoking access, and reading what was shared. */
   readonly sharing: Methods<Sharing>;
@@ -222,7 +222,7 @@ export interface ClientCore {
   readonly connection: Connection;
 }
 
-/** @param lasting the client that follows restarts, for charts, which outlive a core */
+/** @param lasting the client that follows restarts; charts use it because they outlive a core */
 function createCore(init: ConnectionInit, previous?: Connection, lasting?: () => PhrClient): ClientCore {
   const connection = new Connection(init, previous);
   const { api, state, session, submission, blocks } = connection;
@@ -312,7 +312,10 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
   return { client, connection };
 }
 
-/** The same node and vault for other keys. Kept keyrings are left out, because they are sealed under one root. */
+/**
+ * Access to the same node and vault with other keys. Cached keyrings are omitted, because they are sealed
+ * under one root.
+ */
 function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): AccountAccess {
   const { keptKeyrings: _, ...shared } = init;
   const { baseUrl, backend, genesis: genesisBytes, members, fetch } = init;

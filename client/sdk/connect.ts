@@ -76,7 +76,7 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
     onUnmappedCode,
   });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
-  // The roster needs no session, which a suspended person gets only in order to object.
+  // Check the roster, which needs no session: a suspended person gets a session only for objecting.
   if (
     !isFounder &&
     !(await client.consortium.roster(options)).some(({ id, isMember }) => isMember && toHex(id) === nodeId)

@@ -19,7 +19,7 @@ import type { ReportStore } from './audit/report-queue.ts';
 import type { RevocationRepeater } from './restart/revocation-repeater.ts';
 import { vaultJournalStore, WriteJournal } from './restart/write-journal.ts';
 
-/** The oldest are forgotten first. */
+/** Maximum number of remembered nonces. The oldest are evicted first. */
 const UNANSWERED_NONCES_MAX = 10_000;
 
 /** The argument of `createClient`. */
@@ -96,12 +96,12 @@ export class Connection {
   readonly evidence: ClientEvidenceStore;
   readonly session: Session;
   readonly blocks: BlockClient;
-  /** Hex ids of the records that this client erased or found erased. Searches leave them out. */
+  /** Hex ids of the records that this client erased or found erased. Searches omit them. */
   readonly erased = new Set<string>();
-  /** The roles of the writers that this client has met, by hex id. See `readRoles`. */
+  /** Cache of writers' roles, by hex id. See `readRoles`. */
   readonly roles = new Map<string, Person['role']>();
   readonly submission: TransactionSubmitter;
-  /** Nonces of uploads that got no answer, by a hash of their content. */
+  /** Nonces of uploads that got no response, by a hash of their content. */
   readonly unansweredNonces: Map<string, Uint8Array>;
   /** Set by the client. Absent without keys, and on the repeater's own connection. */
   repeater: RevocationRepeater | undefined;

@@ -38,7 +38,7 @@ export interface CreatedAccount {
 }
 
 const INTERRUPTED_MAX = 1000;
-/** The recovery codes of calls that failed, by a hash of their input. The oldest are forgotten first. */
+/** The recovery codes of failed calls, by a hash of their input. The oldest are evicted first. */
 const interrupted = new BoundedMap<string, string>(INTERRUPTED_MAX);
 
 /**
@@ -69,7 +69,8 @@ export async function createAccount(
   const attempt = toHex(sha256(utf8(JSON.stringify([node.node, role, profile, credential]))));
   const code = chosen ?? interrupted.get(attempt) ?? newRecoveryCode(backend);
   const keys = derivePersonKeys(backend, rootFromRecoveryCode(code));
-  // Removed while the call runs, so that a concurrent call for a namesake gets keys of its own.
+  // Remove the entry while the call runs, so that a concurrent call for a person with the same details gets
+  // different keys.
   if (chosen === undefined) interrupted.delete(attempt);
   try {
     const existing = credential && (await tryUnlock(node, credential, options));
@@ -131,7 +132,7 @@ async function isSamePerson(
   await client.signIn(options);
   const person = await client.people.myself(options);
   if (person?.role !== role) return false;
-  // A node serves blocks, the profile among them, only to approved accounts.
+  // The profile cannot be compared yet: a node serves blocks only to approved accounts.
   if (person.status === 'pending') return true;
   const known = await client.profiles.of(person, options);
   return (['given', 'family', 'birthDate', 'number'] as const).every(

@@ -11,7 +11,7 @@ const BLOCK_BYTES_MAX = 8 * 1024;
 
 /**
  * Seals the guardian's name to the patient and the patient's name to the guardian, in the block that the
- * proposal links. They need this because only a patient's own administrators can read her name. Returns null
+ * proposal links. This is needed because only a patient's own administrators can read her name. Returns null
  * if this administrator knows neither name.
  */
 export async function storeGuardianshipNames(
@@ -44,7 +44,7 @@ async function nameOf(profiles: Profiles, person: Person, options: CallOptions):
     const profile = await profiles.of(person, options);
     return profile === undefined ? '' : `${profile.family.toUpperCase()}, ${profile.given}`;
   } catch (error) {
-    // An unreadable name must not hold up the guardianship.
+    // An unreadable name must not block the guardianship.
     if (error instanceof ClientError && options.signal?.aborted !== true) return '';
     throw error;
   }

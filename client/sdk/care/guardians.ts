@@ -26,7 +26,10 @@ import { followState } from '../ledger/follow-state.ts';
 
 /** A guardianship, with the later end that administrators have proposed for it. */
 export interface ListedGuardianship extends GuardianshipAt {
-  /** It takes effect when it is confirmed (`confirmedHeight`), and then accepted or vouched for. */
+  /**
+   * A proposed renewal. It takes effect once it is confirmed (`confirmedHeight`), and then accepted or
+   * vouched for.
+   */
   readonly renewal?: {
     readonly untilMs: number;
     readonly createdBy: Uint8Array;
@@ -60,7 +63,10 @@ export class Guardians {
     return await this.#connection.submission.submit('guardianship.create', body, options);
   }
 
-  /** Returns the guardian's name to the patient, and hers to the guardian. It is empty if none was recorded. */
+  /**
+   * Returns the name of the other party to a guardianship, for the patient or the guardian. It is empty if
+   * none was recorded.
+   */
   async otherName(
     guardianship: Pick<Guardianship, 'reason' | 'createdBy'>,
     options: CallOptions = {},
@@ -115,8 +121,9 @@ export class Guardians {
   }
 
   /**
-   * Ends a guardianship, or objects to one that has not started. LEDGER.md says who may.
-   * @throws ClientError `last-key-holder` if only this guardian has some of the patient's keys, see `allowKeyLoss`
+   * Ends a guardianship, or objects to one that has not started. LEDGER.md lists who may do this.
+   * @throws ClientError `last-key-holder` if only this guardian has some of the patient's keys, see
+   * `allowKeyLoss`
    */
   async end(patient: Uint8Array, guardian: Uint8Array, options: DepartureOptions = {}): Promise<Departure> {
     const submit = (given: CallOptions): Promise<Submitted> =>
@@ -179,7 +186,7 @@ export class Guardians {
     return await readStandingCovers(connection, patients, options);
   }
 
-  /** Lists a patient's cover that nobody has ended. It may include expired entries. */
+  /** Lists a patient's covering doctors whose cover has not been ended. It may include expired entries. */
   async covers(patient: Uint8Array, options: CallOptions = {}): Promise<Cover[]> {
     const proven = await this.#connection.state.read([stateKeys.covers(patient)], options);
     return readCovers(proven.get, patient);

@@ -7,11 +7,14 @@ import { followState } from '../ledger/follow-state.ts';
 /** A patient for whom the caller covers now. */
 export interface CoveredPatient extends Cover {
   readonly patient: Uint8Array;
-  /** False if whoever named the doctor did not give her the keys. */
+  /** False if the covering doctor was named but not given the keys. */
   readonly hasKeys: boolean;
 }
 
-/** The caller's cover for each of these patients, unless it has run out or whoever named her is no longer in charge. */
+/**
+ * Reads the caller's cover for each of these patients. It skips expired cover, and cover named by a person
+ * who is no longer in charge.
+ */
 export async function readStandingCovers(
   { state, keys, clock }: Connection,
   patients: readonly Uint8Array[],

@@ -1,4 +1,7 @@
-/** The clinical actions of a chart. Each writes new versions, so the history and every reader's view follow. Loaded on demand. */
+/**
+ * The clinical actions of a chart. Each writes new versions, which update the history and every reader's
+ * view. Loaded on demand.
+ */
 import { HOUR_MS, MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import {
@@ -44,7 +47,7 @@ export interface ChangeRequest extends ChangeInit {
 }
 
 const TEXT_LENGTH_MAX = 1_000;
-/** A day has begun somewhere this long before it begins in UTC. */
+/** The furthest that any time zone is ahead of UTC. */
 const ZONES_AHEAD_MS = 14 * HOUR_MS;
 const CLOCK_SKEW_MS = 5 * MINUTE_MS;
 const MEDICINE_TYPES = ['MedicationStatement', 'MedicationRequest'];
@@ -53,7 +56,7 @@ const PROBLEM_TYPES = ['Condition', 'AllergyIntolerance'];
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 const isAboutMedicine = ({ action }: ChangeRequest): boolean => action === 'stop' || action === 'dose';
 
-/** A resource to write, and the record that it is the next version of. */
+/** A resource to write, and the record that it supersedes. */
 interface Revision {
   readonly resource: Resource;
   readonly before?: OpenedRecord | undefined;
@@ -103,7 +106,7 @@ export async function changeEntry(
     return before ? revise(resource, before) : [];
   });
   if (name !== undefined && revisions.length === 0) revisions.push(revise(newMedicine(name, patient, now)));
-  // The ledger's refusal tells the caller that somebody else was first.
+  // The entry has a newer version. Submit anyway, so that the caller gets the ledger's conflict error.
   if (opened && own && isReplaced(opened.hit))
     return await write(context, patient, [revise(own, opened)], options);
   if (revisions.length === 0)
@@ -155,7 +158,7 @@ interface Lists {
   readonly complete: boolean;
 }
 
-/** Reads the key information, which says what belongs to one line. */
+/** Reads the key information, which determines the entries that form one line of a list. */
 async function readLists(
   { records: chart, now }: ChartContext,
   patient: Uint8Array,
@@ -203,7 +206,10 @@ async function writeOne(...args: Parameters<typeof write>): Promise<UploadedReco
   return written;
 }
 
-/** Returns the patient. The right to close an alert is what tells a doctor or nurse from a program or a guardian. */
+/**
+ * Requires a doctor or nurse, and returns the patient. Unlike a program or a guardian, clinicians may
+ * acknowledge alerts.
+ */
 async function requireClinician(context: ChartContext, options: CallOptions): Promise<Uint8Array> {
   const patient = await patientToChange(context, options);
   const { acts } = await context.client.care.standing(patient, options);
@@ -226,7 +232,7 @@ export async function answerCorrection(
   const chosen = isAccepted ? correction : before;
   const content = chosen && parseRecordResource(chosen);
   if (content === undefined) throw invalid('the entry is not an open correction');
-  // A source may withdraw an entry by little more than its id.
+  // A source's withdrawal may contain little more than the entry's id.
   const base = before && isBareWithdrawal(content) ? parseRecordResource(before) : undefined;
   const lastUpdated = new Date(context.now()).toISOString();
   const meta = { ...(isObject(content['meta']) && content['meta']), lastUpdated };
@@ -251,7 +257,7 @@ export async function confirmMedication(
     .filter(isSeen);
   const now = new Date(context.now()).toISOString();
   const resource = confirmationResource(entries, { subject: `Patient/${toHex(patient)}`, now });
-  // As a new version, so that the key information opens one confirmation however many there were.
+  // Write it as a new version of the last confirmation, so that readers need to open only one.
   const before = recordOf.get(groups.find(({ confirmation }) => confirmation)?.confirmation?.resource);
   return await writeOne(context, patient, [{ resource, before }], options);
 }

@@ -80,7 +80,10 @@ export async function addDocument(
   return { recordId, height, holders, ...(upload && { upload }), ...(text && { text: text.coverage }) };
 }
 
-/** The id and date of each document that got no answer. With them a repeat has the same bytes, which are stored only once. */
+/**
+ * The id and date of each document whose upload got no response. A retry reuses them, so the document is
+ * stored only once.
+ */
 const unanswered = new WeakMap<PhrClient, Map<string, { id: string; date: string }>>();
 
 async function storeInline(

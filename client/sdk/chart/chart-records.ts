@@ -1,4 +1,4 @@
-/** The records behind a chart, and its one cache of those that were opened. */
+/** The records behind a chart, and the chart's only cache of decrypted records. */
 import { SerialQueue } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { readRecord, stateKeys } from '#consensus/ledger';
@@ -15,7 +15,7 @@ import { ShareSource } from './share-source.ts';
 import type { ChartSource, FoundRecords, OpenedRecords, RecordQuery } from './source.ts';
 import { correctionChains, isReplaced, successorOf } from './versions.ts';
 
-/** Tells the upkeep of the emergency summary which chart has a patient's key information open. */
+/** Tells the emergency summary updater which chart has already decrypted a patient's key information. */
 export type ChartBorrower = (patient: Uint8Array, chart: ChartRecords) => void;
 
 /** Finds and opens records of all versions, for programs that page through a long chart or show its history. */
@@ -28,7 +28,7 @@ export class ChartRecords {
   readonly #sharedOpenings = new SerialQueue();
   readonly #borrower: ChartBorrower | undefined;
   #term: number | undefined;
-  /** The height of a checkpoint that the whole chart contradicted. */
+  /** The height of a checkpoint that was found to disagree with the full chart. */
   #distrustedHeight: number | undefined;
   #hasWholeLog = false;
 
@@ -42,7 +42,7 @@ export class ChartRecords {
   /** The records opened so far, by hex id, without those that this client knows to be erased. */
   get opened(): ReadonlyMap<string, OpenedRecord> {
     const { term } = this.#client.vault;
-    // A restart of the network may have undone any of them.
+    // A network restart may have undone any of the cached records.
     if (term !== this.#term) this.clear();
     this.#term = term;
     const { erased } = this;
@@ -59,7 +59,10 @@ export class ChartRecords {
     this.#opened.clear();
   }
 
-  /** Searches by tags and opens nothing. Where the reader has no keys, the result is empty and says why. */
+  /**
+   * Searches by tags without opening records. If the reader lacks the keys, the result is empty and gives
+   * that as the reason.
+   */
   async find(query: RecordQuery, options: CallOptions = {}): Promise<FoundRecords> {
     try {
       return await this.#search(query, options);
@@ -113,12 +116,17 @@ export class ChartRecords {
     this.#distrustedHeight = height;
   }
 
-  /** Lets the emergency summary be written from this cache, instead of opening the same records again. */
+  /**
+   * Shares this cache with the emergency summary updater, so that it does not open the same records again.
+   */
   async lend(options: CallOptions = {}): Promise<void> {
     if (!this.share) this.#borrower?.(await this.source.patient(options), this);
   }
 
-  /** Adds long documents that have the words only in their text. A delegate's are not opened, because each costs an access. */
+  /**
+   * Adds long documents that match only in their full text. This is skipped for a delegate, since each would
+   * need an access request.
+   */
   async addTextMatches(
     found: FoundRecords,
     query: RecordQuery,
@@ -144,7 +152,7 @@ export class ChartRecords {
     return [...(await this.#open(hits, options, false)).records];
   }
 
-  /** Like `open`, but names the records that the node cannot get instead of failing. */
+  /** Like `open`, but lists the records that the node cannot fetch instead of failing. */
   async openAvailable(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecords> {
     return await this.#open(hits, options, true);
   }
@@ -167,7 +175,8 @@ export class ChartRecords {
       this.remember(records);
       return unavailable;
     };
-    // Under a share, overlapping calls take turns, so that a record which both want costs the patient one audit line.
+    // Under a share, concurrent calls run in sequence, so that a record that both need adds only one audit
+    // line.
     const unavailable = await (this.share && uncached().length > 0 ? this.#sharedOpenings.run(load) : load());
     const records = hits.flatMap((hit) => {
       const known = this.#opened.get(toHex(hit.recordId));
@@ -183,7 +192,7 @@ export class ChartRecords {
     for (const record of records) this.#opened.set(toHex(record.hit.recordId), record);
   }
 
-  /** Tells the cache of a new version. */
+  /** Updates the cache when a record gets a new version. */
   noteCorrection(previous: Uint8Array, next: Pick<Hit, 'recordId' | 'header' | 'corrects'>): void {
     const { recordId, header, corrects } = next;
     const answered = this.#opened.get(toHex(previous))?.hit.corrects;
@@ -202,7 +211,10 @@ export class ChartRecords {
     return await this.#client.records.writerRoles(...args);
   }
 
-  /** Opens one record of any version. @throws ClientError `not-found` if it is erased or out of reach */
+  /**
+   * Opens one record of any version. @throws ClientError `not-found` if it is erased or the reader cannot
+   * access it
+   */
   async get(id: Uint8Array, options: CallOptions = {}): Promise<OpenedRecord> {
     const [record] = await this.open(await this.#locate(id, options), options);
     if (record === undefined) throw new ClientError('not-found', { what: 'record' });
@@ -211,20 +223,23 @@ export class ChartRecords {
 
   async #locate(id: Uint8Array, options: CallOptions): Promise<Hit[]> {
     const known = this.opened.get(toHex(id));
-    // The ledger does not know a record's compartment, so only a search can tell it.
+    // The ledger does not store a record's compartment, so it has to be found by a search.
     const search = async (query: RecordQuery): Promise<Hit[]> =>
       (await this.find(query, options)).hits.filter(({ recordId }) => equalBytes(recordId, id));
     if (!known && (this.share || this.#hasWholeLog)) return await search({});
     const entry = readRecord((await this.#client.read([stateKeys.record(id)], options)).get, id);
     if (!known) return await search({ ...(entry && { sinceMs: entry.timeMs }) });
-    // Only a search tells whether a newer version replaces the record or stands beside it.
+    // Only a search shows whether a newer version replaces the record or is shown alongside it.
     if (entry?.erasedHeight === null)
       return entry.amendedBy === null ? [known.hit] : await search({ sinceMs: entry.timeMs });
     this.#opened.delete(toHex(id));
     return [];
   }
 
-  /** Names the replaced records among `hits` whose newest version a delegate cannot find. A key holder's search says so itself. */
+  /**
+   * Lists the replaced records among `hits` whose newest version a delegate cannot find. A key holder's
+   * search already reports this.
+   */
   async replacedOutOfReach(hits: readonly Hit[], options: CallOptions = {}): Promise<ChartGap[]> {
     const { erased } = this;
     const looseEnds = (some: readonly Hit[]): Hit[][] =>

@@ -36,7 +36,7 @@ import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-c
 import type { SharePreview, ShareScope } from './share-scope.ts';
 import { previewShare, revokeShare, shareChart, type ShareInit, type ShareResult } from './share.ts';
 
-/** Entries of a chart, with what may be missing from them. */
+/** Entries of a chart, and any reasons why they may be incomplete. */
 export interface ChartEntries extends Completeness {
   readonly entries: readonly ChartEntry[];
 }
@@ -90,11 +90,13 @@ export class Chart {
   }
 
   /**
-   * Writes the chart's checkpoint, a sealed table of contents that spares later readers its history, if the chart is long
-   * and that is missing or behind. The pages and the upkeep of the emergency summary do this by themselves. It does nothing
-   * for a reader who lacks any key, or before version 5 of the ledger's rules. `isForced` writes one for a short chart too.
-   * After `keyInformation({ isWhole: true })` found a false checkpoint, it also rewrites the emergency summary.
-   * @returns whether it wrote one
+   * Writes the chart's checkpoint if the chart is long and the checkpoint is missing or outdated. A
+   * checkpoint is an encrypted table of contents that lets later readers skip the chart's history. The pages
+   * and the emergency summary updater do this automatically. It does nothing for a reader who lacks any key,
+   * or before version 5 of the ledger's rules. `isForced` writes one for a short chart too. If
+   * `keyInformation({ isWhole: true })` has found an incorrect checkpoint, it also rewrites the emergency
+   * summary.
+   * @returns whether it wrote a checkpoint
    */
   async updateCheckpoint(options: CallOptions & { readonly isForced?: boolean } = {}): Promise<boolean> {
     const { updateCheckpointAndSummary } = await import('../checkpoint/upkeep.ts').catch(throwUnreachable);
@@ -102,8 +104,8 @@ export class Chart {
   }
 
   /**
-   * Returns all versions of an entry, given any one of them. The current version comes first, unless it is erased or
-   * `missing` says that it is out of reach.
+   * Returns all versions of an entry, given any one of them. The current version comes first, unless it is
+   * erased or `missing` reports that the reader cannot open it.
    * @throws ClientError `not-found`
    */
   async history(entry: EntryRef, options: CallOptions = {}): Promise<ChartEntries> {
@@ -112,8 +114,9 @@ export class Chart {
   }
 
   /**
-   * Returns the terms and the covering letter of the share through which this chart is read, or undefined if it is none.
-   * @throws ClientError `no-access` once the share is over
+   * Returns the terms and the covering letter of the share through which this chart is read, or undefined if
+   * there is no share.
+   * @throws ClientError `no-access` once the share has ended
    */
   async receivedShare(options: CallOptions = {}): Promise<ReceivedShare | undefined> {
     return await checkShare(this.#context, options);
@@ -144,7 +147,8 @@ export class Chart {
   ): Promise<UploadedRecord> {
     const patient = await patientToChange(this.#context, options);
     const { hit } = await this.records.get(recordIdOf(entry), options);
-    // A correction that the caller has not seen must not be overwritten, and the ledger refuses the outdated hit.
+    // Do not overwrite a correction that the caller has not seen: pass the outdated hit, which the ledger
+    // refuses.
     const seen = at(entry, 'hit');
     const isUnseen = hit.upheld?.isErased === false && isObject(seen) && seen['amendedBy'] === null;
     const written = await createResource(this.#context.client, resource, {
@@ -214,8 +218,9 @@ export class Chart {
   }
 
   /**
-   * Makes the patient's or a guardian's correction the clinician's own entry.
-   * @throws ClientError `no-access` unless the caller is a clinician; `input-invalid` if it is no open correction
+   * Adopts the patient's or a guardian's correction as the clinician's own entry.
+   * @throws ClientError `no-access` unless the caller is a clinician; `input-invalid` if the entry is not a
+   * pending correction
    */
   async acceptCorrection(correction: EntryRef, options: CallOptions = {}): Promise<UploadedRecord> {
     return await (await loadActions()).answerCorrection(this.#context, recordIdOf(correction), true, options);
@@ -241,8 +246,9 @@ export class Chart {
   }
 
   /**
-   * Lists the clinicians' entries that the patient or a guardian has erased, newest erasure first. Nothing of their content
-   * is left. A delegate gets those within her share. The patient's own entries leave no trace here.
+   * Lists the clinicians' entries that the patient or a guardian has erased, newest erasure first. None of
+   * their content remains. A delegate sees only entries within the share. The patient's own entries are not
+   * listed.
    */
   async removedEntries(
     scope: Pick<ChartQuery, 'categories' | 'months'> = {},

@@ -1,4 +1,4 @@
-/** The state that a chart's jobs share, and how it follows from the way in which the reader has access. */
+/** The state that a chart's operations share, and how it is set up for each kind of access. */
 import { toHex } from '#crypto';
 import { isClinicianKind } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
@@ -66,8 +66,8 @@ function sourceOf(
 }
 
 /**
- * Call before each reading. It returns the present terms of a delegate's share, and undefined for other readers.
- * @throws ClientError `no-access` once the share is over; the cache is then emptied
+ * Call before each read. Returns the current terms of a delegate's share, or undefined for other readers.
+ * @throws ClientError `no-access` once the share has ended; the cache is then cleared
  */
 export async function checkShare(
   { records, now }: ChartContext,
@@ -83,7 +83,7 @@ export async function checkShare(
   return share;
 }
 
-/** Call after writing a new version of a record, so that the cache does not go on showing the old one as current. */
+/** Call after writing a new version of a record, so that the cache stops showing the old one as current. */
 export async function noteNewVersion(
   { client, records }: ChartContext,
   { recordId, writer, upheld, corrects }: Hit,

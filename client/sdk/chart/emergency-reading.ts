@@ -1,4 +1,6 @@
-/** A chart as an emergency doctor gets it: the entries of the emergency summary, and what was written since. */
+/**
+ * An emergency doctor's view of a chart: the entries of the emergency summary, and the records written since.
+ */
 import { scopeOfCategory, utf8 } from '#crypto';
 import {
   categoryOf,
@@ -28,7 +30,7 @@ export interface EmergencyReading extends Reading {
   readonly urls: ReadonlyMap<string, Resource>;
 }
 
-/** Whether a record stands for one entry of an emergency summary. */
+/** Whether a record represents one entry of an emergency summary. */
 export const isQuoted = (record: OpenedRecord): boolean => 'fullUrl' in record;
 
 /** @throws ClientError `no-access` unless the emergency is open */
@@ -51,8 +53,8 @@ export async function readEmergency(
 }
 
 /**
- * What the stored summary quotes from outside the summary scope, such as a blood group or an implant. A team that has only
- * that scope finds these nowhere else.
+ * Reads the entries that the stored summary quotes from outside the summary scope, such as a blood group or
+ * an implant. A team that has only that scope cannot find them anywhere else.
  */
 export async function readQuotesOutsideScope(
   chart: ChartRecords,

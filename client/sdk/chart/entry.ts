@@ -30,17 +30,20 @@ export interface ChartEntry {
   readonly resource: Resource;
   /** Undefined for an entry that is quoted from the emergency summary, whose id and time it then has. */
   readonly author: ChartAuthor | undefined;
-  /** The author took it from a file or another server. */
+  /** Whether the author imported the entry from a file or another server. */
   readonly isImported: boolean;
-  /** For the patient's or a guardian's correction: the id of the clinician's entry that it stands beside. */
+  /**
+   * For the patient's or a guardian's correction: the id of the clinician's entry that it corrects. Both
+   * entries stay current.
+   */
   readonly corrects?: Uint8Array;
   /** When the network committed it. */
   readonly timeMs: number;
-  /** Its record, for the calls of `client.records` and `client.files`. */
+  /** The underlying record, for the methods of `client.records` and `client.files`. */
   readonly hit: Hit;
 }
 
-/** Returns the author of any of these records. */
+/** Returns a function that looks up the author of any of these records. */
 export async function readAuthors(
   client: PhrClient,
   hits: readonly Hit[],

@@ -1,4 +1,4 @@
-/** Describes what may be missing from a chart's answer. */
+/** Describes why a chart's result may be incomplete. */
 import { toHex } from '#crypto';
 import { uniqueBy } from '../collections.ts';
 import type { SearchGap } from '../search/search-gaps.ts';
@@ -18,7 +18,10 @@ export interface ChartGap {
   readonly records: readonly Hit[];
 }
 
-/** The part of every answer that says whether it can be relied on. An empty list means "none" only if it is `complete`. */
+/**
+ * The fields of every result that say whether it is complete. An empty list means "none" only if it is
+ * `complete`.
+ */
 export interface Completeness {
   readonly complete: boolean;
   /** Empty exactly when the answer is `complete`. */

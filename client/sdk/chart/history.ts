@@ -15,7 +15,8 @@ import {
 } from './versions.ts';
 
 /**
- * Opens every version of the entry that has a record with this id: the current one first, then the newest first.
+ * Opens every version of the entry with this record id: the current version first, then the rest from newest
+ * to oldest.
  * @throws ClientError `not-found`
  */
 export async function readHistory(

@@ -25,7 +25,10 @@ import { buildDisplayContext } from './versions.ts';
 
 /** The options of `chart.keyInformation`. */
 export interface KeyInformationOptions extends CallOptions {
-  /** Opens every source instead of relying on the chart's checkpoint. A checkpoint that says otherwise is set aside. */
+  /**
+   * Opens every source record instead of relying on the chart's checkpoint. A checkpoint that disagrees is
+   * then ignored.
+   */
   readonly isWhole?: boolean;
 }
 
@@ -48,13 +51,16 @@ export interface MedicationConfirmation extends Pick<ChartEntry, 'author' | 'tim
 
 /** The result of `chart.keyInformation`. */
 export interface KeyInformation extends Completeness {
-  /** The allergies, conditions and drugs, and every other section that has something to say, the most urgent first. */
+  /** The allergies, conditions and drugs, and every other non-empty section, most urgent first. */
   readonly sections: readonly KeyInformationSection[];
   /** Who last confirmed the medication list, and what has changed since. Absent if nobody has. */
   readonly confirmation?: MedicationConfirmation;
   /** The clinicians' entries that were erased; see `Chart.removedEntries`. Absent if there are none, and in an emergency. */
   readonly removed?: readonly RemovedEntry[];
-  /** Who made the checkpoint that this answer relies on, and up to which time it reaches. Absent if all sources were opened. */
+  /**
+   * The author of the checkpoint that this result relies on, and the time that it covers. Absent if all
+   * sources were opened.
+   */
   readonly checkpoint?: { readonly author: Uint8Array; readonly timeMs: number };
 }
 

@@ -2,7 +2,10 @@ import { at, isByClinician } from '#client/clinical';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { parseRecordResource } from './versions.ts';
 
-/** The newest note by a clinician. A note is plain text that was written here: files have a period, and imports an origin. */
+/**
+ * The newest note by a clinician. A note is plain text without a period (which files have) or an origin
+ * (which imports have).
+ */
 export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
   const notes = records.filter((record) => {
     const { origin } = record;

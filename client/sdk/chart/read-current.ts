@@ -30,7 +30,7 @@ export interface ChartQuery {
   readonly limit?: number;
 }
 
-/** Opened records, and what may be missing from them. */
+/** Opened records, and any reasons why they may be incomplete. */
 export interface Reading extends Completeness {
   readonly records: readonly OpenedRecord[];
 }
@@ -39,7 +39,10 @@ const CODE_KEYWORD = /^(?:loinc|snomed|rxnorm|cvx):[\w.-]+$/;
 
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
-/** A malformed query would match nothing, which looks like a proof that there is nothing. @throws ClientError */
+/**
+ * Rejects a malformed query, whose empty result would look like proof that no records exist. @throws
+ * ClientError
+ */
 export function checkQuery({ type, text, categories, months, limit, ...unknown }: ChartQuery): void {
   if (Object.keys(unknown).length > 0)
     throw invalid('a query has only type, text, categories, months and limit');
@@ -97,9 +100,10 @@ export async function readCurrent(
 }
 
 /**
- * Finds the records that could be other imported versions of these. A search for "daily" finds the old dose, and only the
- * new one shows that it is old. Lists are short, so all entries of the type count. Other imports are compared with
- * those of the same month and code, so that one result does not open a lifetime of them.
+ * Finds the records that could be other imported versions of these. For example, a search for "daily" finds
+ * an old dose, and only the newer version shows that it is outdated. Lists are short, so all entries of the
+ * type are candidates. Other imports are compared only within the same month and code, so that one result
+ * does not open the whole history.
  */
 export async function findPossibleVersions(
   chart: ChartRecords,

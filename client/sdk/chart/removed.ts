@@ -22,7 +22,7 @@ export interface RemovedEntry {
   readonly writtenMs: number;
   /** Undefined if the node cannot supply the block of the erasure now. */
   readonly erasedMs: number | undefined;
-  /** Only an older version was erased, and a clinician's newer one is still in the chart. */
+  /** True if only an older version was erased, and a clinician's newer one is still in the chart. */
   readonly isOlderVersion: boolean;
 }
 
@@ -31,7 +31,7 @@ export interface RemovedEntries extends Completeness {
   readonly entries: readonly RemovedEntry[];
 }
 
-/** Records that are no clinical entries of their own. */
+/** Keywords of records that are not clinical entries themselves. */
 const UNLISTED_KEYWORDS = ['type:binary', 'type:communication', APPOINTMENT_KEYWORD];
 
 /** Whether `removedEntries` will list this record once it is erased. */

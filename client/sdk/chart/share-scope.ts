@@ -1,4 +1,7 @@
-/** Works out the months of a new share, and which of the allergy, medication and problem lists they hold completely. */
+/**
+ * Computes the months of a new share, and which of the allergy, medication and problem lists those months
+ * cover completely.
+ */
 import { toHex } from '#crypto';
 import {
   buildKeyInformation,
@@ -36,7 +39,7 @@ export type ShareScope = Pick<ShareInit, 'categories' | 'months' | 'includeEarli
 export interface SharePreview {
   /** The chosen categories that have records, but none in the share's months. */
   readonly emptyCategories: readonly string[];
-  /** Those of `allergy`, `medication` and `condition` that may lack a current entry. */
+  /** The categories among `allergy`, `medication` and `condition` that may lack a current entry. */
   readonly incompleteLists: readonly string[];
 }
 
@@ -82,7 +85,8 @@ export async function planScope(
     const record = current?.records.get(toHex(hit.recordId));
     return record === undefined ? [] : [{ hit, record }];
   });
-  // A hit names only one of its record's months. A search of the shared ones is slow in a long chart, and rarely needed.
+  // A hit names only one of its record's months. Searching the shared months is slow in a long chart, so do
+  // it only if needed.
   const mayBeInside = entries.some(({ record }) => hasSeveralMonths(record));
   const inside = mayBeInside ? (await source.search({ ...query, months }, options)).hits : [];
   const covered = new Set(inside.map(({ recordId }) => toHex(recordId)));
@@ -103,7 +107,10 @@ export async function planScope(
   return { months, further, completeLists, incompleteLists, reduced };
 }
 
-/** Where a new record may be filed even if there is none yet. A result can arrive in the month after its sample. */
+/**
+ * The months in which a new record may be filed, even if they are still empty. A result can arrive in the
+ * month after its sample.
+ */
 const defaultMonths = (nowMs: number): string[] => [
   monthAt(new Date(nowMs).setUTCDate(0)),
   ...monthsUntil(nowMs, nowMs),
@@ -111,8 +118,8 @@ const defaultMonths = (nowMs: number): string[] => [
 ];
 
 /**
- * The records behind today's lists, by hex id. All lists are opened whichever are shared, so that the node cannot tell from
- * the downloads which were chosen.
+ * The records behind the current lists, by hex id. All lists are opened, whichever are shared, so that the
+ * downloads do not reveal the choice to the node.
  */
 async function readCurrentEntries(
   { records: chart, now }: ChartContext,

@@ -1,4 +1,4 @@
-/** The source of a delegate, which treats all grants of one share as a whole. */
+/** A delegate's chart source, which treats all grants of one share as a unit. */
 import { fromHex, toHex, type CompartmentName } from '#crypto';
 import { categoriesOfType } from '#client/clinical';
 import { ClientError } from '#node/api';
@@ -82,7 +82,10 @@ export class ShareSource implements ChartSource {
     };
   }
 
-  /** Finding no allergies in a share of laboratory results, or in one of last year, must not read as "no allergies". */
+  /**
+   * Reports where the share does not cover a query. An empty result from a share of only laboratory results,
+   * or only last year, must not be read as "no allergies".
+   */
   async gapsFor(
     question: Pick<RecordQuery, 'categories' | 'months'> & { readonly type?: string },
     options: CallOptions,
@@ -115,6 +118,9 @@ export class ShareSource implements ChartSource {
     return { records: opened, unavailable: [] };
   }
 
-  /** Each record has had its audit line, and `Chart` checks that the share still runs. */
+  /**
+   * Nothing to report: each record already has its audit line, and `Chart` checks that the share is still
+   * active.
+   */
   async reopen(): Promise<void> {}
 }

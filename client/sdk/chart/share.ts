@@ -36,7 +36,10 @@ export interface ShareInit extends Pick<
   readonly includeNew?: boolean;
   /** One of `PURPOSES`, or a study's `studyPurpose`. Default: `TREAT`. */
   readonly purpose?: string;
-  /** For the delegate alone. By default it tells a doctor the patient's name and date of birth, except for research. */
+  /**
+   * A letter that only the delegate can read. By default it has the patient's name and date of birth, except
+   * for research.
+   */
   readonly letter?: Partial<Omit<CoveringLetter, 'partOf'>>;
 }
 
@@ -44,7 +47,7 @@ export interface ShareInit extends Pick<
 export interface ShareResult extends Submitted {
   /** The id that the delegate passes to `client.chart`. */
   readonly grant: Uint8Array;
-  /** Those of the shared categories `allergy`, `medication` and `condition` that may lack a current entry. */
+  /** The shared categories among `allergy`, `medication` and `condition` that may lack a current entry. */
   readonly incompleteLists: readonly string[];
 }
 
@@ -93,7 +96,7 @@ export async function previewShare(
 
 function checkInit(init: ShareInit, nowMs: number): void {
   const { delegate, categories, months, expiresAtMs } = init;
-  // A misspelt `months` would share a whole life.
+  // Reject unknown fields: a misspelt `months` would share the patient's whole history.
   if (Object.keys(init).some((field) => !FIELDS.has(field)))
     throw invalid(`a share has only ${[...FIELDS].join(', ')}`);
   for (const flag of FLAGS)
@@ -109,7 +112,7 @@ function checkInit(init: ShareInit, nowMs: number): void {
     throw invalid('expiresAtMs must be a time in milliseconds within the next five years');
 }
 
-/** A doctor must know whose records these are. A study must not. */
+/** The patient's details for the covering letter. A doctor needs them, and a study must not get them. */
 async function patientInLetter(
   { client, records: chart }: ChartContext,
   { patient, delegate, purpose }: Pick<GrantInit, 'patient' | 'delegate' | 'purpose'>,
@@ -142,7 +145,8 @@ export async function revokeShare(
   if (named === undefined) throw new ClientError('not-found', { what: 'grant' });
   let parts = grants.filter((one) => one.revokedHeight === null && mayBeOneShare(one, named));
   if (parts.some((one) => one !== named)) {
-    // Where the terms cannot be read, it is safer to end a similar share than to leave a part of this one.
+    // If the terms cannot be read, it is safer to revoke a similar share than to leave part of this one
+    // active.
     const separate = (await sharing.given(patient, options))
       .filter((share) => share.terms && !share.parts.some(({ id }) => equalBytes(id, grant)))
       .flatMap((share) => share.parts);

@@ -1,4 +1,7 @@
-/** How a chart reaches its records. Everything above this interface is the same for every kind of reader. */
+/**
+ * The interface through which a chart accesses its records. The code above it is the same for every kind of
+ * reader.
+ */
 import { CATEGORIES } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -27,13 +30,16 @@ export interface ChartSource {
   patient(options: CallOptions): Promise<Uint8Array>;
   /** @throws ClientError `no-access` if the reader can open none of these categories and months */
   search(query: RecordQuery, options: CallOptions): Promise<FoundRecords>;
-  /** Decrypts records once their audit line is secured. Unless `isTolerant`, an unavailable record fails the call. */
+  /**
+   * Decrypts records once their audit line is committed or queued. Unless `isTolerant`, an unavailable record
+   * fails the call.
+   */
   open(hits: readonly Hit[], options: CallOptions, isTolerant: boolean): Promise<OpenedRecords>;
   /** Awaited before cached records are handed out again. */
   reopen(hits: readonly Hit[], options: CallOptions): Promise<void>;
 }
 
-/** The source of a reader who holds the patient's keys: she herself, a guardian, her doctors and her teams. */
+/** The source for a reader who holds the patient's keys: the patient, a guardian, a doctor or a team. */
 export function keyHolderSource(client: PhrClient, resolve: ChartSource['patient']): ChartSource {
   let known: Uint8Array | undefined;
   const patient: ChartSource['patient'] = async (options) => (known ??= await resolve(options));

@@ -49,7 +49,10 @@ export function authorKindOf(
   return role === 'doctor' || role === 'device' ? role : 'staff';
 }
 
-/** Who stated what a record holds. It rests on the ledger, except that the writer says whether she imported it. */
+/**
+ * The authorship of a record. It comes from the ledger, except that the writer declares whether the record
+ * was imported.
+ */
 export function recordAuthorship(
   record: Omit<RecordContent, 'mediaType' | 'resource'>,
 ): Authorship | undefined {
@@ -106,7 +109,10 @@ export function currentRecords<T extends RecordContent>(
   return records.filter((record) => !isReplaced(record.hit) && !superseded.has(parseRecordResource(record)));
 }
 
-/** The patient's and guardians' corrections among `records`, each with the clinician's record that it stands beside. */
+/**
+ * The patient's and guardians' corrections among `records`, each with the clinician's record that it
+ * corrects.
+ */
 export function findCorrections<T extends RecordContent>(records: readonly T[]): Map<T, T> {
   const { corrections } = findVersions(unreplacedResources(records));
   if (corrections.size === 0) return new Map();
@@ -120,8 +126,8 @@ export function findCorrections<T extends RecordContent>(records: readonly T[]):
 }
 
 /**
- * A correction as a resource of its own, for an export or a summary. With the id of the clinician's entry, other systems
- * would take it for the newer version.
+ * Converts a correction to a separate resource, for an export or a summary. If it kept the id of the
+ * clinician's entry, other systems would treat it as the newer version.
  */
 export function separateCorrection<T extends RecordContent>(record: T, corrects: Uint8Array): T {
   if (parseRecordResource(record) === undefined) return record;

@@ -13,7 +13,7 @@ export async function readKeyRecords(
   { isWhole = false, shown = [] }: { readonly isWhole?: boolean; readonly shown?: readonly OpenedRecord[] },
   given: CallOptions,
 ): Promise<KeyRecords> {
-  // A share's conversions read the state anew when its holders change.
+  // No state cache under a share: its conversions must reread the state when the holders change.
   const options = chart.share ? given : withStateCache(given);
   await chart.lend(options);
   const reading = await readKeyPart(chart, { part: 'key', isWhole }, options);

@@ -1,4 +1,4 @@
-/** Loads and stores checkpoints. What goes into one is decided in `upkeep.ts`. */
+/** Loads and stores checkpoints. `upkeep.ts` decides their contents. */
 import { BoundedMap } from '#base';
 import { equalBytes, toHex, type CID } from '#crypto';
 import {
@@ -30,19 +30,19 @@ export interface Checkpoint extends CheckpointContents {
   readonly author: Uint8Array;
 }
 
-/** What the ledger says about a chart and its checkpoint at one block. */
+/** The ledger's state of a chart and its checkpoint at one block. */
 export interface CheckpointState extends Pick<CheckpointContents, 'height' | 'timeMs' | 'byPeople'> {
   /** Undefined if there is none, or if this reader cannot rely on it. */
   readonly checkpoint: Checkpoint | undefined;
-  /** The number of erasures so far. A new checkpoint is refused after another one. */
+  /** The number of erasures so far. The ledger refuses a new checkpoint if this number has changed. */
   readonly erasures: number;
-  /** Whether the rules have checkpoints, and this reader has all the keys that writing one takes. */
+  /** Whether the rules support checkpoints, and this reader has all the keys needed to write one. */
   readonly canWrite: boolean;
   /** Whether the chart is long enough to need a checkpoint. */
   readonly isLong: boolean;
 }
 
-/** The checkpoints of long charts. `client.chart` uses them by itself; see `Chart.updateCheckpoint`. */
+/** The checkpoints of long charts. `client.chart` uses them automatically; see `Chart.updateCheckpoint`. */
 export class Checkpoints {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
@@ -57,7 +57,7 @@ export class Checkpoints {
     this.#keyrings = keyrings;
   }
 
-  /** Returns a chart's checkpoint. One that is damaged or out of reach counts as absent. */
+  /** Returns a chart's checkpoint. A damaged or inaccessible checkpoint is treated as absent. */
   async load(patient: Uint8Array, options: CallOptions = {}): Promise<CheckpointState> {
     const [{ get, height, header }] = await Promise.all([
       this.#connection.state.read([...checkpointKeys(patient), stateKeys.chartHead(patient)], options),
@@ -74,7 +74,7 @@ export class Checkpoints {
       timeMs: header?.time ?? 0,
       byPeople: counts?.byPeople ?? 0,
       erasures: readChartHead(get, patient).erasures,
-      // Only rules that have checkpoints count records.
+      // Only rules that support checkpoints keep a record count.
       canWrite: hasAllKeys && !isSummaryOnly && !cannotRenew && counts !== undefined,
       isLong: isLongChart(get, patient),
     };
@@ -92,15 +92,17 @@ export class Checkpoints {
     this.#blocks.set(toHex(patient), { link: entry.block, bytes });
     const { decryptCheckpoint } = await import('./long-charts.ts').catch(throwUnreachable);
     const contents = decryptCheckpoint(generation, bytes);
-    // A checkpoint that claimed a later block than its own would make readers skip what was written after it.
+    // Reject a checkpoint that claims to cover a later block than its own, or readers would skip the records
+    // written after it.
     if (contents === undefined || contents.height >= entry.height || contents.timeMs >= entry.timeMs)
       return undefined;
     return { ...contents, patient, author: entry.author };
   }
 
   /**
-   * Returns the records of one list as the ledger has them now, without those in `since`, the hits of a search that began
-   * at the checkpoint or earlier. Undefined if the list is absent or does not fit the ledger; search the whole chart then.
+   * Returns the current ledger entries of one list's records. It omits those in `since`, the hits of a search
+   * that began at or before the checkpoint. Returns undefined if the list is absent or does not match the
+   * ledger; the caller must then search the whole chart.
    */
   async hits(
     checkpoint: Checkpoint,

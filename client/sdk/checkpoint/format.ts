@@ -1,6 +1,7 @@
 /**
- * A checkpoint is a sealed table of contents of a long chart (SCHEME 11). It names the records that the first screen and an
- * emergency need, and counts the history that they only count. It quotes nothing: readers open the records themselves.
+ * A checkpoint is an encrypted table of contents of a long chart (SCHEME 11). It lists the records needed for
+ * the first screen and for an emergency, and has counts for the history that those views show only as
+ * numbers. It holds no record contents: readers open the records themselves.
  */
 import {
   checkCompartmentName,
@@ -29,7 +30,7 @@ import {
   type HistoryCount,
 } from '#client/clinical';
 
-/** A record that a checkpoint names. The ledger knows everything else about it. */
+/** A record that a checkpoint lists. Its other details come from the ledger. */
 export interface CheckpointEntry {
   readonly recordId: Uint8Array;
   readonly compartment: CompartmentName;
@@ -57,15 +58,21 @@ export type CheckpointList =
 /** What a checkpoint says about the sources of the key information that it does not list. */
 export interface CheckpointHistory {
   readonly counts: readonly HistoryCount[];
-  /** Fingerprints of their ids. A later record that corrects or refers to one of them needs the whole chart. */
+  /**
+   * Fingerprints of the unlisted records' ids. If a later record corrects or refers to one, the whole chart
+   * must be read.
+   */
   readonly names: ReadonlySet<number>;
-  /** Fingerprints of listed records on which the counts depend. A correction of one needs the whole chart too. */
+  /**
+   * Fingerprints of listed records on which the counts depend. If one is corrected, the whole chart must be
+   * read.
+   */
   readonly pivots: ReadonlySet<number>;
 }
 
 /** The contents of a checkpoint. */
 export interface CheckpointContents {
-  /** It takes every record up to this block into account. */
+  /** The checkpoint covers every record up to this block. */
   readonly height: number;
   /** The time of that block. */
   readonly timeMs: number;
@@ -89,13 +96,16 @@ const LISTS: Readonly<Record<Scope, readonly CheckpointList[]>> = {
 
 export const NO_HISTORY: CheckpointHistory = { counts: [], names: new Set(), pivots: new Set() };
 
-/** Raise this when a release shows something that earlier ones took for history. It then ignores their checkpoints. */
+/**
+ * Increase this when a release displays something that earlier ones treated as history. It then ignores their
+ * checkpoints.
+ */
 const REVISION = 2;
 let ownRules: Uint8Array | undefined;
 const rules = (): Uint8Array =>
   (ownRules ??= sha256(encode([REVISION, KEY_INFORMATION_KEYWORDS, HISTORY_REASONS])));
 
-/** Two names with one fingerprint only cost a reading of the whole chart. */
+/** A collision is harmless: it only causes the whole chart to be read. */
 export function fingerprintOf(name: string): number {
   const digest = sha256(utf8(name));
   return new DataView(digest.buffer, digest.byteOffset).getUint32(0);
@@ -127,7 +137,10 @@ export function encryptCheckpoint(
   });
 }
 
-/** Undefined for a block that does not open, is malformed, or was made by other rules than this release has. */
+/**
+ * Returns undefined for a block that cannot be decrypted, is malformed, or was made under different rules
+ * from this release's.
+ */
 export function decryptCheckpoint(
   generation: OpenGeneration,
   block: Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * Finds and opens the records behind a chart's key information: those that its checkpoint lists and those written since,
- * or else all of them. Whenever the short way could give another answer than the whole chart, the whole chart is read.
- * The code that only charts with a checkpoint need is loaded on demand.
+ * Finds and opens the records behind a chart's key information: the records that its checkpoint lists and
+ * those written since, or else all of them. The whole chart is read whenever the checkpoint could give a
+ * different result. The code that only charts with a checkpoint need is loaded on demand.
  */
 import { scopeOfCategory } from '#crypto';
 import {
@@ -45,7 +45,7 @@ export interface KeyRecords extends Reading {
   readonly height: number;
   /** Counts of the sources that were not opened. Pass them to `buildDisplayContext`. */
   readonly history?: readonly HistoryCount[];
-  /** For what a stored summary quotes; see `EmergencyReading`. */
+  /** The entries quoted by a stored summary, by URL; see `EmergencyReading`. */
   readonly urls?: ReadonlyMap<string, Resource>;
   /** The checkpoint that was relied on, if any. */
   readonly checkpoint?: Checkpoint;
@@ -89,7 +89,10 @@ export async function findKeyRecords(
   return { ...(await findSources(chart, part, {}, options)).found, part, state };
 }
 
-/** Opens what `findKeyRecords` found, and turns to the whole chart if the checkpoint proves not to be enough. */
+/**
+ * Opens the records that `findKeyRecords` found, and falls back to the whole chart if the checkpoint is not
+ * enough.
+ */
 export async function openKeyRecords(
   chart: ChartRecords,
   search: KeySearch,
@@ -127,7 +130,7 @@ async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOp
     recordGaps('unavailable', [...entries.unavailable, ...originals.unavailable]),
     await chart.replacedOutOfReach(hits, options),
   );
-  // A checkpoint that nothing has outdated would be written again as it is.
+  // If nothing was written since the checkpoint, rewriting it would change nothing.
   const isOutdated = state?.checkpoint?.byPeople !== state?.byPeople;
   return {
     ...quotes,

@@ -23,8 +23,8 @@ export type KeyPart = 'key' | 'banner';
 export const idOf = ({ recordId }: Hit): string => toHex(recordId);
 
 /**
- * Searches by the keywords of the key information. A key holder also takes every record in the categories of its lists,
- * whichever keywords the writer gave it. A delegate does not, because each record costs her an access.
+ * Searches by the keywords of the key information. A key holder also gets every record in the list
+ * categories, whatever its keywords. A delegate does not, because each record needs an access request.
  */
 export async function findSources(
   chart: ChartRecords,
@@ -38,7 +38,7 @@ export async function findSources(
   const byKeyword = await find({ categories: KEY_INFORMATION_CATEGORIES, anyOf });
   if (chart.share) return { found: byKeyword, written: [] };
   const categories = part === 'banner' ? ['allergy'] : LIST_CATEGORIES;
-  // Streaming devices are asked category by category.
+  // Limit the search to the list categories when it includes streaming devices.
   const all = await find(scope.isByPeople === false ? { categories } : {});
   const matched = new Set(byKeyword.hits.map(idOf));
   const others = all.hits.filter(

@@ -13,19 +13,19 @@ import type { Checkpoint } from './checkpoints.ts';
 /** The categories that hold vital signs and results. */
 export const MEASUREMENT_CATEGORIES: readonly string[] = ['vital-signs', 'laboratory', 'device', 'other'];
 
-/** The first month whose measurements a checkpoint of this time helps to find. */
+/** The first month whose measurements are covered by a checkpoint made at this time. */
 const firstMeasuredMonth = (timeMs: number): string => monthAt(timeMs - 93 * DAY_MS);
 
 /**
- * Whether an appointment may be upcoming. Yesterday is still today somewhere, `all` sorts after every month, and a
- * rescheduled appointment may be found under its former month.
+ * Whether an appointment may be upcoming. It allows for time zones that are a day behind, for `all`, which
+ * sorts after every month, and for a rescheduled appointment that is filed under its former month.
  */
 export const mayBeUpcoming = ({ compartment, previous }: Hit, nowMs: number): boolean =>
   compartment.period >= monthAt(nowMs - DAY_MS) || previous !== null;
 
 interface ListedSearch {
   readonly query: RecordQuery;
-  /** Whether a checkpoint of this time lists the hit. By default it lists all. */
+  /** Whether a checkpoint made at this time lists the hit. By default all hits are listed. */
   readonly isListed?: (hit: Hit, timeMs: number) => boolean;
 }
 
@@ -36,7 +36,8 @@ const SEARCHES = {
   appointments: { query: { keywords: ['type:Appointment'] }, isListed: mayBeUpcoming },
   measurements: {
     query: { categories: MEASUREMENT_CATEGORIES },
-    // The others were written in or after their month, so the newest part of the log has those of recent months.
+    // List only measurements filed under a month after they were written. The rest are found in the newest
+    // part of the log.
     isListed: ({ compartment: { period }, timeMs: writtenMs }, timeMs) =>
       period > monthAt(writtenMs) && period >= firstMeasuredMonth(timeMs),
   },
@@ -77,7 +78,10 @@ export async function findRecentMeasurements(
   return await chart.find(query, shared);
 }
 
-/** What a checkpoint of `timeMs` lists for one search, found through `checkpoint` or in the whole log. */
+/**
+ * The hits that a checkpoint made at `timeMs` lists for one search, found through `checkpoint` or in the
+ * whole log.
+ */
 export async function hitsToList(
   chart: ChartRecords,
   {
@@ -92,7 +96,7 @@ export async function hitsToList(
   return complete ? hits.filter((hit) => !isReplaced(hit) && (isListed?.(hit, timeMs) ?? true)) : undefined;
 }
 
-/** Lets the steps of one reading prove each entry of the state once. */
+/** Adds a state cache, so that the steps of one read prove each state entry only once. */
 export const withStateCache = (options: CallOptions): CallOptions => ({
   ...options,
   known: options.known ?? new Map(),

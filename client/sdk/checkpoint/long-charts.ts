@@ -1,3 +1,3 @@
-/** What only readers of long charts need. It is loaded on demand, as one script. */
+/** The code that only readers of long charts need. It is loaded on demand, as one chunk. */
 export { decryptCheckpoint, encryptCheckpoint } from './format.ts';
 export { findSince, openSince, touchesHistory } from './short-reading.ts';

@@ -1,4 +1,7 @@
-/** Reads the key information through a checkpoint. Each step gives up if the whole chart could give another answer. */
+/**
+ * Reads the key information through a checkpoint. Each step bails out if the whole chart could give a
+ * different result.
+ */
 import { toHex } from '#crypto';
 import {
   affectsHistory,
@@ -39,7 +42,7 @@ export async function findSince(
   return listed && { ...found, hits: [...found.hits, ...listed], since: { checkpoint, written } };
 }
 
-/** `more`: the banner's list is not enough, but that of the key information may be. */
+/** Returns `more` if the banner's list is not enough, but the full key information list may be. */
 export async function openSince(
   chart: ChartRecords,
   { hits, height, part, state, since }: KeySearch,
@@ -51,7 +54,8 @@ export async function openSince(
       options,
     )
     .catch((error: unknown) => {
-      // The checkpoint may name a wrong compartment. A record that is really damaged fails the whole reading too.
+      // The checkpoint may name a wrong compartment, so fall back. A record that is really damaged also fails
+      // the full read.
       if (error instanceof ClientError && ['record-invalid', 'no-access'].includes(error.code))
         return undefined;
       throw error;
@@ -90,7 +94,10 @@ export function keyContext(
   return buildDisplayContext(records, owner, { nowMs, history });
 }
 
-/** Whether any of these resources is another version of what a checkpoint's counts rest on, or refers to its history. */
+/**
+ * Whether any of these resources is a new version of a record behind a checkpoint's counts, or refers to its
+ * history.
+ */
 export const touchesHistory = (checkpoint: Checkpoint, resources: readonly Resource[]): boolean =>
   namesHistory(checkpoint, {
     own: resources.flatMap(ownNamesOf),
@@ -111,6 +118,9 @@ function namesHistory(
 const lacksOriginals = (context: RecordContext): boolean =>
   context.resources.some((one) => xmlOriginalsOf(one).some((url) => context.resolve(url, one) === undefined));
 
-/** After the checkpoint, an emergency doctor looks only under `all` and the month of writing. */
+/**
+ * Whether an emergency doctor would miss this record. After a checkpoint, only `all` and the month of writing
+ * are searched.
+ */
 const isMisfiledForEmergencies = ({ compartment: { category, period }, timeMs }: Hit): boolean =>
   category === EMERGENCY_COMPARTMENT.category && period !== PERIOD_ALL && period !== monthAt(timeMs);

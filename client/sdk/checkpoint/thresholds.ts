@@ -1,7 +1,7 @@
 /** Decides from the ledger's counts when a chart needs a checkpoint, or a newer one. */
 import { readCheckpoint, readRecordCounts, stateKeys, type Get } from '#consensus/ledger';
 
-/** A shorter chart is read whole, which costs little more. */
+/** A shorter chart needs no checkpoint, because reading all of it costs little more. */
 const CHART_RECORDS_MIN = 100;
 /** Number of records after which a checkpoint is renewed. Every reader fetches their anchors until then. */
 export const NEW_RECORDS_MAX = 16;

@@ -33,10 +33,10 @@ import { keyContext } from './short-reading.ts';
 
 /** The height of the checkpoint that each chart has compared with all its records. */
 const checked = new WeakMap<ChartRecords, number>();
-/** Charts that found a false checkpoint, from which the emergency summary may have been written. */
+/** Charts that found an incorrect checkpoint, from which the emergency summary may have been written. */
 const contradicted = new WeakSet<ChartRecords>();
 
-/** Compares a checkpoint with a reading of the whole chart, once. The chart ignores one that differs. */
+/** Compares a checkpoint with the whole chart, once. The chart ignores a checkpoint that differs. */
 export async function checkCheckpoint(
   chart: ChartRecords,
   whole: KeyRecords,
@@ -52,7 +52,7 @@ export async function checkCheckpoint(
   return false;
 }
 
-/** Whether a checkpoint gives its readers what the whole chart gives. */
+/** Whether a checkpoint gives the same result as reading the whole chart. */
 async function isAccurate(
   chart: ChartRecords,
   whole: KeyRecords,
@@ -129,7 +129,7 @@ export async function updateCheckpoint(
   }
 }
 
-/** Leaves out the history, unless the rest would then read differently. */
+/** Separates the history from the records to list, unless omitting it would change the key information. */
 function splitReading(
   patient: Uint8Array,
   reading: KeyRecords,

@@ -156,7 +156,7 @@ export class Consortium {
     return await this.#connection.submission.submit('membership.finish', { proposal }, options);
   }
 
-  /** Lists what can be voted on, with names, fingerprints and the votes that are missing. */
+  /** Lists the proposals that are open for voting, with names, fingerprints and the votes still needed. */
   async openProposals(options: CallOptions = {}): Promise<OpenProposal[]> {
     return await readOpenProposals(this.#connection, await this.members(options), options);
   }
@@ -174,7 +174,7 @@ export class Consortium {
         report: report && { ...report, clients: report.clients.filter(({ rules }) => rules < needed) },
       }));
     } catch (error) {
-      // Nodes of earlier releases count nothing.
+      // Nodes of earlier releases do not count older clients.
       if (!(error instanceof ClientError && error.api?.code === 'not-found')) throw error;
       return (await this.members(options)).map(({ id, name }) => ({ node: toHex(id), name, report: null }));
     }

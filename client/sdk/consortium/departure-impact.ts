@@ -23,13 +23,13 @@ const PAGE = 256;
 /** The effect on grants and deposits if an institution leaves now. */
 export interface DepartureImpact {
   /**
-   * The number that still await re-sharing to the present members, and would be lost for lack of holders.
-   * Wait for them.
+   * The number of grants and deposits that are not yet re-shared to the current members, and would be lost.
+   * Wait until it is 0.
    */
   readonly waiting: number;
   /**
-   * The number whose threshold needs every institution. Any departure ends them, and their owners must create
-   * them again.
+   * The number of grants and deposits whose threshold needs every institution. Any departure ends them, and
+   * their owners must create them again.
    */
   readonly needingAll: number;
 }

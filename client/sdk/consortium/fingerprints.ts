@@ -4,7 +4,9 @@ import type { Institution, MembershipUpdateBody } from '#consensus/ledger';
 
 const short = (hash: Uint8Array): string => toHex(hash).slice(0, 16);
 
-/** The hash of an institution's entry file, which `phr init` prints. The order of the fields is part of it. */
+/**
+ * The hash of an institution's entry file, which `phr init` prints. It depends on the order of the fields.
+ */
 export function institutionFingerprint(institution: Omit<Institution, 'id'>, devnet: boolean): string {
   const { name, peerId, addresses } = institution;
   const [validatorKey, sealKey] = [toBase64Url(institution.validatorKey), toBase64Url(institution.sealKey)];
@@ -27,7 +29,10 @@ export function institutionFingerprint(institution: Omit<Institution, 'id'>, dev
   return short(sha256(utf8(JSON.stringify(entry))));
 }
 
-/** For new administrators it is the start of each one's id, which they know from their own devices. */
+/**
+ * The fingerprint of an update. For new administrators it is the start of each one's id, which they see on
+ * their own devices.
+ */
 export function updateFingerprint({ institution, change }: MembershipUpdateBody): string {
   return change.kind === 'administrators'
     ? change.appoint.map((keys) => short(personIdOf(keys))).join('-')

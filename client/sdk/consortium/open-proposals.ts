@@ -1,4 +1,4 @@
-/** Everything that the members can vote on now, with what a voter needs to decide, from proven state. */
+/** Lists the open proposals from proven state, with the details that a voter needs. */
 import { equalBytes, toHex } from '#crypto';
 import {
   CONSORTIUM,
@@ -28,14 +28,14 @@ type Subject =
 /** A proposal that is neither decided, stopped nor expired. */
 export type OpenProposal = Subject & {
   readonly id: Uint8Array;
-  /** The institution that it is about; for new rules, the network. */
+  /** The name of the institution that the proposal is about; for new rules, the name of the network. */
   readonly name: string;
   /** The fingerprint to compare with that institution before voting. A removal and new rules have none. */
   readonly fingerprint: string | null;
   /** The administrators who have voted, the proposer first. */
   readonly voters: readonly Uint8Array[];
   readonly votes: readonly (Tally['members'][number] & { readonly name: string })[];
-  /** The fewest further votes that would pass it. */
+  /** The minimum number of further votes needed to pass the proposal. */
   readonly missing: number;
   readonly openUntilMs: number;
 };

@@ -40,9 +40,9 @@ export interface RosterEntry {
   readonly isMember: boolean;
   /** The first keys of its founding administrators, and of those who were added under version 4 of the rules or later. */
   readonly administrators: readonly PublicKeys[];
-  /** The same without those who were suspended under these rules. */
+  /** Like `administrators`, without those who were suspended under version 4 of the rules or later. */
   readonly activeAdministrators: readonly PublicKeys[];
-  /** The epoch since which it has its present node key; 0 for its first key. */
+  /** The epoch in which its current node key took effect; 0 for its first key. */
   readonly keyEpoch: number;
 }
 
@@ -108,7 +108,8 @@ async function fetchRoster({ api, genesis, state }: Connection, options: CallOpt
     }
   };
   const get = proven(rosterKeys(institutions, admissions));
-  // Updates of members began with headers of version 3. Nodes of earlier releases do not prove that there are none.
+  // Member updates were introduced with version 3 headers. Nodes of earlier releases do not prove that there
+  // are none.
   const updates = version >= 3 ? proven(rosterUpdateKeys(institutions)) : () => undefined;
   if (readCount(get, 'institutions', CONSORTIUM) !== institutions.length)
     throw new ClientError('proof-invalid', { what: 'institutions' });

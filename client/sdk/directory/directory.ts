@@ -19,7 +19,7 @@ import { readBlockEvents, type LedgerEventSummary } from './ledger-events.ts';
 import { RemoteDirectoryLists, type DirectoryListSource, type ListPage } from './remote-lists.ts';
 import { LocalDirectoryLists } from './local-lists.ts';
 
-/** A registered person, with the event that added her to the list. */
+/** A registered person, with the event that added the person to the list. */
 export interface ListedPerson {
   readonly person: Person;
   readonly act: PersonEvent;

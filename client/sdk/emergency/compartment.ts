@@ -34,6 +34,6 @@ export interface EmergencyDependencies {
   readonly keyrings: Keyrings;
   readonly records: Pick<Records, 'search' | 'openAll'>;
   readonly chart: (patient: Uint8Array) => ChartRecords;
-  /** Writes under the loaded keys without triggering follow-up steps. */
+  /** Writes with the loaded keys, without triggering follow-up steps. */
   readonly uploader: Pick<Uploader, 'upload'>;
 }

@@ -101,9 +101,9 @@ export class Emergencies {
   }
 
   /**
-   * Renews the deposit and the summary if they are out of date. The caller needs the patient's keys. Uploads do this by
-   * themselves, so call it after `summary: 'later'`, or to catch up with what other programs wrote. It never turns emergency
-   * access on.
+   * Renews the deposit and the summary if they are out of date. The caller needs the patient's keys. Uploads
+   * do this automatically, so call it after `summary: 'later'`, or to include records that other programs
+   * wrote. It never turns emergency access on.
    * @throws ClientError, RecordsError
    */
   async refresh(patient: Uint8Array, options: CallOptions = {}): Promise<void> {
@@ -111,8 +111,9 @@ export class Emergencies {
   }
 
   /**
-   * Writes a summary without the given records, even if emergency access is off. Erasures call this by themselves.
-   * @returns the summary's record id, or undefined if it cannot take the place of the earlier ones now
+   * Writes a summary without the given records, even if emergency access is off. Erasures call this
+   * automatically.
+   * @returns the summary's record id, or undefined if it cannot replace the earlier summaries now
    */
   async replaceSummary(
     patient: Uint8Array,

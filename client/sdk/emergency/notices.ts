@@ -23,13 +23,13 @@ import {
 } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
 
-/** An emergency access that concerns the signed-in person, and what she should do about it. */
+/** An emergency access that concerns the signed-in person, and the action required. */
 export interface EmergencyNotice {
   readonly emergency: Emergency & { readonly phase: EmergencyPhase };
   /**
-   * - `know`: for her information.
-   * - `countersign`: it waits for an administrator of her institution.
-   * - `review`: it is over, and she may say whether it was justified.
+   * - `know`: for information only.
+   * - `countersign`: it is waiting for an administrator of the person's institution.
+   * - `review`: it has ended, and the person may say whether it was justified.
    */
   readonly duty: 'know' | 'countersign' | 'review';
 }
@@ -111,7 +111,8 @@ async function listsFor(
         readCountedList(connection, 'teams-of', id, options),
       ]);
       const assigned = patients.map((owner): OwnedList => ({ list: 'emergencies-of', owner }));
-      // A practice has thousands of patients, and the network has far fewer emergencies.
+      // Filter the network's emergencies instead of querying each patient: a practice has thousands of
+      // patients.
       if (teams.length > 0) return [...(await ofEveryInstitution()), ...assigned];
       return [{ list: 'emergencies-at', owner: home }, ...assigned];
     }
@@ -134,9 +135,9 @@ function requiredAction(
 }
 
 /**
- * Whether the ledger accepts a review from this reader: the patient herself, or an administrator or auditor
- * outside the doctor's institution whose own has not reviewed it yet. The ledger also accepts a guardian's
- * review, which this does not cover.
+ * Whether the ledger accepts a review from this reader. That is the patient, or an administrator or auditor
+ * of an institution other than the doctor's that has not reviewed the emergency yet. The ledger also accepts
+ * a guardian's review, which this does not cover.
  */
 export function mayReview(
   reader: Person,

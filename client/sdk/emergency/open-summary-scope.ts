@@ -17,8 +17,8 @@ interface Parts {
 }
 
 /**
- * The stored summary still matters, because it quotes what lies outside the scope, such as a blood group or an implant. Where
- * it is behind, the allergies, medicines and conditions that were written since come with it.
+ * Opens the stored summary, which also quotes entries outside the scope, such as a blood group or an implant.
+ * If the summary is behind, the allergies, medicines and conditions written since are returned too.
  */
 export async function openSummaryScope(
   parts: Parts,
@@ -55,7 +55,10 @@ export async function openSummaryScope(
   };
 }
 
-/** Undefined unless the summary was confirmed for all that came before the checkpoint, and the checkpoint leads to it. */
+/**
+ * Searches from the checkpoint onwards. Returns undefined unless the summary covers all earlier records and
+ * the checkpoint lists it.
+ */
 async function searchSinceCheckpoint(
   { records, checkpoints }: Parts,
   { patient, coverage }: SummaryState,

@@ -21,13 +21,16 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { EmergencyDependencies } from './compartment.ts';
 import { depositAudience } from './deposit/emergency-deposit.ts';
 
-/** Doctors in an emergency, under the network key or by deposit, or else the teams that have only the summary scope. */
+/**
+ * The readers of a summary: emergency doctors (under the network key or by deposit), or teams that have only
+ * the summary scope.
+ */
 export interface SummaryAudience {
   /** The id that emergencies and confirmations name. Undefined if emergency access is off. */
   readonly emergencyAccess: Uint8Array | undefined;
   /** Whether the ledger accepts a reader's confirmation of the summary. */
   readonly isConfirmable: boolean;
-  /** Whether the audience could not open a summary under the newest keys, until `renew`. */
+  /** Whether the audience needs `renew` before it can open a summary under the newest keys. */
   readonly isOutdated: boolean;
   /** Resolves to undefined if this client cannot renew the access now. */
   renew(parts: EmergencyDependencies, options: CallOptions): Promise<Renewal | undefined>;
@@ -41,13 +44,13 @@ export interface Renewal {
   readonly written: number;
 }
 
-/** A summary's audience, with what the ledger says about the summary. */
+/** A summary's audience, with the summary's state on the ledger. */
 export interface SummaryState {
   readonly patient: Uint8Array;
   readonly audience: SummaryAudience;
   /** Undefined unless it was confirmed for the present emergency access. */
   readonly coverage: SummaryCoverage | undefined;
-  /** Undefined until her first record under version 5 of the rules. */
+  /** Undefined until the patient's first record under version 5 of the rules. */
   readonly counts: Pick<SummaryCoverage, 'byPeople' | 'byDevices'> | undefined;
   readonly hasCheckpoint: boolean;
   readonly isCheckpointBehind: boolean;
@@ -63,7 +66,10 @@ export const summaryStateKeys = (patient: Uint8Array, knownSerial: number): Uint
   ...checkpointKeys(patient),
 ];
 
-/** Undefined if nobody needs a summary. One request, unless a deposit exists and `knownSerial` is not the newest. */
+/**
+ * Returns undefined if nobody needs a summary. It takes one request, unless a deposit exists and
+ * `knownSerial` is not the newest.
+ */
 export async function readSummaryState(
   connection: Connection,
   patient: Uint8Array,

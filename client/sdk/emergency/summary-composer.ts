@@ -32,7 +32,7 @@ export interface SummaryInit {
   readonly sources: readonly OpenedRecord[];
   /** Counts of the sources that a checkpoint leaves out. */
   readonly history?: readonly HistoryCount[] | undefined;
-  /** False when there may be others that this client cannot find. */
+  /** False if there may be other sources that this client cannot find. */
   readonly isComplete: boolean;
   readonly before: OpenedRecord | undefined;
   readonly timeMs: number;
@@ -51,7 +51,8 @@ export function nextSummary(init: SummaryInit): UploadRecord | undefined {
   const kept = new Set(is);
   const isAllKept = was.every((one) => kept.has(one));
   const isGrown = isAllKept && kept.size > new Set(was).size;
-  // Counts and "none known" are only in the text, and only a client that sees the whole record can tell them.
+  // Counts and "none known" appear only in the narrative, and only a client that sees the whole record can
+  // determine them.
   const isReworded = before !== undefined && textsOf(before.resource) !== textsOf(resource);
   if (!isGrown && !(init.isComplete && (!isAllKept || isReworded))) return undefined;
   return summaryRecord(resource, before?.hit);
@@ -75,7 +76,7 @@ export function summaryWithout(init: SummaryInit, ids: ReadonlySet<string>): Upl
   const { erased = [], sources = [] } = Object.groupBy(init.sources, ({ hit }) =>
     ids.has(toHex(hit.recordId)) ? 'erased' : 'sources',
   );
-  // Without a record of her details, `compose` would copy them from the earlier summary.
+  // Without a Patient record, `compose` would copy the patient's details from the earlier summary.
   const hasOwner = erased
     .flatMap((one) => entryOf(one) ?? [])
     .some(({ resource }) => isOwner(resource, init.patient));

@@ -7,7 +7,7 @@ import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 
 /** A search treats a word that contains a colon as a single keyword. */
 export const SUMMARY_KEYWORD = 'summary:emergency';
-/** Every record of these categories is read for the summary, whichever keywords its writer gave it. */
+/** Every record in these categories is read for the summary, whatever its keywords. */
 export const SUMMARY_SOURCE_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
 
 const SUMMARY_SOURCE_KEYWORDS: ReadonlySet<string> = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));

@@ -1,4 +1,4 @@
-/** Whether a patient's emergency summary has kept up with her record. Everything here is proven state; it takes no keys. */
+/** Whether a patient's emergency summary is up to date. This uses only proven state and needs no keys. */
 import {
   readNextSequence,
   readPerson,

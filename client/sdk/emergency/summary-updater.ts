@@ -1,8 +1,7 @@
 /**
- * Keeps a patient's emergency summary in step with her record, on every reader's client.
- *
- * The ledger says what is left to do, so whatever a crash interrupts is finished by the next reader who writes. Until then
- * `SummaryStatus` tells a doctor in an emergency that the summary is behind.
+ * Keeps a patient's emergency summary up to date, on every reader's client. The ledger shows what is left to
+ * do, so the next reader who writes finishes any update that a crash interrupted. Until then `SummaryStatus`
+ * tells an emergency doctor that the summary is behind.
  */
 import { KeyedQueue } from '#base';
 import { toHex } from '#crypto';
@@ -33,7 +32,10 @@ const CONFLICT_CODES = ['previous-amended', 'kit-serial-wrong', 'sharing-off'] a
 interface Update {
   /** The records that the caller has just written. */
   readonly uploaded: readonly UploadedRecord[];
-  /** Those of them that count as written although they cannot change the summary: all or none. */
+  /**
+   * The uploaded records if none of them can change the summary, and otherwise empty. They still count as
+   * written.
+   */
   readonly unrelated: readonly UploadedRecord[];
   isCheckpointDue: boolean;
 }
@@ -43,7 +45,10 @@ type DeferredStep = (options: CallOptions) => Promise<void>;
 export class EmergencySummaryUpdater {
   readonly parts: EmergencyDependencies;
   readonly #writer: SummaryWriter;
-  /** Tasks by patient (hex). No task may call `loadToSeal`: its follow-up step would wait for that task. */
+  /**
+   * Task queues by hex patient id. No task may call `loadToSeal`, whose follow-up step would wait for that
+   * task and deadlock.
+   */
   readonly #queues = new KeyedQueue();
   /** Patients whose summary had no audience when keys were last loaded for writing. */
   readonly #off = new Set<string>();
@@ -121,7 +126,7 @@ export class EmergencySummaryUpdater {
     await bestEffort(this.#update(patient, options, { uploaded, unrelated }));
   }
 
-  /** Leaves the last step of a run of erasures to the next `refresh`. */
+  /** Defers the last step of a series of erasures to the next `refresh`. */
   defer(patient: Uint8Array, step: DeferredStep): void {
     this.#deferred.set(toHex(patient), step);
   }
@@ -186,13 +191,13 @@ export class EmergencySummaryUpdater {
     return renewal !== undefined;
   }
 
-  /** True when it confirmed the summary, and somebody else may have written meanwhile. */
+  /** Returns true if it confirmed the summary and another writer may have written in the meantime. */
   async #updateSummary(state: SummaryState, update: Update, options: CallOptions): Promise<boolean> {
     const { uploaded, unrelated } = update;
     const { patient, audience, coverage } = state;
     const sharing = audience.isConfirmable ? audience.emergencyAccess : undefined;
     if (sharing === undefined && unrelated.length > 0) return false;
-    // Counted before anything is searched, so that the search sees every record that is counted.
+    // Count before searching, so that the search sees every record that is counted.
     const counts = await countRecords(this.parts.connection, state, options);
     const status = computeSummaryStatus(state, counts);
     if (status === 'current' || (status === 'devices' && !this.#writer.hasClinicalDevice(patient)))
@@ -227,16 +232,19 @@ export class EmergencySummaryUpdater {
     return readSummaryState(connection, patient, keyrings.kitSerial(patient), options);
   }
 
-  /** One task at a time for a patient: two that both found no summary would both write a first one. */
+  /** Runs one task at a time per patient. Otherwise two tasks that found no summary would each write one. */
   async inTurn<T>(patient: Uint8Array, task: () => Promise<T>): Promise<T> {
     return await this.#queues.run(toHex(patient), task);
   }
 }
 
-/** The record that names the file follows its parts. */
+/** File parts are followed by the record that describes the file. */
 const isFilePart = ({ isUnlisted }: QueuedRecord): boolean => isUnlisted === true;
 
-/** Whether the record or the caller's keys allow no summary, so that trying again would not help. */
+/**
+ * Whether the error means that the record or the caller's keys allow no summary, so that a retry would not
+ * help.
+ */
 const isUnwritable = (error: unknown): boolean =>
   error instanceof RecordsError ||
   (error instanceof ClientError &&

@@ -20,16 +20,16 @@ import { newestSummary, SUMMARY_KEYWORD, SUMMARY_SOURCE_CATEGORIES } from './sum
 
 const OWN_RECORDS_MAX = 1_000;
 
-/** What a summary is made from, and the summaries that it may replace. */
+/** The source records of a summary, and the summaries that it may replace. */
 interface SummarySources extends Omit<SummaryInit, 'before'> {
   readonly summaries: readonly Hit[];
   readonly isCheckpointDue: boolean;
 }
 
-/** Reads a patient's key information and writes her emergency summary anew when that has changed. */
+/** Reads a patient's key information, and rewrites her emergency summary if the information has changed. */
 export class SummaryWriter {
   readonly #parts: EmergencyDependencies;
-  /** The chart whose key information was read last. Its cache lets the next change open only what is new. */
+  /** The chart whose key information was read last. Its cache lets the next update open only new records. */
   #last: { readonly patient: string; readonly chart: ChartRecords } | undefined;
   /** The newest sources that this client wrote itself. */
   #own: readonly UploadedRecord[] = [];
@@ -166,14 +166,17 @@ export class SummaryWriter {
   }
 }
 
-/** Both ways of reading must give one order, or the summary would change with the way. */
+/** Both read paths must give the same order, or the summary would depend on which one was used. */
 const newestFirst = (records: readonly OpenedRecord[]): OpenedRecord[] =>
   records.toSorted((a, b) => b.hit.height - a.hit.height || b.hit.sequence - a.hit.sequence);
 
-/** A summary quotes or counts every document, so after a new one it need not be opened to learn that it has changed. */
+/**
+ * A summary quotes or counts every document, so a new document makes it outdated. It need not be opened to
+ * check that.
+ */
 const isSurelyOutdated = (summary: Hit, { patient, sources, isComplete }: SummarySources): boolean =>
   isComplete &&
-  // Without a record of her details, they are copied from the earlier summary.
+  // Without a Patient record, the patient's details are copied from the earlier summary.
   resourcesOf(sources).some((resource) => isOwner(resource, patient)) &&
   sources.some(
     (record) =>

@@ -15,29 +15,31 @@ import type { Connection } from '../connection.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** A number within 24 hours is unusual from `UNUSUAL_BASE + UNUSUAL_FACTOR * usual` on. */
+/** A count within 24 hours is unusual if it is at least `UNUSUAL_BASE + UNUSUAL_FACTOR * usual`. */
 const UNUSUAL_BASE = 5;
 const UNUSUAL_FACTOR = 3;
-/** The days before those 24 hours from which the usual number is taken. */
+/** The number of days before those 24 hours that form the baseline. */
 const BASELINE_DAYS_MAX = 28;
-/** A shorter history counts as this long, so that a few emergencies yesterday do not make a dozen usual today. */
+/**
+ * A shorter history is treated as this long, so that a few emergencies yesterday do not inflate the baseline.
+ */
 const BASELINE_DAYS_MIN = 7;
 const REPORTED_DAYS = 30;
-/** One request in this many is read to find where the period begins. */
+/** Sampling interval, in requests, for finding where the period begins. */
 const SAMPLE_STEP = 256;
-/** Requests of one institution that are read. */
+/** Maximum number of requests that are read per institution. */
 const REQUESTS_MAX = 20_000;
 
-/** A run of emergencies during which some 24 hours had an unusual number. */
+/** A series of emergencies in which some 24-hour window had an unusual count. */
 export interface UnusualEmergencies {
   readonly institution: Uint8Array;
   /** Null if the finding is about the institution as a whole. */
   readonly doctor: Uint8Array | null;
-  /** Their ids, oldest first. */
+  /** The ids of the emergencies, oldest first. */
   readonly emergencies: readonly Uint8Array[];
   readonly fromMs: number;
   readonly untilMs: number;
-  /** The usual number in a day, when the run began. */
+  /** The usual daily count when the series began. */
   readonly usual: number;
 }
 
@@ -82,7 +84,7 @@ export function findUnusual(opened: readonly Opened[], nowMs: number): Finding[]
   const perDoctor = (timeMs: number): number => {
     const baseline = baselineOf(timeMs);
     const shifts = new Set(baseline.map((one) => `${toHex(one.doctor)}/${Math.floor(one.timeMs / DAY_MS)}`));
-    // One doctor's burst in a quiet institution must not become the measure for the next.
+    // One doctor's burst in a quiet institution must not become the baseline for the next.
     return Math.min(perDay(timeMs), baseline.length / Math.max(1, shifts.size));
   };
   const sinceMs = nowMs - REPORTED_DAYS * DAY_MS;
@@ -95,7 +97,7 @@ export function findUnusual(opened: readonly Opened[], nowMs: number): Finding[]
   ];
 }
 
-/** Joins the unusual 24 hours that overlap. */
+/** Merges overlapping 24-hour windows that have unusual counts. */
 function runsOf(
   opened: readonly Opened[],
   sinceMs: number,
@@ -117,7 +119,7 @@ function runsOf(
   }));
 }
 
-/** Those after `afterMs`, up to and including `untilMs`. */
+/** The emergencies after `afterMs`, up to and including `untilMs`. */
 function between(opened: readonly Opened[], afterMs: number, untilMs: number): Opened[] {
   const countUpTo = (timeMs: number): number => {
     let [low, high] = [0, opened.length];

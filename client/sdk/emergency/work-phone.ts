@@ -1,4 +1,6 @@
-/** The number on which colleagues reach a doctor or an administrator. Unlike a profile's `contact`, it is not sealed. */
+/**
+ * The work phone number of a doctor or an administrator. Unlike a profile's `contact`, it is not encrypted.
+ */
 import { CryptoError, decode, encode, expectMap, expectText, type CID } from '#crypto';
 import { STATE } from '#consensus/ledger';
 import { ClientError } from '#node/api';
@@ -12,7 +14,7 @@ const BLOCK_BYTES_MAX = 512;
 const isPhone = (text: string): boolean =>
   text.length <= PHONE_LENGTH_MAX && /(\p{Nd}\P{Nd}*){3}/u.test(text) && !/\p{C}/u.test(text);
 
-/** Null for an empty text. */
+/** Stores the phone number as a block. Returns null for an empty text. */
 export async function storeWorkPhone(
   { blocks, backend }: Connection,
   text: string,
@@ -25,7 +27,7 @@ export async function storeWorkPhone(
   return await blocks.putRaw(encode({ version: 1, phone, salt: backend.random(16) }), options);
 }
 
-/** A block that is no phone number counts as none. */
+/** A block that is not a valid phone number is treated as absent. */
 export async function readWorkPhone(
   { state, blocks }: Connection,
   person: Uint8Array,

@@ -24,7 +24,10 @@ import {
   type AccessProof,
 } from './access-proof.ts';
 
-/** What a receipt proves to anybody who has the genesis: a delegate's access, and the nodes that served it. */
+/**
+ * The facts that a receipt proves to anybody who has the genesis: a delegate's access, and the nodes that
+ * served it.
+ */
 export interface VerifiedReceipt {
   /** The id of the access request's transaction, which identifies its line in the patient's audit log. */
   readonly access: Uint8Array;

@@ -16,8 +16,8 @@ export class ClientEvidenceStore {
   }
 
   /**
-   * True the first time that a node is named. Each is reported once, or a faulty node could make its victims
-   * write endlessly.
+   * True the first time that a node is named. Each node is reported only once, so a faulty one cannot cause
+   * endless reports.
    */
   isNew(node: Uint8Array): boolean {
     const name = toHex(node);

@@ -70,7 +70,8 @@ export function noteRecords(
   { text, isSummaryScope, ...note }: Note,
 ): UploadRecord[] {
   const keywords = [...wordsOf(note.title), ...wordsOf(text)];
-  // With its words in the reference, the key information can tell whether the note names an allergy.
+  // Index the note's words in the reference, so that the key information can tell whether the note mentions
+  // an allergy.
   const index = { coverage: 'all', words: [...new Set(keywords)] } as const;
   const description = { ...note, contentType: 'text/plain', text: index };
   const records = inlineDocumentRecords(client, description, utf8(text), keywords);

@@ -1,4 +1,4 @@
-/** Brings back the attached file of a record that comes from an export. */
+/** Restores the attached file of a record that comes from an export. */
 import { at, textOf, type ImportItem } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
@@ -9,7 +9,7 @@ import type { FileUpload } from './upload.ts';
 
 export interface FileRestore extends Pick<FileUpload, 'patient' | 'beforeSend'> {
   readonly item: Extract<ImportItem, { kind: 'record' }>;
-  /** What `importedRecord` made of the item. The caller stores it afterwards, like any other. */
+  /** The result of `importedRecord` for the item. The caller stores it afterwards, like any other record. */
   readonly record: UploadRecord;
 }
 
@@ -17,8 +17,8 @@ const hasCode = (error: unknown, code: string): boolean =>
   error instanceof ClientError && error.code === code;
 
 /**
- * Stores the contents of the file that an imported record names, unless the patient has them.
- * @returns false if the record names a file that is missing: the export lacks it, or has it damaged
+ * Stores the contents of the file that an imported record refers to, unless the chart already has them.
+ * @returns false if that file is missing from the export or damaged
  * @throws ClientError
  */
 export async function restoreFile(

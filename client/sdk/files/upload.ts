@@ -66,7 +66,7 @@ export interface FileUpload {
    * The file's parts go into the same compartment, so anybody who can read the record can read the file.
    */
   readonly describe: (file: { readonly url: string; readonly size: number }) => UploadRecord;
-  /** Stores the contents without the record from `describe`, which the caller stores herself. */
+  /** Stores only the contents. The caller stores the record from `describe` separately. */
   readonly isContentsOnly?: boolean;
   /** The id, in hex, of the upload to resume. @throws `file-changed` when the source is another file */
   readonly resumes?: string;
@@ -190,7 +190,8 @@ export class FileUploadTask {
       },
       { ...shown, nonce: record.nonce },
     ];
-    // Both go into one anchor, so that a file is listed only once it is complete.
+    // The manifest and the describing record share one anchor, so that a file is listed only once it is
+    // complete.
     const wanted = this.#init.isContentsOnly === true ? last.slice(0, 1) : last;
     const missing = wanted.filter((_, i) => [manifest, record][i]?.height === undefined);
     const sent = await this.#send(missing, ({ recordId }) => {
@@ -311,7 +312,8 @@ export class FileUploadTask {
   /** The fields of an unlisted record that is filed in the same compartments as the file's listed record. */
   #siblingFields({ category, month, labels }: UploadRecord, mediaType: string, keyword: string) {
     const used = labels === undefined ? {} : { labels };
-    // The marker must fit into the padding: readers take a record with more tags for a listed one.
+    // The marker must fit into the tag padding, because readers treat a record with more tags as a listed
+    // one.
     const lanes = 1 + (labels?.length ?? 0);
     const keywords = 2 * lanes <= TAG_PADDING ? [keyword, FILE_PART_KEYWORD] : [keyword];
     return { category, month, mediaType, keywords, isUnlisted: true, ...used };

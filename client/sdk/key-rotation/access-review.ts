@@ -9,12 +9,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 export interface AccessReview {
   /** Assigned and covering doctors. */
   readonly doctors: readonly Uint8Array[];
-  /** Proposed guardians too. */
+  /** Includes proposed guardians. */
   readonly guardians: readonly Uint8Array[];
   /** The recipient of each running share. */
   readonly shares: readonly Uint8Array[];
   readonly devices: readonly Uint8Array[];
-  /** The teams that care for her. */
+  /** The teams that care for the patient. */
   readonly teams: readonly Uint8Array[];
   readonly hasCard: boolean;
   readonly hasEmergencyAccess: boolean;
@@ -23,7 +23,10 @@ export interface AccessReview {
   readonly mailAddress: string | null;
 }
 
-/** Lists who and what has access to a patient's account. She should check this after replacing her keys. */
+/**
+ * Lists the people and devices with access to a patient's account. The patient should check this after
+ * replacing her keys.
+ */
 export async function reviewAccess(client: PhrClient, options: CallOptions = {}): Promise<AccessReview> {
   const { id } = client.keys;
   const { time } = await client.head(options);

@@ -1,7 +1,7 @@
 import type { PersonKeys } from '#crypto';
 import { ClientError } from '#node/api';
 
-/** Returns keys from a new root under the person's permanent id, which dates from her registration. */
+/** Returns keys from a new root under the person's permanent id, which was assigned at registration. */
 export function keysUnderId(keys: PersonKeys, id: Uint8Array): PersonKeys {
   return { ...keys, id };
 }

@@ -1,6 +1,7 @@
 /**
- * The roots that a person has replaced, or got back after a recovery, wrapped under the present one and kept by her node like a credential. With them
- * the new keys open every box that was sealed to the old ones; the old ones open nothing of the new.
+ * Former roots are the root keys that a person has replaced, or got back after a recovery. They are wrapped
+ * under the current root, and the node stores them like a credential. They let the new keys open every box
+ * that was sealed to the old keys. The old keys open nothing that is sealed to the new ones.
  */
 import {
   CryptoError,
@@ -23,12 +24,12 @@ import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { keysUnderId } from './former-keys.ts';
 
-/** As many roots as one account box holds. */
+/** The number of roots that fit in one account box. */
 const FORMER_ROOTS_MAX = 16;
 
 /**
- * `keys` as the successor of `former`, which is ordered newest first. The oldest keys are always kept, because the
- * person's registration is sealed to them.
+ * Links `keys` to their predecessors in `former`, which is ordered newest first. The oldest keys are always
+ * kept, because the person's registration is sealed to them.
  */
 export function linkFormerKeys(keys: PersonKeys, former: readonly PersonKeys[]): PersonKeys {
   const kept = former.filter((_, i) => i < FORMER_ROOTS_MAX - 1 || i === former.length - 1);
@@ -43,8 +44,8 @@ export function adoptFormerKeys(connection: Connection, keyrings: Keyrings, link
 }
 
 /**
- * Adds the keys that these replaced, if the node has them. An account that still has its first keys costs no request.
- * `connect` does this by itself; call it before `createClient`.
+ * Adds the person's former keys, if the node has them. An account that still has its first keys needs no
+ * request. `connect` does this automatically; call it before `createClient`.
  */
 export async function withFormerKeys(
   node: Pick<AccountNode, 'baseUrl' | 'backend' | 'fetch'>,

@@ -1,4 +1,4 @@
-/** What the ledger shows about a person's latest change of keys, and what is still sealed to her former keys. */
+/** A person's latest key change according to the ledger, and what is still sealed to the former keys. */
 import { equalBytes } from '#crypto';
 import {
   findReceptionist,
@@ -29,11 +29,11 @@ import type { CallOptions } from '../transport/call-options.ts';
 export interface KeyChange extends Pick<Person, 'role' | 'home'> {
   /** The block in which the keys last changed. */
   readonly height: number;
-  /** Administrators gave the account its present keys. */
+  /** True if administrators gave the account its current keys. */
   readonly isRecovery: boolean;
-  /** This client has the keys that the change replaced. */
+  /** True if this client has the keys that the change replaced. */
   readonly hasPreviousKeys: boolean;
-  /** She has a record, and her keys do not open it. */
+  /** True if the person has a record that the current keys do not open. */
   readonly isOwnRecordLocked: boolean;
   /** Whether this client has the keys that the person had in a block. */
   readonly hasKeysOf: (height: number) => boolean;
@@ -91,7 +91,10 @@ export async function findOutdatedRecords(
   );
 }
 
-/** The teams that this person lost by a recovery, and those whose newest key or roster key her former keys still open. */
+/**
+ * The teams that this person lost in a recovery, and those whose newest key or roster key the former keys
+ * still open.
+ */
 export async function findOutdatedTeams(
   client: PhrClient,
   { role, height }: KeyChange,
@@ -145,7 +148,10 @@ export async function patientsInCharge(
   );
 }
 
-/** `outdated`: a holder's boxes are sealed to former keys, with which she can seal them again. `locked`: she cannot. */
+/**
+ * `outdated`: the holder's boxes are sealed to former keys that this client has, so it can reseal them.
+ * `locked`: it cannot.
+ */
 function readBoxes(
   get: Get,
   { patient, holder }: { readonly patient: Uint8Array; readonly holder: Uint8Array },
@@ -153,7 +159,8 @@ function readBoxes(
   block: { readonly timeMs: number; readonly height: number },
 ): 'none' | 'current' | 'outdated' | 'locked' {
   const entries = readKeyringEntries(get, patient, holder);
-  // Before version 4 nobody can prove a recovery, and only a patient seals her keys to herself without being given them.
+  // Before version 4 a recovery cannot be proven, and only a patient can reseal her own keys without being
+  // given them.
   const isReader =
     wasGivenKeys(get, patient, holder, block.timeMs) ||
     (equalBytes(patient, holder) && rulesAt(get, block.height + 1) < RULES.readers);

@@ -1,4 +1,4 @@
-/** What a person cannot repair herself after a change of her keys, and who can. */
+/** The tasks that a person cannot complete alone after a key change, and who can help. */
 import { equalBytes, personIdOf } from '#crypto';
 import {
   isClaimedByCard,
@@ -45,9 +45,9 @@ export type KeyChangeTask = { readonly helpers: readonly Uint8Array[] } & (
   | {
       readonly kind: 'own-record';
       readonly hasDeposit: boolean;
-      /** Her card consented to her claim, so `cards.claimKeys` works. */
+      /** True if the patient's card consented to the claim, so `cards.claimKeys` works. */
       readonly canUseCard: boolean;
-      /** Nobody has the keys and no team cares for her, so `recoveries.startAnew` works. */
+      /** True if nobody has the keys and no team cares for the patient, so `recoveries.startAnew` works. */
       readonly canStartAnew: boolean;
     }
   | { readonly kind: 'record' | 'newer-records'; readonly patient: Uint8Array }
@@ -68,7 +68,10 @@ export async function listKeyChangeTasks(
   return (await Promise.all([...found, gapTasks(client, keyrings, change, options)])).flat();
 }
 
-/** Former keys do not open the generations that began between a recovery and its proof. A gift has no such gap. */
+/**
+ * Finds the generations that began between a recovery and its proof, which former keys do not open.
+ * `care.giveKeys` leaves no such gap.
+ */
 async function gapTasks(
   client: PhrClient,
   keyrings: Keyrings,
@@ -82,7 +85,7 @@ async function gapTasks(
     [...own, ...(await patientsInCharge(client, change, options))],
     async (patient) => {
       const keyring = await keyrings.load(patient, options).catch((error: unknown) => {
-        // A record that does not open at all is locked or pending.
+        // A record that cannot be opened at all is already reported as locked or pending.
         if (
           error instanceof ClientError &&
           (error.code === 'record-invalid' || error.api?.code === 'block-unavailable')
@@ -163,7 +166,7 @@ const teamTasks: TaskFinder = async (client, change, options) => {
   );
 };
 
-/** A share is not listed once the same patient's record has been shared with her again. */
+/** A share is not listed once the same patient's record has been shared with this person again. */
 const shareTasks: TaskFinder = async (client, _, options) => {
   const [grants, { time }] = await Promise.all([client.sharing.received(options), client.head(options)]);
   const stateOf = await readShareStates(client, grants, options, time);

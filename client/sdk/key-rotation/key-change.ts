@@ -1,7 +1,7 @@
 /**
- * The procedure after any change of a person's keys: a replacement, a recovery or a claim, in every role. It seals again
- * whatever the person can still open, and reports the rest. Each step first checks whether it is due, so the procedure can be
- * run at every sign-in, which also finishes an interrupted run.
+ * The procedure after any change of a person's keys: a replacement, a recovery or a claim, in every role. It
+ * reseals whatever the person can still open, and reports the rest. Each step first checks whether it is
+ * needed, so the procedure can run at every sign-in, which also finishes an interrupted run.
  */
 import { equalBytes } from '#crypto';
 import { readKeyring, readRecoverySharing, stateKeys, type Get } from '#consensus/ledger';
@@ -18,11 +18,11 @@ import { listKeyChangeTasks, type KeyChangeTask } from './key-change-tasks.ts';
 export interface Resealing {
   /** The block in which the keys changed. */
   readonly height: number;
-  /** A recovery deposit held the old root and was withdrawn. `recoveries.deposit` makes a new one. */
+  /** True if a recovery deposit held the old root and was withdrawn. `recoveries.deposit` makes a new one. */
   readonly isDepositWithdrawn: boolean;
   /** Patients whose keyring could not be sealed to the new keys yet. Their records still open, and the next `resume` tries again. */
   readonly pending: readonly Uint8Array[];
-  /** What this client cannot repair, and who can. */
+  /** The tasks that this client cannot complete, and who can. */
   readonly remaining: readonly KeyChangeTask[];
 }
 
@@ -34,7 +34,8 @@ export async function finishKeyChange(
 ): Promise<Resealing | undefined> {
   const change = await findKeyChange(client, options);
   if (change === undefined) return undefined;
-  // Until then, a stale credential may be the only way to the former keys.
+  // Keep old credentials until the former keys are restored, because one of them may be the only way to get
+  // those keys.
   if (change.hasPreviousKeys) await removeOldCredentials(client, options);
   const isDepositWithdrawn = await withdrawOldDeposit(client, change, options);
 
@@ -49,7 +50,7 @@ export async function finishKeyChange(
   }
   if (patients.length > 0) onProgress?.({ what: 'sealed', done: patients.length, total: patients.length });
 
-  // Only a lead who opens the present key renews it. Any other team stays in `remaining`.
+  // Only a lead who can open the current team key renews it. Any other team stays in `remaining`.
   for (const { team, isMember } of await findOutdatedTeams(client, change, options))
     if (isMember) await succeeds(client.teams.renewKey(team, options));
 
@@ -57,7 +58,10 @@ export async function finishKeyChange(
   return { height: change.height, isDepositWithdrawn, pending, remaining };
 }
 
-/** Runs `rotation.resume` after a call that has already opened the record, and that a later failure must not seem to undo. */
+/**
+ * Runs `rotation.resume` after a call that has already restored access. A failure is left for the next
+ * sign-in to retry.
+ */
 export async function resumeOrLeaveToSignIn(client: PhrClient, options: CallOptions): Promise<void> {
   await client.rotation.resume(options).catch((error: unknown) => {
     if (!(error instanceof ClientError)) throw error;
@@ -95,9 +99,10 @@ async function withdrawOldDeposit(
 }
 
 /**
- * Starts a generation that the former keys do not open. The steps that follow every generation then extend her shares, give her
- * devices new kits and renew her emergency deposit, which waits for a running emergency to end.
- * @returns false if she can open her record, but not all of it now
+ * Starts a generation that the former keys do not open. The usual follow-up steps then extend the patient's
+ * shares, give her devices new kits and renew her emergency deposit, which waits for any running emergency to
+ * end.
+ * @returns false if the patient can open only part of her record at the moment
  */
 async function renewOwnRecord(
   client: PhrClient,
@@ -119,14 +124,15 @@ async function renewOwnRecord(
   }
   if ((await keyrings.load(id, options)).seeds.length === 0) return true;
   const { serial, outage } = keyrings.status(id);
-  // Sealing replaces her own box, which may be the only way to a generation that is unavailable now.
+  // Sealing replaces the patient's own box, which may be the only way to a generation that is currently
+  // unavailable.
   if (outage !== undefined && serial < (own?.kitSerial ?? 0)) return false;
   // A generation that a doctor began during the change may still be sealed to the old keys.
   await keyrings.startGeneration(id, [], options);
   return true;
 }
 
-/** False for a failure that concerns only one patient or team, and must not hold up the others. */
+/** Returns false for a failure that affects only one patient or team, and must not block the others. */
 async function succeeds(step: Promise<unknown>): Promise<boolean> {
   try {
     await step;

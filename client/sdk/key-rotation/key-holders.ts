@@ -21,13 +21,13 @@ export function readKeyHolders(
 ): Uint8Array[] {
   const isPatient = equalBytes(recipient, patient);
   const entitled = peopleWith(get, patient, isPatient ? 'restore-keys' : 'give-keys', block);
-  // An assigned doctor who is no reader any more can still hand back the keys that he had.
+  // An assigned doctor who is no longer a reader can still hand back the keys from that time.
   const returning = isPatient
     ? readCustodians(get, patient).filter(
         (id) => readPerson(get, id)?.status === 'active' && hasBoxSince(get, patient, id, 0),
       )
     : [];
-  // Before version 4 the table of rights does not ask for keys.
+  // Before version 4 the table of rights does not require keys, so check for a box.
   const canOpen = (id: Uint8Array): boolean =>
     hasPresentBox(get, patient, id) && (standing(get, patient, id, block).hasKeys || includes(returning, id));
   const isByTeam = (id: Uint8Array): boolean =>

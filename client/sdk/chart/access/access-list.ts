@@ -1,4 +1,4 @@
-/** Who can read or write a patient's record, worked out from the table of rights and the proven state. */
+/** Lists who can read or write a patient's record, computed from the table of rights and the proven state. */
 import { equalBytes, type Scope } from '#crypto';
 import {
   emergencyPhase,
@@ -47,7 +47,7 @@ export type AccessObstacle = 'not-started' | 'no-keys' | 'suspended' | 'left' | 
 /** One person's access on one ground. A person with several grounds is listed once for each. */
 export interface PersonAccess {
   readonly person: Uint8Array;
-  /** What this ground lets her read now. `full` also lets her write. */
+  /** The scope that this ground currently lets the person read. `full` also allows writing. */
   readonly reads: Scope | null;
   readonly obstacle: AccessObstacle | null;
 }
@@ -67,7 +67,9 @@ export interface CaringTeam extends CarePeriod, EndableAccess {
   })[];
 }
 
-/** The result of `chart.accessList`. It has what is in force or about to be, and nothing that has ended. */
+/**
+ * The result of `chart.accessList`. It lists current and upcoming access, and omits access that has ended.
+ */
 export interface AccessList {
   /** The doctors in charge, including requested and proposed ones. */
   readonly doctors: readonly (PersonAccess &
@@ -76,18 +78,23 @@ export interface AccessList {
     EndableAccess & { readonly namedBy: readonly Uint8Array[]; readonly untilMs: number })[];
   readonly guardians: readonly (PersonAccess & EndableAccess & ListedGuardianship)[];
   readonly teams: readonly CaringTeam[];
-  /** Shares with doctors and studies. Their delegates read what `terms` say, unless there is an obstacle. */
+  /**
+   * Shares with doctors and studies. A delegate can read what `terms` specify, unless there is an obstacle.
+   */
   readonly shares: readonly (GivenShare & EndableAccess & Pick<PersonAccess, 'obstacle'>)[];
-  /** Waiting and open emergencies. Under a deposit, `summary` stands for the stored emergency summary alone. */
+  /** Waiting and open emergencies. Under a deposit, `summary` means only the stored emergency summary. */
   readonly emergencies: readonly (PersonAccess &
     EndableAccess & { readonly id: Uint8Array; readonly untilMs: number | null })[];
   /** `live` opens the summary scope to an emergency doctor, and `deposit` only the stored summary. */
   readonly emergencyAccess: EndableAccess & { readonly kind: 'off' | 'deposit' | 'live' };
   /** Devices can write, and never read. */
   readonly devices: readonly (EndableAccess & { readonly id: Uint8Array })[];
-  /** Whether she has a card, with which any team can admit her. */
+  /** Whether the patient has a card, which lets any team admit her. */
   readonly hasCard: boolean;
-  /** A team that enrolled her for a stay that is over. It reads nothing, but two people can give it access again. */
+  /**
+   * The team that enrolled the patient for a stay that has ended. It has no access, but two people can
+   * restore it.
+   */
   readonly dormantTeam: { readonly team: Uint8Array; readonly canBar: boolean } | null;
   readonly barredTeams: readonly Uint8Array[];
   /** Whether the caller can erase the account with `erasure.erasePerson` now, or after `erasure.request`. */
@@ -167,7 +174,10 @@ function inactivityOf({ get, patient, moment }: AccessQuestion, person: Uint8Arr
   return readPerson(get, person)?.status === 'suspended' ? 'suspended' : 'left';
 }
 
-/** The access of a doctor in charge, a covering doctor or a guardian. `without` says why she may lack the ground. */
+/**
+ * The access of a doctor in charge, a covering doctor or a guardian. `without` is the obstacle if the ground
+ * does not apply.
+ */
 function appointeeAccess(
   question: AccessQuestion,
   person: Uint8Array,

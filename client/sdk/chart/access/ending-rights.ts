@@ -28,7 +28,7 @@ import {
  */
 export type WhoCanEnd = 'caller' | 'key-holder' | 'patient' | 'doctor' | 'institution' | 'new-home-team';
 
-/** The proven state of one patient at one block, and who asks. */
+/** The caller, and the proven state of one patient at one block. */
 export interface AccessQuestion {
   readonly get: Get;
   readonly patient: Uint8Array;
@@ -48,7 +48,7 @@ export class EndingRights {
     this.#rules = rulesAt(get, moment.height + 1);
   }
 
-  /** For an access that is ended by anybody who may do `act`, and by `party` herself. */
+  /** Who can end an access that anybody with the right `act` may end, as may `party` itself. */
   by(act: Act, party?: Uint8Array): WhoCanEnd {
     return this.#own.acts.has(act) || this.#isCaller(party) ? 'caller' : 'key-holder';
   }
@@ -57,7 +57,7 @@ export class EndingRights {
     return this.by(this.#own.acts.has('consent') ? 'consent' : 'manage');
   }
 
-  /** A doctor who named this cover ends only her own naming. */
+  /** A doctor can only withdraw cover that she named herself. */
   cover(doctor: Uint8Array, namedBy: readonly Uint8Array[]): WhoCanEnd {
     const mayEndAny = this.#rules >= RULES.oneModelOfCare && this.#own.acts.has('end-access');
     return mayEndAny || namedBy.every((id) => this.#isCaller(id)) ? 'caller' : this.by('manage', doctor);

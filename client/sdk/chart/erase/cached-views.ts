@@ -1,4 +1,7 @@
-/** The sealed views of a patient's own record that the pages keep at her node. An erasure by any program clears them. */
+/**
+ * The encrypted views of a patient's own record that the pages cache at her node. An erasure by any program
+ * clears them.
+ */
 import { utf8 } from '#crypto';
 import type { PhrClient } from '../../client.ts';
 import type { CallOptions } from '../../transport/call-options.ts';

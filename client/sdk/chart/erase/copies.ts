@@ -1,4 +1,4 @@
-/** The records that an erasure concerns, and the search for the versions and summaries among them. */
+/** The records affected by an erasure, and the searches that find versions and summaries. */
 import { toHex } from '#crypto';
 import { readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { ClientError } from '#node/api';
@@ -56,7 +56,10 @@ export async function readEntries(
   return ids.flatMap((id) => readRecord(get, id) ?? []);
 }
 
-/** These records with their corrections and predecessors, oldest first. Unlike a search, the ledger leads past erased ones. */
+/**
+ * These records with their corrections and predecessors, oldest first. Unlike a search, this follows links
+ * through erased records.
+ */
 export async function readChains(
   client: PhrClient,
   ids: readonly Uint8Array[],

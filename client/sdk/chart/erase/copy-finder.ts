@@ -1,4 +1,7 @@
-/** Finds the attachments and HL7 originals of some records, and tells which of them other entries still need. */
+/**
+ * Finds the attachments and HL7 originals of some records, and determines which of them other entries still
+ * need.
+ */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import {
   createRecordContext,
@@ -23,7 +26,7 @@ import type { RecordQuery } from '../source.ts';
 import { correctionChains, oldestFirst, parseRecordResource } from '../versions.ts';
 import { copiesOf, findReadable, type FoundCopy } from './copies.ts';
 
-/** The types that are searched for other users of a file. */
+/** The resource types that are searched for other references to a file. */
 const ATTACHING_TYPES = [
   'DocumentReference',
   'DiagnosticReport',
@@ -58,7 +61,7 @@ export class CopyFinder {
     return found.hits;
   }
 
-  /** Leaves out what does not open, because a damaged record must not prevent an erasure. */
+  /** Skips records that cannot be opened, because a damaged record must not prevent an erasure. */
   async open(hits: readonly Hit[], { isCached = true } = {}): Promise<readonly OpenedRecord[]> {
     try {
       const { records, unavailable } = isCached
@@ -75,7 +78,7 @@ export class CopyFinder {
   }
 
   async files(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
-    // Of equal attachments the oldest is kept, because its Binary was written next to it.
+    // Among duplicate attachments, keep the oldest, because its Binary was written next to it.
     const attachments = uniqueBy(
       versions.toSorted((a, b) => oldestFirst(b.hit, a.hit)).flatMap(attachmentsOf),
       ({ url, record: { hit, origin } }) =>
@@ -137,7 +140,10 @@ export class CopyFinder {
     );
   }
 
-  /** A Binary has no keywords and can be large, so they are opened one by one, starting next to the document. */
+  /**
+   * Binaries have no keywords and can be large, so they are opened one by one, starting with those nearest to
+   * the document.
+   */
   async #binaryOf(attachment: Attachment, others: readonly Attachment[]): Promise<FoundCopy[]> {
     const { url, record } = attachment;
     const all = (this.#binaryHits ??= await this.find({ keywords: ['type:Binary'] }));
@@ -146,12 +152,13 @@ export class CopyFinder {
         ? Math.abs(sequence - record.hit.sequence - 0.5)
         : Number.MAX_SAFE_INTEGER;
     for (const hit of all.toSorted((a, b) => distance(a) - distance(b))) {
-      // An id such as `Binary/1` can come from several sources, and only all of them show which is meant.
+      // Stop early only for a globally unique URL. An id such as `Binary/1` can come from several sources, so
+      // all must be checked.
       if (isGloballyUnique(url) && this.#resolve(attachment).length > 0) break;
       if (this.#binaries.has(hit)) continue;
       const [opened] = await this.open([hit], { isCached: false });
       const binary = opened && parseRecordResource(opened);
-      // Binaries that differ only in their data must not look like one.
+      // Keep a hash of the data, so that Binaries that differ only in their data stay distinct.
       this.#binaries.set(hit, binary && { ...binary, data: toHex(hit.recordId) });
     }
     const targets = this.#resolve(attachment);
@@ -161,10 +168,10 @@ export class CopyFinder {
     return copiesOf(hits, 'file', isShared || chains.length > 1);
   }
 
-  /** The Binaries among those opened that an attachment may name. */
+  /** The opened Binaries that an attachment may refer to. */
   #resolve({ url, record }: Attachment): Hit[] {
     const { key } = parseReference(url);
-    // The FHIR server names a resource by its record.
+    // The FHIR server identifies a resource by its record id.
     const named = this.#binaryHits?.find(({ recordId }) => key === `Binary/${toHex(recordId)}`);
     if (named) return [named];
     const context = createRecordContext([...this.#binaries.values()], { nowMs: 0 });

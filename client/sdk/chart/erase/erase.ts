@@ -1,6 +1,7 @@
 /**
- * Erases an entry with every copy that the product made of it. The replacement emergency summary is written first, so
- * that there always is one. The entry goes last, so that an interrupted erasure can be repeated from it.
+ * Erases an entry and every copy that the product made of it. The replacement emergency summary is written
+ * first, so that the patient is never without one. The entry itself is erased last, so that an interrupted
+ * erasure can be retried.
  */
 import { equalBytes, toHex } from '#crypto';
 import { ERASE_RECORDS_MAX } from '#consensus/ledger';
@@ -22,7 +23,7 @@ import {
 } from './plan.ts';
 import { isPatientOrGuardian, withRights } from './rights.ts';
 
-/** Rounds after the first are for summaries that another program wrote during the erasure. */
+/** Further rounds erase summaries that another program wrote during the erasure. */
 const ROUNDS_MAX = 3;
 
 /** The result of `chart.erase`. Nothing is left if it is `complete` and both `waiting` and `kept` are empty. */
@@ -55,7 +56,7 @@ export async function eraseEntry(
   if (options.dryRun) return resultOf(plan, { ...schedule(plan.copies), kept: [], submitted: undefined });
   const unavailable = plan.gaps.flatMap((gap) => (gap.reason === 'unavailable' ? gap.records : []));
   if (unavailable.length > 0 && !options.ignoreUnavailable) {
-    // Throws the node's own error, unless the records have come back and the plan is out of date.
+    // Retry the records to throw the node's own error. If they are available again, the plan is out of date.
     await records.open(unavailable, options);
     throw new ClientError('contended', { what: 'erasure' });
   }
@@ -80,7 +81,7 @@ interface Outcome {
   submitted: Submitted | undefined;
 }
 
-/** Erases what is due and requests the rest. */
+/** Erases the copies that are due, and requests erasure of the rest. */
 export async function carryOut(
   context: ErasureContext,
   plan: ErasurePlan,
@@ -113,7 +114,7 @@ export async function carryOut(
       outcome.kept.push(...staying);
 
       for (const id of [...without, ...(replacement ? [replacement] : [])]) seen.add(toHex(id));
-      // This search also tells the client's caches what is gone.
+      // This search also updates the client's caches of erased records.
       const summaries = await findSummaries(records, plan.quotedSince, options);
       const added = replacement ? summaries.filter(({ id }) => !seen.has(toHex(id))) : [];
       copies = await withRights(client, patient, added, options);
@@ -123,7 +124,7 @@ export async function carryOut(
     outcome.kept.push(...copies);
   } finally {
     if (equalBytes(patient, client.keys.id)) await bestEffort(clearRecordViews(client, options));
-    // Confirms the new summary. After a failure it puts back what was not erased.
+    // Confirms the new summary. After a failure, this restores the summary's entries that were not erased.
     await bestEffort(client.emergencies.refresh(patient, options));
   }
   return resultOf(plan, outcome);
@@ -131,7 +132,10 @@ export async function carryOut(
 
 const isVersion = ({ kind }: EntryCopy): boolean => kind === 'version';
 
-/** While a version must wait, everything waits, so that an objection keeps the entry whole. */
+/**
+ * If any version is still in its waiting period, nothing is erased, so that an objection leaves the entry
+ * intact.
+ */
 function schedule(copies: readonly PlannedCopy[]): Pick<Outcome, 'erased' | 'waiting'> {
   const isHeld = copies.some((copy) => isVersion(copy) && !copy.isDue);
   const { erased = [], waiting = [] } = Object.groupBy(copies, ({ isDue }) =>
@@ -140,7 +144,7 @@ function schedule(copies: readonly PlannedCopy[]): Pick<Outcome, 'erased' | 'wai
   return { erased, waiting };
 }
 
-/** The last batch is the full one, so that up to 64 versions go together. */
+/** Batches are filled from the end, so that up to 64 versions are erased in one transaction. */
 const batchesOf = (copies: readonly EntryCopy[]): Uint8Array[][] =>
   chunks(copies.map(({ id }) => id).toReversed(), ERASE_RECORDS_MAX)
     .map((batch) => batch.toReversed())

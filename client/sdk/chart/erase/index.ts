@@ -1,4 +1,4 @@
-/** What only erasing needs. It is loaded on demand, as one script. */
+/** The code that only erasure needs. It is loaded on demand, as one chunk. */
 export { readRemovedEntries } from '../removed.ts';
 export { findSummaries, readEntries } from './copies.ts';
 export { carryOut, eraseEntry, eraseSummariesSince } from './erase.ts';

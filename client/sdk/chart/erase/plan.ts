@@ -1,4 +1,4 @@
-/** Works out which records an erasure takes, without changing anything. */
+/** Plans which records an erasure removes, without changing anything. */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import type { RecordEntry } from '#consensus/ledger';
 import { isClinicianKind } from '#client/clinical';
@@ -27,14 +27,19 @@ export interface EraseOptions extends Omit<CallOptions, 'summary' | 'known'> {
   readonly dryRun?: boolean;
   /** Also erases the copies that hold other facts or that another entry uses. Those other entries stay. */
   readonly includeShared?: boolean;
-  /** Goes ahead although the node cannot get some records. Copies that only those records lead to then stay. */
+  /**
+   * Proceeds even if the node cannot fetch some records. Copies that only those records refer to are not
+   * erased.
+   */
   readonly ignoreUnavailable?: boolean;
 }
 
 export type PlannedCopy = EntryCopy & ErasureRight;
 
 export interface ErasurePlan {
-  /** In the order of erasure: a record comes after the copies that it leads to, so that a repeated call finds the rest. */
+  /**
+   * In erasure order: a record comes after the copies that it refers to, so that a retry can find the rest.
+   */
   readonly copies: readonly PlannedCopy[];
   readonly kept: readonly EntryCopy[];
   /** The block from which summaries may quote the records; infinity if none does. */
@@ -68,14 +73,18 @@ export async function planEntryErasure(
   const isLast = (entry: RecordEntry): number => Number(equalBytes(entry.id, last?.id ?? id));
   const ordered = versions.toSorted((a, b) => isLast(a) - isLast(b));
   const plan = await planErasure(context, ordered, { ...options, isWholeEntry: true });
-  // With the entry gone, a guardian only completes what he requested. Otherwise each repeat would start another wait.
+  // Once the entry is erased, a guardian only completes existing requests. Otherwise each retry would start
+  // another waiting period.
   const copies = versions.some(({ erasedHeight }) => erasedHeight === null)
     ? plan.copies
     : plan.copies.filter(({ isDue, isRequested }) => isDue || isRequested);
   return { ...plan, copies, gaps: [...plan.gaps, ...(history?.missing ?? [])] };
 }
 
-/** Erasing a correction takes back the patient's own versions, and leaves the clinician's entry. Undefined for other records. */
+/**
+ * The patient's own versions of a corrected entry, which are erased without the clinician's entry. Undefined
+ * for other records.
+ */
 function ownVersionsOf(
   id: Uint8Array,
   versions: readonly RecordEntry[],

@@ -38,7 +38,7 @@ export type ExportedBundle = Resource & {
   readonly entry?: readonly { readonly fullUrl: string; readonly resource: Resource }[];
 };
 
-/** What a Bundle holds besides the chart's records. */
+/** Additions to a Bundle besides the chart's records. */
 export interface BundleAdditions {
   /** Further resources, such as grants and audit events. */
   readonly entries?: AsyncIterable<ExportEntry>;
@@ -106,7 +106,10 @@ export class ChartExport implements Completeness {
     this.#unresolved = linker.unresolved;
   }
 
-  /** Once the resources have been written: how many others they refer to that the export does not have. */
+  /**
+   * The number of referenced resources that are missing from the export. It is set once the resources have
+   * been written.
+   */
   get unresolved(): number {
     return this.#unresolved;
   }
@@ -156,7 +159,7 @@ export class ChartExport implements Completeness {
     );
   }
 
-  /** Notes what the records refer to, which must be known before the first of them is written. */
+  /** Collects the records' references, which must be known before the first record is written. */
   #survey(): Promise<References> {
     return (this.#surveyed ??= survey(this.records()));
   }

@@ -1,4 +1,7 @@
-/** The export of a chart: its current records, entered in the patient's audit log before any of them is handed out. */
+/**
+ * Exports a chart's current records. The export is entered in the patient's audit log before any record is
+ * returned.
+ */
 import { equalBytes } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
@@ -32,7 +35,8 @@ export async function exportChart(
   if (Object.keys(scope).some((name) => name !== 'categories' && name !== 'months'))
     throw new ClientError('input-invalid', { what: 'an export is narrowed only by categories and months' });
   checkQuery(scope);
-  // Cached state spares a study from listing all its grants for each patient. The later steps write, so they cannot use it.
+  // The state cache saves a study from listing all its grants for each patient. The later steps write, so
+  // they cannot use it.
   await checkShare(context, { ...options, ...(known && { known }) });
   const selection = emergency
     ? selectEmergency(await readEmergency(client, emergency, options), scope)
@@ -41,7 +45,10 @@ export async function exportChart(
   return new ChartExport(context, selection, timeMs, options);
 }
 
-/** The ledger takes export lines only from key holders. Those who read through the nodes have a line for each opening. */
+/**
+ * Reports the export in the audit log. Only key holders can do that; other readers already have a line for
+ * each opening.
+ */
 async function reportExport(
   { client, records, emergency }: ChartContext,
   hits: readonly Hit[],

@@ -113,7 +113,7 @@ function loaderOf(spool: Pick<ExportSpool, 'load'>): Selection['load'] {
   };
 }
 
-/** Opens records into the spool instead of the chart's cache, and leaves out erased ones. */
+/** Opens records into the spool instead of the chart's cache, and skips erased ones. */
 async function* openUnreplaced(
   { source }: ChartRecords,
   hits: readonly Hit[],
@@ -139,7 +139,10 @@ async function* openUnreplaced(
   }
 }
 
-/** Returns to the event loop, because an abort cannot arrive while records come from the spool. */
+/**
+ * Yields to the event loop, because otherwise an abort could not be received while records are read from the
+ * spool.
+ */
 export async function allowAbort(options: CallOptions): Promise<void> {
   await sleep(0);
   throwIfAborted(options);

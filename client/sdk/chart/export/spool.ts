@@ -1,4 +1,4 @@
-/** Where an export keeps the records that it has opened, since it reads them several times. */
+/** Storage for an export's opened records, which it reads several times. */
 import { toHex } from '#crypto';
 import type { Hit } from '../../search/search.ts';
 import type { RecordContent } from '../versions.ts';

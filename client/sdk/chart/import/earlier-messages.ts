@@ -1,4 +1,7 @@
-/** Loads what earlier HL7 files have stored, so that a later file can add to their reports or cancel them. */
+/**
+ * Loads the resources stored from earlier HL7 files, so that a later file can add to their reports or cancel
+ * them.
+ */
 import { HL7_ID_PREFIX, originOf, parseResource, textOf, type Resource } from '#client/clinical';
 import type { OpenedRecord } from '../../records/open-record.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
@@ -11,7 +14,8 @@ export async function loadEarlierMessages(
   resumed: string | undefined,
   options: CallOptions,
 ): Promise<Resource[]> {
-  // The word is in the type of every original, and the results of a message are filed beside it.
+  // Every HL7 original has this keyword in its type, and a message's results are filed in the same
+  // compartment.
   const originals = (await records.find({ keywords: ['hl7'], isByPeople: true }, options)).hits;
   if (originals.length === 0) return [];
   const places = new Set(originals.map(({ compartment }) => `${compartment.category} ${compartment.period}`));

@@ -26,7 +26,7 @@ import { choosePeople, findPeopleInFiles } from './people.ts';
 import { emptyReport, type ImportReport } from './report.ts';
 import { ImportRun } from './run.ts';
 
-/** How to read a file. `zone`, `units` and the other answers resolve what a table leaves open. */
+/** How to read a file. `zone`, `units` and the other answers resolve ambiguities in a table. */
 export interface ImportReadOptions
   extends
     ImportAnswers,
@@ -68,7 +68,10 @@ export interface ImportProgress {
   readonly bytesStored: number;
   /** What is happening to the current batch of records. */
   readonly step?: Progress;
-  /** Documents come after the records: the current one, and the bytes of all of them. */
+  /**
+   * Progress of the documents, which are stored after the records: the current one's name, and the bytes of
+   * all of them.
+   */
   readonly documents?: { readonly name: string; readonly done: number; readonly total: number };
 }
 
@@ -80,7 +83,7 @@ export async function importIntoChart(
 ): Promise<ImportReport> {
   const { client } = context;
   const { onProgress, people: chosen, ...call } = options;
-  // An undo after a failed call must not reach the import before it.
+  // If this call fails, a later undo must not remove the previous import.
   journals.last = undefined;
   let file: OpenedFile | undefined;
   try {
@@ -119,7 +122,8 @@ export async function importIntoChart(
     };
     onProgress?.({ report, bytesStored: report.bytesRead });
     if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
-    // Otherwise her doctors would take the file's Patient for her, and her own allergies for somebody else's.
+    // Write the patient's own Patient resource first. Otherwise doctors would mistake the file's Patient for
+    // her, and her own allergies for somebody else's.
     if (taken.some(({ isOther }) => isOther === true)) await writeOwnerOnce(client, patient, call);
     await new ImportRun({ client, patient, journal, report }, options).run(file);
     return report;

@@ -1,4 +1,7 @@
-/** What can be imported. Every input is read more than once, because its patients are checked before anything is stored. */
+/**
+ * The inputs of an import. Every input is read more than once, because its patients are checked before
+ * anything is stored.
+ */
 import { concatBytes, sha256, toHex, utf8 } from '#crypto';
 import {
   openFolder,
@@ -36,7 +39,10 @@ export type ImportInput =
   | SortedFolder;
 
 export interface ImportSource {
-  /** Tells a repeat of an import from other contents under the same name. It covers the size and the beginning. */
+  /**
+   * Distinguishes a repeated import from a different file with the same name. It covers the file's size and
+   * first bytes.
+   */
   readonly fingerprint: string;
   readonly name: string;
   readonly open: (options: Omit<OpenRecordsOptions, 'name'>) => Promise<OpenedFile>;

@@ -76,11 +76,11 @@ export async function readLastImport(journal: ImportJournal): Promise<LastImport
 }
 
 export interface JournalWriter {
-  /** The file's last import was undone, so importing it again must bring back what that erased. */
+  /** True if the file's last import was undone, so importing it again must restore the erased records. */
   readonly wasUndone: boolean;
   /** A checkpoint from before an undo would skip the records that were erased. */
   readonly canResume: boolean;
-  /** Whether the journal's last import is this one. A repeat that stores nothing is not entered. */
+  /** Whether the journal's last import is this one. A repeated import that stores nothing is not recorded. */
   hasBegun(): boolean;
   add(kind: JournalKind, ids: readonly Uint8Array[]): Promise<void>;
   finish(): Promise<void>;
@@ -99,7 +99,8 @@ export async function openJournal(
     await journal.append(hasBegun ? lines : [`import ${fingerprint}`, ...lines]);
     hasBegun = true;
   };
-  // Otherwise, undoing an import that stopped before its first record would erase the file's previous contents.
+  // Record the new import now. Otherwise, if it stopped before its first record, an undo would erase the
+  // file's previous contents.
   if (!hasBegun && last?.fingerprint !== undefined && last.fingerprint !== fingerprint) await append([]);
   return {
     wasUndone,
@@ -114,7 +115,7 @@ export async function openJournal(
   };
 }
 
-/** The journals that a chart keeps in memory for callers who bring none. */
+/** The in-memory journals that a chart uses when the caller supplies none. */
 export class MemoryJournals {
   last: ImportJournal | undefined;
   readonly #lines = new Map<string, string[]>();

@@ -1,4 +1,4 @@
-/** Finds out whom files are about, before anything is stored. */
+/** Identifies the people in files, before anything is stored. */
 import {
   FilePeople,
   RecordsError,
@@ -46,7 +46,10 @@ export async function findPeopleInFiles(
   return found.map((people) => people.list(known, own));
 }
 
-/** Sets `isTaken` for the chosen people, or else for the patient. Another account is only hers if its details match. */
+/**
+ * Sets `isTaken` for the chosen people, or else for the patient. Another account counts as the patient only
+ * if its details match.
+ */
 export function choosePeople(
   people: readonly FilePerson[],
   chosen: readonly string[] | undefined,

@@ -11,7 +11,10 @@ import type {
 } from '#client/clinical';
 import type { UploadedRecord } from '../../records/seal-and-upload.ts';
 
-/** What an import has done. It is plain JSON. Its lists stop at 200 items of each kind, but its counts do not. */
+/**
+ * The result of an import, as plain JSON. Its lists are limited to 200 items of each kind, but its counts are
+ * complete.
+ */
 export interface ImportReport {
   format: ImportFormat;
   /** False while the import can be resumed. */
@@ -44,7 +47,7 @@ export interface ImportReport {
   unchecked: Partial<Record<UncheckedReason, number>>;
   /** The first test codes and flags that had no known meaning. */
   unmapped: UnmappedCode[];
-  /** Everything before this offset in the file has been dealt with. */
+  /** The offset up to which the file has been processed. */
   bytesRead: number;
   /** The newest block with a stored record, or null. */
   height: number | null;
@@ -56,12 +59,15 @@ export interface ImportReport {
   failure?: NonNullable<ImportOverview['failure']>;
   /** Where a resumed import continues to read. */
   checkpoint: Checkpoint | null;
-  /** For counting after a resume: the items dealt with, and the hex ids of records that were sent without an answer. */
+  /**
+   * Used for counting after a resume: the items processed, and the hex ids of records that were sent without
+   * a response.
+   */
   position: { records: number; documents: number; unconfirmed: string[] };
 }
 
 export const LISTED_MAX = 200;
-/** These are reported, but are not records that were lost. */
+/** Codes that are reported but do not mean that a record was lost. */
 const NO_LOSS: ReadonlySet<RejectCode> = new Set([
   'column-unknown',
   'system-file',
@@ -139,7 +145,10 @@ function countScreening(report: ImportReport, screening: NonNullable<UploadedRec
   }
 }
 
-/** Moves past items that are now in the chart. Those that no run of this import has stored were there before. */
+/**
+ * Advances the position past items that are now in the chart. Items that this import did not store count as
+ * already present.
+ */
 export function countSettled(report: ImportReport, kind: 'records' | 'documents', count: number): void {
   const { position } = report;
   position[kind] += count;

@@ -30,12 +30,12 @@ import type { ImportOptions, ImportProgress } from './import.ts';
 import type { JournalKind, JournalWriter } from './journal.ts';
 import { countSettled, countSkipped, countStored, LISTED_MAX, type ImportReport } from './report.ts';
 
-/** Several anchors, so that one is sealed while another is committed. */
+/** A batch spans several anchors, so that one can be sealed while another is committed. */
 const BATCH_RECORDS = 256;
 const BATCH_BYTES = 8 * 1024 * 1024;
 /** Bounds a batch in a file whose lines are mostly skipped. */
 const BATCH_ITEMS = 16 * BATCH_RECORDS;
-/** Attempts at a batch that another run of the same writer is storing too. */
+/** Maximum attempts for a batch that another run of the same writer is storing concurrently. */
 const ATTEMPTS_MAX = 4;
 
 interface RunState {
@@ -77,7 +77,7 @@ export class ImportRun {
     throw fault;
   }
 
-  /** Records whose answer was lost were stored by this import, and must not count as already present. */
+  /** Records whose response was lost were stored by this import, and must not count as already present. */
   async #countUnconfirmed(): Promise<void> {
     const { client, report } = this.#state;
     const ids = report.position.unconfirmed;
@@ -143,7 +143,7 @@ export class ImportRun {
     });
   }
 
-  /** A record's id follows from its nonce, so it can be journalled before the record is sent. */
+  /** A record's id is derived from its nonce, so it can be journalled before the record is sent. */
   async #send(
     kind: JournalKind,
     given: readonly UploadRecord[],
@@ -232,7 +232,7 @@ export class ImportRun {
     );
   }
 
-  /** The import stands even if this fails: the summary is then marked as behind, and the next write tries again. */
+  /** A failure here does not fail the import: the summary is marked as behind, and the next write retries. */
   async #refreshSummary(): Promise<void> {
     const { client, patient } = this.#state;
     try {

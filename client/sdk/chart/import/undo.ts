@@ -1,4 +1,7 @@
-/** Undoes an import. The journal says what may have been stored and the ledger says what is left, so every step can be repeated. */
+/**
+ * Undoes an import. The journal lists what may have been stored and the ledger shows what remains, so every
+ * step is idempotent.
+ */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { ERASE_RECORDS_MAX, readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
@@ -29,7 +32,7 @@ export interface UndoneImport {
   readonly changedSince: number;
   /** Earlier imports in the same journal. Each further call undoes one. */
   readonly earlierImports: number;
-  /** A block as of which the import is gone. */
+  /** A block height at which the import has been undone. */
   readonly height: number;
 }
 
@@ -73,7 +76,7 @@ export async function undoImport(
   };
   const erased = await erase(last.record);
   await erase(last.part);
-  // Only now, so that a record which the import both stored and withdrew does not come back.
+  // Restore after erasing, so that a record that the import both stored and withdrew is not brought back.
   const restored = await restoreWithdrawn(client, patient, Array.from(last.withdrawn, fromHex), options);
   await erase(last.withdrawn);
   await eraseSummaries({ client, patient, records: context.records }, firstHeight, given);
@@ -113,8 +116,9 @@ export async function countLastImport(
 }
 
 /**
- * A journalled record that the ledger lacks may still wait in a mempool, and would be committed after the undo. Any later
- * transaction of its sender settles that: it either follows the anchor or takes its nonce.
+ * A journalled record that is not on the ledger may still be in a mempool, and would be committed after the
+ * undo. Any later transaction from its sender resolves that, because it either follows the anchor or uses up
+ * its nonce.
  */
 async function settlePendingAnchor(
   client: PhrClient,

@@ -67,7 +67,7 @@ async function renewDeposit(
   const { patient } = sharing;
   if (keyrings.kitSerial(patient) !== serial || !(await mayRenewDeposit(connection, held, options)))
     return undefined;
-  // The records go first: a deposit that came before them would open an empty compartment for a while.
+  // Move the records first, or the new deposit would briefly open an empty compartment.
   const written = await moveToNewestGeneration(parts, patient, options);
   const threshold = await currentDepositThreshold(connection, sharing, options);
   const body = await createEmergencyDeposit(parts, { patient, threshold }, options);
@@ -105,7 +105,10 @@ export async function currentDepositThreshold(
   return reshareThreshold(connection.genesis, sharing, members.length);
 }
 
-/** Whether this reader may renew the deposit now: no emergency holds it, and the rules let a doctor do it. */
+/**
+ * Whether this reader may renew the deposit now: no emergency is using it, and the rules let a doctor renew
+ * it.
+ */
 async function mayRenewDeposit(
   connection: Connection,
   { sharing, hasRenewals }: HeldDeposit,

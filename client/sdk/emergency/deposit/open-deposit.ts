@@ -47,7 +47,7 @@ export async function openDeposit(
     emergency,
     ground: await loadReleaseBasis(connection, emergency, options),
   };
-  // The status is read before the search, which then finds at least what was confirmed.
+  // Read the status before searching, so that the search finds at least the records that were confirmed.
   const [index, summary] = await Promise.all([
     release(connection, emergencyContext, [], options),
     readSummaryStatus(connection, emergency.patient, options).catch((error: unknown) => {

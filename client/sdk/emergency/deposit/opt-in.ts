@@ -41,7 +41,7 @@ export async function depositNewGeneration(
     await keyrings.load(patient, options);
     return await keyrings.startGeneration(patient, [], options);
   };
-  // Access under the network key follows a new generation by itself.
+  // Access under the network key covers a new generation automatically.
   if ((await connection.state.entry(STATE.care, patient, options))?.emergency)
     return { moved: 0, deposit: await startGeneration() };
   const before = await connection.state.entry(STATE.sharing, patient, options);
@@ -71,7 +71,7 @@ async function makeDeposit(
     moved += await updater.inTurn(patient, () => moveToNewestGeneration(parts, patient, options));
     const body = await createEmergencyDeposit(parts, init, options);
     const deposit = await connection.submission.submit('emergency.share', body, options);
-    // A generation that began just before this block would pass for the one that was deposited.
+    // Retry if a generation began just before this block, because it would be mistaken for the deposited one.
     const { get } = await connection.state.read([stateKeys.kits(patient)], options);
     if (readKitSerial(get, patient) !== serial) continue;
     await updater.afterNewAudience(patient, options);
