@@ -37,7 +37,10 @@ const OLD_CREDENTIALS_MAX = 13;
 
 /** The argument of `rotation.replaceKeys`. */
 export interface ReplaceKeysInit {
-  /** From `newRecoveryCode`. The person must have stored it before the call: it resumes an interrupted replacement. */
+  /**
+   * A code from `newRecoveryCode`. The person must store it before the call, because an interrupted
+   * replacement needs it to resume.
+   */
   readonly recoveryCode: string;
   /** A new account name and passphrase. Without them, only the recovery code opens the account afterwards. */
   readonly credential?: { readonly name: string; readonly passphrase: string } | undefined;
@@ -50,8 +53,9 @@ export interface ReplacedKeys extends Resealing {
 }
 
 /**
- * Why keys cannot be replaced now. `record-sealed`: after a recovery by administrators the patient must get her record
- * back first, because another change of keys would make her deposit, her earlier recovery code or her card's consent useless.
+ * The reason why keys cannot be replaced now. `record-sealed`: after a recovery by administrators, the
+ * patient must regain access to her record first. Another key change would invalidate her deposit, her
+ * earlier recovery code or her card's consent.
  */
 export type ReplacementObstacle = 'not-active' | 'record-sealed' | 'too-many-changes';
 
@@ -62,7 +66,9 @@ export interface AccountAccess {
   unlock(unlock: Unlock, options: CallOptions): Promise<PersonKeys>;
 }
 
-/** Draws a new root key and returns it as a recovery code, for `createAccount` or `rotation.replaceKeys`. */
+/**
+ * Generates a new root key and returns it as a recovery code, for `createAccount` or `rotation.replaceKeys`.
+ */
 export const newRecoveryCode = (backend: Backend = nobleBackend): string =>
   recoveryCodeOf(backend.random(ROOT_BYTES));
 
@@ -101,7 +107,7 @@ export async function runKeyReplacement(
     const obstacle = await findReplacementObstacle(old, options);
     if (obstacle !== undefined) throw errorFor(obstacle);
     if (credential !== undefined) await requireNewPassphrase(access, old, next, credential, options);
-    // The old keys still sign for the account; what they store is the new root.
+    // This client signs with the old keys, but stores credentials for the new root.
     const staging = access.clientOf({ ...previous, root: next.root, former: next.former ?? [] });
     await staging.signIn(options);
     await freeCredentialSlots(staging, options);
@@ -112,7 +118,8 @@ export async function runKeyReplacement(
   const client = access.clientOf(next);
   await requireHolder(client, options);
   const kept = await removeOldCredentials(client, options);
-  // Again, because whoever else held the old keys could remove credentials until the ledger changed.
+  // Store them again, because anybody else who held the old keys could remove credentials until the ledger
+  // changed.
   await storeWrappedRoots(client, options);
   if (credential !== undefined && !kept.some(({ lookup }) => lookup === staged)) {
     await requireNewPassphrase(access, client, next, credential, options);
@@ -137,7 +144,7 @@ export async function resumeReplacement(
   await old.rotation.rotate(client.keys, options);
 }
 
-/** The keys of the new code, with those that they replace. */
+/** Derives the keys of the new recovery code, linked to the keys that they replace. */
 async function nextKeys(
   access: AccountAccess,
   keys: PersonKeys,
@@ -146,7 +153,8 @@ async function nextKeys(
 ): Promise<PersonKeys> {
   const client = access.clientOf(keys);
   const drawn = keysUnderId(derivePersonKeys(client.backend, rootFromRecoveryCode(recoveryCode)), keys.id);
-  // An interrupted replacement has stored the former roots, and may have removed the wrap of the old keys' own.
+  // An interrupted replacement has already stored the former roots, and may have removed the old keys' wrap
+  // of them.
   if (equalBytes(drawn.root, keys.root) || !(await holdsAccount(client, options)))
     return await access.withFormerKeys(drawn, options);
   const { former = [] } = await access.withFormerKeys(keys, options);
@@ -192,7 +200,10 @@ async function requireNewPassphrase(
   }
 }
 
-/** A full list of credentials must not block a replacement. Passphrases go last: the person may need hers to try again. */
+/**
+ * Frees credential slots, so that a full list cannot block a replacement. Passphrases are removed last, since
+ * a retry may need one.
+ */
 export async function freeCredentialSlots({ account }: PhrClient, options: CallOptions): Promise<void> {
   const order: readonly CredentialInfo['kind'][] = ['passphrase', 'recovery-code', 'passkey'];
   const old = (await account.wraps(options))
@@ -201,7 +212,7 @@ export async function freeCredentialSlots({ account }: PhrClient, options: CallO
   for (const { lookup } of old.slice(OLD_CREDENTIALS_MAX)) await account.removeWrap(lookup, options);
 }
 
-/** The former roots first: with them, each new credential can finish the replacement by itself. */
+/** Stores the former roots first, so that any new credential is enough to finish the replacement. */
 async function storeWrappedRoots({ account }: PhrClient, options: CallOptions): Promise<void> {
   await account.keepFormerRoots(options);
   await account.addRecoveryCode(options);

@@ -22,10 +22,10 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 
-/** How often the change is signed again when another client of the account used its nonce. */
+/** Maximum attempts to sign the change, in case another client of the account uses the nonce first. */
 const ATTEMPTS_MAX = 5;
 
-/** The parts of a client that a change of keys concerns. */
+/** The parts of a client that a key change needs. */
 export interface KeyChangeParts {
   readonly connection: Connection;
   readonly keyrings: Keyrings;
@@ -48,23 +48,24 @@ export class Rotation {
   }
 
   /**
-   * Replaces this person's keys with those of a new recovery code. The old code, passphrases, passkeys and sessions stop
-   * working. It ends with `resume`. What was sealed to her stays readable, but shares that she received must be given again.
-   *
-   * After an interruption, call it again with the same code, on a client of the old keys or the new ones.
-   * @throws ClientError `input-invalid` before anything changes; `reason` is `recovery-code-used`, `passphrase-used`
-   * or an `obstacle`
+   * Replaces this person's keys with those of a new recovery code. The old code, passphrases, passkeys and
+   * sessions stop working. It ends with `resume`. Data sealed to the old keys stays readable, but received
+   * shares must be given again. After an interruption, call it again with the same code, on a client of the
+   * old keys or the new ones.
+   * @throws ClientError `input-invalid` before anything changes; `reason` is `recovery-code-used`,
+   * `passphrase-used` or an `obstacle`
    */
   async replaceKeys(init: ReplaceKeysInit, options: CallOptions = {}): Promise<ReplacedKeys> {
     return await runKeyReplacement(this.#access, this.#connection.keys, init, options);
   }
 
   /**
-   * Finishes the latest change of this person's keys, whether it was a replacement, a recovery or a claim. Whatever she can
-   * still open is sealed to the new keys: her record, those of her wards and patients, and the keys of the teams that she leads.
-   * Old credentials and an old recovery deposit are removed. The calls that change or restore keys end with this one. Call it
-   * after a sign-in too, in case they were interrupted: it sends nothing when nothing is due.
-   * @returns undefined if her keys never changed
+   * Finishes the latest change of this person's keys, whether it was a replacement, a recovery or a claim.
+   * Everything that the person can still open is sealed to the new keys: her record, those of her wards and
+   * patients, and the keys of the teams that she leads. Old credentials and an old recovery deposit are
+   * removed. The calls that change or restore keys end with this one. Call it after a sign-in too, in case
+   * they were interrupted: it sends nothing if there is nothing to do.
+   * @returns undefined if the keys never changed
    */
   async resume(options: CallOptions = {}): Promise<Resealing | undefined> {
     const linked = await this.#access.withFormerKeys(this.#connection.keys, options);
@@ -93,7 +94,7 @@ export class Rotation {
   async rotate(next: PersonKeys, options: CallOptions = {}): Promise<Submitted & { keys: PersonKeys }> {
     const keys = keysUnderId(next, this.#connection.keys.id);
     const submitted = await this.#submit(next, options);
-    // The change ends the sessions of the old keys, so the new ones fetch the proof.
+    // The change ends the old keys' sessions, so fetch the proof with the new keys.
     const self = await this.#access.clientOf(keys).people.myself(options);
     if (self === undefined || !equalBytes(self.keys.sign, next.publicKeys.sign))
       throw new ClientError('proof-invalid', { what: 'the new keys are not in the state' });

@@ -1,4 +1,7 @@
-/** The ledger shows that a reader has a box, but not what is in it. A holder of the secret can check that. */
+/**
+ * Verifies the contents of readers' boxes. The ledger shows only that a box exists; a holder of the secret
+ * can check what it holds.
+ */
 import { BoundedSet } from '#base';
 import { toHex, verifyKeyBox, verifyLockedBox, type CID } from '#crypto';
 import type { LockedBox, LockedReader, Person } from '#consensus/ledger';
@@ -7,7 +10,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { HeldGeneration } from './generation-chain.ts';
 import { fetchIfStored } from './stored-block.ts';
 
-/** A reader of the newest generation, and the boxes that the ledger lists for her. */
+/** A reader of the newest generation, and that reader's boxes on the ledger. */
 export type ExpectedBox =
   | { readonly kind: 'personal'; readonly reader: Person; readonly links: readonly CID[] }
   | { readonly kind: 'locked'; readonly reader: LockedReader; readonly boxes: readonly LockedBox[] };

@@ -89,7 +89,10 @@ export class CommittedKeyring implements KeyStore {
   readonly accessHints = new Set<string>();
   #access: TeamAccess | undefined;
   #scope: Scope = 'full';
-  /** What this reader's own boxes from before the first generation hold, and their newest serial. */
+  /**
+   * The contents of this reader's own boxes from before the first committed generation, and their newest
+   * serial.
+   */
   #earlier: VaultKeyring;
   #earlierSerial = 0;
   #loaded: LoadedGenerations | undefined;
@@ -99,7 +102,7 @@ export class CommittedKeyring implements KeyStore {
   #draft: Uint8Array | undefined;
   /** The generation that this client started last, so that it need not open its own box. */
   #started: Secret | undefined;
-  /** Labels and plans that no supplement has yet. */
+  /** Labels and device plans that are not in any supplement yet. */
   readonly #newLabels = new Set<string>();
   readonly #newPlans = new Map<string, DevicePlan>();
 
@@ -131,14 +134,15 @@ export class CommittedKeyring implements KeyStore {
       (more, moment) => readTeamAccess(more, patient, keys.id, moment),
       { ...options, from: proven, hints: this.accessHints },
     );
-    // A receptionist holds keys only while she admits or enrols. Those from an earlier job go now.
+    // A receptionist holds keys only during an admission or enrolment. Drop any that remain from an earlier
+    // job.
     if (access?.isReceptionist && !this.#unlocker.hasCard && !(access.isDesk && this.#started)) {
       Object.assign(this.#keyring, emptyKeyring(patient), { committed: undefined });
       [this.#loaded, this.#started, this.#earlier] = [undefined, undefined, emptyKeyring(patient)];
       throw errorFor('receptionist');
     }
     [this.#access, this.#scope] = [access, access?.scope ?? this.#scope];
-    // A team's boxes and rights change without a new sealing to people.
+    // A team's boxes and rights can change even when no personal box does.
     const newest = this.held.at(-1);
     const mayUnlockMore =
       access?.scope !== undefined && (newest?.serial !== ledgerSerial || newest.scope !== access.scope);
@@ -149,7 +153,8 @@ export class CommittedKeyring implements KeyStore {
       !last.isSuspended &&
       equalBytes(last.generations.sealedIn, generations.sealedIn) &&
       last.generations.supplementCount === generations.supplementCount &&
-      // Any fault but a false box may be temporary: a block can return, or a team's key can be repaired.
+      // Any fault except an invalid box may be temporary: a block can become available again, or a team's key
+      // can be repaired.
       last.faults.every(({ code }) => code === 'record-invalid') &&
       seal === keys.seal;
     const loaded = isCurrent ? last : await this.#reload(proven, generations, seal, options);
@@ -168,7 +173,8 @@ export class CommittedKeyring implements KeyStore {
       cannotRenew: this.#scope === 'summary' || access?.isDesk === true || access?.isReceptionist === true,
       hasGap: hasKeys && loaded.lacking.length > 0,
       isSound: !hasKeys || isValidChain(loaded),
-      // After a restart, the ledger admits a team only by the card or a referral, which confirms who she is.
+      // After the patient starts a new record, the ledger admits a team only by card or referral, which
+      // confirms her identity.
       isUnconfirmed: hasKeys && !access?.rights.length && isIdentityUnconfirmed(get, patient, keys.id),
     };
   }
@@ -185,7 +191,8 @@ export class CommittedKeyring implements KeyStore {
     const get: Get = (key) => (more.values.has(toHex(key)) ? more : proven).get(key);
     const restartHeight = readRestartHeight(get, patient);
     if (restartHeight !== this.#restartHeight) {
-      // Whoever restarted may not be the patient, so no repair may link earlier keys to the new ones.
+      // The new record may have been started by an impostor, so no repair may link the earlier keys to the
+      // new ones.
       [this.#loaded, this.#started, this.#earlier] = [undefined, undefined, emptyKeyring(patient)];
       this.#restartHeight = restartHeight;
     }
@@ -215,7 +222,7 @@ export class CommittedKeyring implements KeyStore {
     return this.#loaded;
   }
 
-  /** Earlier seeds have no commitments, so a reader keeps reading her own boxes of them. Returns what went wrong. */
+  /** Loads the reader's own boxes of the earlier seeds, which have no commitments. Returns any faults. */
   async #loadEarlierBoxes(
     proven: ProvenValues,
     seal: SealKeyPair,
@@ -231,7 +238,7 @@ export class CommittedKeyring implements KeyStore {
     }
   }
 
-  /** Derives the vault's seeds and plans from what was loaded and what waits to be published. */
+  /** Derives the vault's seeds and plans from the loaded keys and the unpublished changes. */
   #updateVault(): void {
     const firstSerial = this.#loaded?.generations.firstSerial ?? 0;
     const secrets: readonly Secret[] =
@@ -280,8 +287,8 @@ export class CommittedKeyring implements KeyStore {
   }
 
   /**
-   * The patient keeps publishing her seeds until they are in use. Others offer theirs only once, so that two
-   * readers cannot loop.
+   * The patient keeps publishing her seeds until they are in use. Other readers publish theirs only once, to
+   * avoid a loop.
    */
   get hasUnsharedSeeds(): boolean {
     const isPatient = equalBytes(this.#keyring.patient, this.#connection.keys.id);
@@ -315,7 +322,7 @@ export class CommittedKeyring implements KeyStore {
   async #start(init: SealingInit, categories: readonly string[], options: CallOptions): Promise<Submitted> {
     const { backend, chainId, keys } = this.#connection;
     const { patient, seeds: present, devices } = this.#keyring;
-    // A refused attempt may have left a box for somebody who is no longer a reader, so no secret is tried twice.
+    // Never reuse a secret: a refused attempt may have left a box for somebody who is no longer a reader.
     const secret = this.#draft ?? backend.random(32);
     this.#draft = undefined;
     const name = { chainId, patient, serial: init.kitSerial };
@@ -397,7 +404,8 @@ export class CommittedKeyring implements KeyStore {
     const isOwn = ({ author }: { author: Uint8Array }): boolean => equalBytes(author, keys.id);
     const own = this.#loaded?.supplements.filter(isOwn) ?? [];
     const outage = this.#loaded?.faults.find(isUnavailable);
-    // The new supplement replaces the author's last one, which must not be lost because its block is out of reach.
+    // The new supplement replaces the author's previous one, whose contents must not be lost while its block
+    // is unavailable.
     if (outage && own.length < (this.#loaded?.generations.supplements.filter(isOwn).length ?? 0))
       throw outage;
     const seeds = distinctSeeds([

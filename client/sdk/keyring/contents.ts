@@ -20,8 +20,8 @@ export interface GenerationSeed {
 }
 
 /**
- * The categories and months of a device's writer kits, so that whoever starts a new generation can issue new
- * ones.
+ * The categories and months of a device's writer kits, so that the client that starts a generation can issue
+ * new kits.
  */
 export interface DevicePlan {
   device: Uint8Array;

@@ -8,21 +8,22 @@ import { entitledHolders, reachOf, type Holder } from './holders.ts';
 
 export interface DepartureOptions extends CallOptions {
   /**
-   * Whether to go on if the person or team that leaves is the last to hold some keys. With `false` the call then throws
-   * `last-key-holder`. By default it throws only for the holder and her team, and only while the keys can still be passed
-   * on. So an administrator's or a patient's call always takes effect at once.
+   * Whether to proceed if the departing person or team is the last holder of some keys. With `false` the call
+   * then throws `last-key-holder`. By default it throws only when the caller is the holder or in the holder's
+   * team, and only while the keys can still be passed on. So an administrator's or a patient's call always
+   * takes effect at once.
    */
   readonly allowKeyLoss?: boolean | undefined;
 }
 
 export interface Departure extends Submitted {
-  /** If true, a part of a record opens for nobody who is left, until the former holder is given access again. */
+  /** If true, nobody can open part of the record until the former holder is given access again. */
   readonly wasLastKeyHolder: boolean;
 }
 
 export interface KeyLossRisk {
   readonly isLastHolder: boolean;
-  /** The caller is on the holder's side, and the keys can still be passed on. */
+  /** True if the caller is the holder or in the holder's team, and the keys can still be passed on. */
   readonly canHandOver: boolean;
 }
 
@@ -37,7 +38,7 @@ export function readKeyLossRisk(
   { patient, leaver, self }: Record<'patient' | 'leaver' | 'self', Uint8Array>,
 ): KeyLossRisk & { readonly canRepair: boolean } {
   const holders = entitledHolders(get, patient, moment);
-  // Cover ends with the person who named it.
+  // Cover ends when the person who named it loses access.
   const hasOtherGround = (id: Uint8Array): boolean =>
     standing(get, patient, id, moment).grounds.some((one) =>
       ['patient', 'doctor', 'guardian'].includes(one),

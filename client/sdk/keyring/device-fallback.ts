@@ -1,6 +1,7 @@
 /**
- * Devices of releases up to 0.3.0 fall back to older kits when whoever sealed their newest ones is no longer in charge.
- * Their anchors still name the newest serial, so a share that omits empty compartments must allow for those records.
+ * Devices of releases up to 0.3.0 fall back to older kits when the person who sealed their newest kits is no
+ * longer in charge. Their anchors still name the newest serial, so a share that omits empty compartments must
+ * allow for those records.
  */
 import { equalBytes } from '#crypto';
 import {

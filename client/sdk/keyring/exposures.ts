@@ -1,4 +1,7 @@
-/** Finds those who hold a patient's newest keys and have no right to what is written next. It is part of `compareKeys`. */
+/**
+ * Finds the holders of a patient's newest keys who have no right to future records. It is part of
+ * `compareKeys`.
+ */
 import { equalBytes } from '#crypto';
 import {
   coversBox,
@@ -46,7 +49,10 @@ interface Subject {
 interface ExposureContext extends Subject, LockedBoxes {
   readonly get: Get;
   readonly moment: Moment;
-  /** Ordinary departures from teams count only then, because each generation costs an extension of every running share. */
+  /**
+   * Routine departures from teams count only once the keys are a day old, because each generation must extend
+   * every running share.
+   */
   readonly isDayOld: boolean;
 }
 
@@ -79,17 +85,17 @@ function hasUnknownHolders({ get, log, requesters, hasNetworkRestarted }: Exposu
     !log.isWhole ||
     linesOfKind(log, 'unknown').length > 0 ||
     requesters.length === REQUESTERS_MAX ||
-    // A restart from a backup forgets who got the keys in the lost blocks.
+    // After a restart from a backup, it is unknown who got the keys in the lost blocks.
     (hasNetworkRestarted && readNetworkRestarts(get).some(({ height }) => begun <= height))
   );
 }
 
-/** Whether the account may be in other hands since the block `sinceHeight`, or is no longer served. */
+/** Whether the account may have changed hands since the block `sinceHeight`, or is no longer served. */
 function hasLostAccess({ get, moment }: ExposureContext, id: Uint8Array, sinceHeight: number): boolean {
   const keysChanged = readFormerKeys(get, id).at(-1)?.untilHeight ?? -1;
   const person = readPerson(get, id);
   if (person === undefined) return false;
-  // Patients and guardians go on when their institution leaves.
+  // Patients and guardians keep their access when their institution leaves.
   const leftHeight = person.role === 'patient' ? null : readInstitution(get, person.home)?.untilHeight;
   return (
     (person.status !== 'active' && (person.decidedHeight ?? 0) >= sinceHeight) ||
@@ -115,7 +121,7 @@ function exposedPeople(context: ExposureContext): Uint8Array[] {
     ...sealers,
   ];
   return uniqueIds(candidates).filter((id) => {
-    // All of it is read before any of it decides, so that one request proves it.
+    // Read all the values before testing any, so that one request proves them.
     const hasBox = readKeyringEntries(get, patient, id).some(({ height }) => height >= log.sinceHeight);
     const isAccessLost = hasLostAccess(context, id, log.sinceHeight);
     const isEntitled = standing(get, patient, id, moment).scope === 'full';
@@ -141,7 +147,9 @@ function exposedRequesters(context: ExposureContext): Uint8Array[] {
   return exposed.map(({ person }) => person);
 }
 
-/** The ledger does not record the scope that a requester got, so any way to the full one counts. */
+/**
+ * The ledger does not record the scope that a requester got, so any possible access to the full scope counts.
+ */
 function mayHoldFullScope(
   { get, log, boxes }: ExposureContext,
   id: Uint8Array,
@@ -157,7 +165,10 @@ function mayHoldFullScope(
   );
 }
 
-/** Teams, cards, the emergency service and suspended readers whose box is for a reader or a key that counts no more. */
+/**
+ * Teams, cards, the emergency service and suspended readers whose box is sealed to a reader or a key that is
+ * no longer valid.
+ */
 function exposedLocks({ get, moment, patient, boxes, isDayOld }: ExposureContext): Uint8Array[] {
   if (boxes.length === 0) return [];
   const readers = lockedReaders(get, patient, moment.timeMs);
@@ -176,7 +187,10 @@ function exposedLocks({ get, moment, patient, boxes, isDayOld }: ExposureContext
   return boxes.filter((box) => isLockedOut(box) || (isDayOld && !isCurrent(box))).map(({ reader }) => reader);
 }
 
-/** Delegates keep a share's index keys, and the doctor of an emergency the keys that a deposit gave her. */
+/**
+ * Finds exposure through delegates, who keep a share's index keys, and emergency doctors, who keep the keys
+ * from a deposit.
+ */
 function exposedDelegates(context: ExposureContext): Uint8Array[] {
   const { get, moment, log } = context;
   const grants = linesOfKind(log, 'grant').flatMap(({ grant }) => (grant && readGrant(get, grant)) ?? []);

@@ -54,7 +54,7 @@ export interface Finding {
   readonly subject: Uint8Array | null;
 }
 
-/** What a client knows beyond the ledger's state. */
+/** The client's local knowledge, beyond the ledger's state. */
 export interface Inspection {
   readonly self: Uint8Array;
   readonly keyring: VaultKeyring;
@@ -108,7 +108,7 @@ function isUnsound(get: Get, { self, keyring: { patient }, status }: Inspection)
   // A card needs a committed generation.
   const needsCommitment =
     (card !== null || enrolment !== null) && readGenerations(get, patient) === undefined;
-  // Keys that are handed back to the patient stem from a restart that somebody else may have made.
+  // Keys that were handed back to the patient come from a new record that somebody else may have started.
   const isInherited =
     equalBytes(self, patient) &&
     (readKeyring(get, patient, self, 'own')?.height ?? 0) < trustedSince(get, patient);
@@ -116,12 +116,13 @@ function isUnsound(get: Get, { self, keyring: { patient }, status }: Inspection)
 }
 
 /**
- * The patient if her own copy is behind, devices that a starter omitted because their plan was unavailable, and readers
- * who missed a seed list. A seed list has no commitment, so only the number on a reader's box shows that.
+ * Finds missing boxes: the patient's if her own copy is outdated, those of devices that were omitted because
+ * their plan was unavailable, and those of readers who missed a seed list. A seed list has no commitment, so
+ * only the serial on a reader's box shows that it was missed.
  */
 function missingBoxes(get: Get, moment: Moment, { self, keyring, status, newest }: Inspection): Uint8Array[] {
   const { patient, devices, seeds } = keyring;
-  // Her own copy cannot be written over by anybody else.
+  // The patient needs her own copy, because nobody else can overwrite it.
   const isBehind =
     equalBytes(self, patient) && (readKeyring(get, patient, self, 'own')?.kitSerial ?? 0) < status.serial;
   const omitted = devices.filter(
@@ -154,7 +155,7 @@ function expectedBoxes(
   const { patient } = keyring;
   if (newest === undefined || newest.serial < status.ledgerSerial) return [];
   const isFull = standing(get, patient, self, moment).scope === 'full';
-  // Anybody else can seal only to her own team.
+  // A caller without the full scope can seal only to the caller's own teams.
   const teams = isFull ? [] : unlockRights(get, patient, self, moment.timeMs).map(({ team }) => team);
   const locked = lockedRecipients(get, patient, moment)
     .filter(({ id, scope }) => isFull || (scope === newest.scope && teams.some((team) => isSameId(team, id))))

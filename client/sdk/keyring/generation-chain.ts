@@ -1,4 +1,7 @@
-/** Opens a patient's generations from the newest to the oldest: by back links where they hold, else by the reader's boxes. */
+/**
+ * Opens a patient's generations from the newest to the oldest, through valid back links or else through the
+ * reader's boxes.
+ */
 import {
   equalBytes,
   fitsCommitment,
@@ -17,7 +20,10 @@ export type HeldGeneration = OpenGeneration & GenerationEntry;
 export interface GenerationChain {
   /** The generations that this reader can open, oldest first. */
   readonly held: readonly HeldGeneration[];
-  /** Those of them that no later one links to in both scopes, newest first. An unbroken chain has only its newest. */
+  /**
+   * The held generations that no later one links to in both scopes, newest first. In an unbroken chain that
+   * is only the newest.
+   */
   readonly unlinked: readonly HeldGeneration[];
 }
 
@@ -36,7 +42,7 @@ export async function openGenerationChain(
   const held: HeldGeneration[] = [];
   const unlinked: HeldGeneration[] = [];
   for (const generation of generations.toReversed()) {
-    // A secret of zeros could not be told from one that was wiped at sign-out.
+    // An all-zero secret would be indistinguishable from one that was wiped at sign-out.
     const fits = (secret: Uint8Array | undefined): secret is Uint8Array =>
       secret !== undefined && !isWiped(secret) && fitsCommitment(generation, scope, secret);
     const links = (claims.get(generation.serial) ?? []).filter(({ secret }) => fits(secret));
@@ -56,7 +62,7 @@ export async function openGenerationChain(
   return { held: held.toReversed(), unlinked };
 }
 
-/** Whether the newest generation that is held gives every scope what this reader has. */
+/** Whether the newest held generation leads, in every scope, to all the keys that this reader has. */
 export function isValidChain({ unlinked: [newest, ...others] }: GenerationChain): boolean {
   return (
     newest !== undefined &&

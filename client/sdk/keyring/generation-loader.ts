@@ -43,7 +43,7 @@ export interface LoadedGenerations extends GenerationChain {
   readonly supplements: readonly AuthoredSupplement[];
   /** Why a box or a supplement could not be used. */
   readonly faults: readonly ClientError[];
-  /** This reader is suspended, and may open more once she is reinstated. */
+  /** True if this reader is suspended, and may be able to open more after reinstatement. */
   readonly isSuspended: boolean;
 }
 
@@ -54,7 +54,7 @@ interface LoadInit {
   readonly get: Get;
   readonly seal: SealKeyPair;
   readonly scope: Scope;
-  /** Boxes with two locks that are opened where this person has no box of her own. */
+  /** The boxes with two locks to open where this person has no personal box. */
   readonly rights: readonly UnlockRight[];
   readonly unlocker: BoxUnlocker;
   /** Secrets that this client has already, by serial. */
@@ -95,7 +95,7 @@ export async function loadGenerations(
 ): Promise<LoadedGenerations> {
   const { chainId, keys, state } = connection;
   const faults: ClientError[] = [];
-  // A doctor's device keeps what it opened, because she has hundreds of patients.
+  // A doctor's device caches opened keys, because a doctor has hundreds of patients.
   const cache = equalBytes(patient, keys.id) ? undefined : await connection.keptKeyrings?.();
 
   const openOwn = async (
@@ -129,7 +129,7 @@ export async function loadGenerations(
     !isPersonalBox(box, patient) && rights.some((right) => coversBox(right, box));
   const wasEverReader = scope === 'full' && readKeyringEntries(get, patient, keys.id).length > 0;
   let own: { mayUnlock: boolean; isSuspended: boolean } | undefined;
-  /** A generation that began while this reader was suspended has a box with two locks for her. */
+  /** A generation that began while this reader was suspended has a box with two locks for the reader. */
   const openSuspended = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
     own ??= await followState(
       state,
@@ -143,7 +143,7 @@ export async function loadGenerations(
     try {
       return await openLocked(generation, (box) => isPersonalBox(box, keys.id));
     } catch (error) {
-      // Her own boxes need no node, so they must open even if too few nodes answer.
+      // Personal boxes need no node, so they must still open when too few nodes respond.
       if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
       faults.push(error);
       return undefined;

@@ -18,13 +18,16 @@ import type { CallOptions } from '../transport/call-options.ts';
 export interface GenerationLog {
   /** The block in which the generation began; 0 for the first. */
   readonly sinceHeight: number;
-  /** Its lines of the kinds in `LINE_KINDS`, newest first. */
+  /** The generation's lines of the kinds in `LINE_KINDS`, newest first. */
   readonly lines: readonly AuditLine[];
-  /** False if there were too many lines to read. A new generation then costs less than reading on. */
+  /**
+   * False if there were too many lines to read. Starting a new generation is then cheaper than reading the
+   * rest.
+   */
   readonly isWhole: boolean;
 }
 
-/** The kinds of line that matter for keys, by what they say. */
+/** The kinds of audit line that affect keys, grouped by meaning. */
 const LINE_KINDS = {
   /** The subject may have a personal box. */
   holder: ['assignment.end', 'cover.end', 'guardianship.end', 'device.revoke', 'keyring.give'],
@@ -56,7 +59,7 @@ interface CachedLog extends GenerationLog {
 
 export class GenerationLogs {
   readonly #connection: Connection;
-  /** By patient (hex). Audit lines never change, so a later write reads only the new ones. */
+  /** Cached logs by hex patient id. Audit lines never change, so a later write reads only the new ones. */
   readonly #cache = new BoundedMap<string, CachedLog>(CACHED_PATIENTS_MAX);
 
   constructor(connection: Connection) {
@@ -78,7 +81,7 @@ export class GenerationLogs {
       const positions = Array.from({ length: next - from }, (_, i) => next - 1 - i);
       const proven = await this.#connection.state.read(
         [stateKeys.kitSince(patient, serial), ...positions.map((i) => stateKeys.audit(patient, i))],
-        // The next write's snapshot should not ask for these lines again.
+        // Bypass the snapshot, so that the next write's snapshot does not request these lines again.
         withSnapshot(options, undefined),
       );
       sinceHeight = readKitSince(proven.get, patient, serial) ?? 0;

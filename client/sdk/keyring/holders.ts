@@ -1,6 +1,7 @@
 /**
- * Who can reach which of a patient's generations, by the boxes and back links on the ledger. Only a holder can tell whether
- * those are true, and the reconciler repairs false ones. Use these functions with `followState`.
+ * Computes who can open which of a patient's generations, from the boxes and back links on the ledger. Only a
+ * holder can tell whether those are valid, and the reconciler repairs invalid ones. Use these functions with
+ * `followState`.
  */
 import { equalBytes } from '#crypto';
 import {
@@ -21,7 +22,7 @@ import {
 } from '#consensus/ledger';
 import { uniqueIds } from '../collections.ts';
 
-/** A person with a box of her own, a team with the full scope, or the card. */
+/** A person with a personal box, a team with the full scope, or the card. */
 export interface Holder {
   readonly kind: 'person' | 'team' | 'card';
   readonly id: Uint8Array;
@@ -46,7 +47,7 @@ function opens(box: LockedBox, { kind, id, keyNumbers }: Holder): boolean {
   return kind === 'card' ? box.keyNumber === 0 : keyNumbers?.has(box.keyNumber) !== false;
 }
 
-/** The serials that these holders reach together. */
+/** The serials that these holders can open between them. */
 export function reachOf(get: Get, patient: Uint8Array, holders: readonly Holder[]): Set<number> {
   const newest = readKitSerial(get, patient);
   const firstCommitted = readGenerations(get, patient)?.firstSerial ?? newest + 1;
@@ -69,7 +70,8 @@ export function reachOf(get: Get, patient: Uint8Array, holders: readonly Holder[
       );
     const hasLockedBox = (): boolean => {
       const { boxes } = readLockedBoxes(get, patient, serial);
-      // Boxes that are not proven yet read as absent. Following the links meanwhile spares a read of all older boxes.
+      // Boxes that are not proven yet read as absent. Assume that they exist and follow the links, to avoid
+      // reading all older boxes.
       if (boxes.length + entries.length === 0) return true;
       return boxes.some(
         (box) =>

@@ -22,7 +22,7 @@ export interface KeyStore {
   /** State keys (hex) beyond `keyringKeys` that the last load needed. */
   readonly accessHints: ReadonlySet<string>;
   /**
-   * Brings the vault in line with `proven`, which must cover `keyringKeys`.
+   * Updates the vault from `proven`, which must cover `keyringKeys`.
    * @throws ClientError `record-invalid` when there are boxes and none opens
    */
   load(proven: ProvenValues, seal: SealKeyPair, options: CallOptions): Promise<KeyringStatus>;
@@ -31,11 +31,11 @@ export interface KeyStore {
   planDevice(plan: DevicePlan): void;
   /** Seals the keys to the patient's readers and devices. */
   publish(init: PublishInit, options: CallOptions): Promise<Submitted>;
-  /** Starts a generation. If another client was faster, the ledger refuses or the result is undefined. */
+  /** Starts a generation. If another client won the race, the ledger refuses or the result is undefined. */
   renew(categories: readonly string[], options: CallOptions): Promise<Submitted | undefined>;
 }
 
-/** What `Keyrings` lends to a store. */
+/** The dependencies that `Keyrings` passes to a store. */
 export interface KeyStoreContext {
   readonly connection: Connection;
   readonly keyring: VaultKeyring;
@@ -58,7 +58,7 @@ export interface PublishInit {
   readonly followsSeedLists?: boolean;
 }
 
-/** What loading a patient's keys has shown. */
+/** The result of loading a patient's keys. */
 export interface KeyringStatus {
   /** The newest serial whose keys this client has. */
   readonly serial: number;
@@ -74,9 +74,9 @@ export interface KeyringStatus {
   readonly isSummaryOnly?: boolean;
   /** This person is a member of a team that cares for the patient. */
   readonly isInTeam?: boolean;
-  /** It writes under the newest generation, and leaves renewing it to a full custodian. */
+  /** This client writes under the newest generation, but only a full custodian can renew it. */
   readonly cannotRenew?: boolean;
-  /** It lacks a committed generation. */
+  /** This client lacks a committed generation. */
   readonly hasGap?: boolean;
   /** The error for a box or supplement that no node could supply. A later load may find more keys. */
   readonly outage?: ClientError | undefined;
@@ -86,7 +86,7 @@ export const UNLOADED: KeyringStatus = { serial: 0, ledgerSerial: 0, isSound: tr
 
 /** The ledger's refusal codes when the keyring, or who is in charge, changed while keys were being sealed. */
 export const CONFLICT_CODES = ['kit-serial-wrong', 'recipient-not-allowed', 'readers-changed'] as const;
-/** How often a client seals again after such a conflict. */
+/** Maximum sealing attempts after such a conflict. */
 export const SEALING_ATTEMPTS_MAX = 5;
 
 /** The state keys that loading a keyring reads first. */

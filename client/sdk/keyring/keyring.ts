@@ -80,10 +80,13 @@ export class Keyrings {
   readonly #compartments = new BoundedMap<string, Compartment>(COMPARTMENTS_MAX);
   readonly #seedListLoader: SeedListLoader;
   readonly #reconciler: Reconciler;
-  /** As of the last `load` or sealing, by patient (hex). */
+  /** Each keyring's status as of the last `load` or sealing, by hex patient id. */
   readonly #statuses = new Map<string, KeyringStatus>();
   readonly #stores = new WeakMap<VaultKeyring, KeyStore>();
-  /** The last load of each keyring. Loads take effect in the order of their calls, so keys never go back. */
+  /**
+   * The last load of each keyring. Loads take effect in call order, so newer keys are never replaced by older
+   * ones.
+   */
   readonly #loads = new WeakMap<VaultKeyring, Promise<unknown>>();
   readonly #loadedHeights = new WeakMap<VaultKeyring, number>();
   #isDevice: boolean | undefined;
@@ -109,9 +112,10 @@ export class Keyrings {
   }
 
   /**
-   * Adds a step that runs at the end of every `loadToSeal` and `startGeneration` of a client that holds seeds. A step may
-   * call `loadToSeal` itself. If it fails with a `ClientError` the write goes on, and the next one tries again: whoever
-   * depends on the step must be able to see that it is outstanding.
+   * Adds a step that runs at the end of every `loadToSeal` and `startGeneration` of a client that holds
+   * seeds. A step may call `loadToSeal` itself. If it fails with a `ClientError`, the write continues and the
+   * next write retries the step. Anything that depends on the step must therefore be able to detect that it
+   * is outstanding.
    */
   afterRenewal(step: RenewalStep): void {
     this.#reconciler.addStep(step);
@@ -119,11 +123,12 @@ export class Keyrings {
 
   /** The patient's keyring in the vault, without a network request. */
   remembered(patient: Uint8Array): VaultKeyring {
-    // Reads and writes of a chart all pass here, and a bad id must not be saved in the vault.
+    // Every read and write of a chart goes through here, and an invalid id must not be saved in the vault.
     if (!ArrayBuffer.isView(patient) || patient.length !== 32)
       throw new ClientError('input-invalid', { what: 'patient must be an id of 32 bytes' });
     const { keyrings } = this.#connection.vault;
-    // Ids are public, and the first byte spares a server with many patients most of the comparisons.
+    // Ids are public, so compare the first byte first. That saves most comparisons on a server with many
+    // patients.
     const found = keyrings.find(
       (keyring) => keyring.patient[0] === patient[0] && equalBytes(keyring.patient, patient),
     );
@@ -133,7 +138,7 @@ export class Keyrings {
     return fresh;
   }
 
-  /** Drops a patient's keys, unless some exist only here. Her status stays, for an upload that is under way. */
+  /** Drops a patient's keys, unless some exist only here. The status is kept for any upload in progress. */
   forget(patient: Uint8Array): void {
     const { keyrings } = this.#connection.vault;
     const at = keyrings.findIndex((keyring) => keyring.isPublished && equalBytes(keyring.patient, patient));
@@ -166,7 +171,7 @@ export class Keyrings {
     const wanted = [...this.stateKeysOf(patient), ...self];
     const before = this.#loads.get(ownKeyring);
     const read = () => state.read(wanted, options);
-    // An earlier load may still get a newer answer than the snapshot, which then closes.
+    // Wait for an earlier load, which may get a newer response than the snapshot and so close it.
     const loaded = (before && snapshotOf(options)?.isOpen ? before.then(read) : read()).then(
       async (proven) => {
         await before;
@@ -322,8 +327,10 @@ export class Keyrings {
   }
 
   /**
-   * As `load`, before anything is sealed. It runs the reconciler, so the newest keys are then safe to write under.
-   * @throws ClientError `no-access` until this person has confirmed a patient who began anew
+   * Like `load`, for use before sealing anything. It runs the reconciler, so the newest keys are then safe to
+   * write under.
+   * @throws ClientError `no-access` until this person has confirmed the identity of a patient who started a
+   * new record
    */
   async loadToSeal(patient: Uint8Array, options: CallOptions = {}): Promise<VaultKeyring> {
     const ownKeyring = await this.#renewals.run(() => this.#loadAndRepair(patient, options));
@@ -351,8 +358,8 @@ export class Keyrings {
   }
 
   /**
-   * Sends the transaction that ends the access of a person or team. If only they hold some of the patient's keys, this client
-   * first repairs what it can.
+   * Sends the transaction that ends the access of a person or team. If that is the only holder of some of the
+   * patient's keys, this client first repairs what it can.
    * @throws ClientError `last-key-holder`, see `DepartureOptions`
    */
   async depart(

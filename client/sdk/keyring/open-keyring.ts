@@ -34,7 +34,7 @@ interface Opening {
   readonly contents: Promise<KeyringContents>;
 }
 
-/** Boxes that are being opened now, by the name of their entry. */
+/** Boxes that are currently being opened, by the name of their entry. */
 const openings = new WeakMap<Connection, Map<string, Opening>>();
 
 /**
@@ -81,7 +81,7 @@ async function openKeyringBox(
   const box = await blocks.get(entry.box, options);
   const context = keyringEntryContext(chainId, patient, keys.id);
   try {
-    // The platform's curves pay off for a doctor, who opens the keyrings of many patients.
+    // The platform's native curve operations are worth using for a doctor, who opens many patients' keyrings.
     const shared = isOfOthers ? await openedCapsule(capsuleIn(box), recipient) : undefined;
     const sealed = { senderId: entry.by, recipient, context, box, shared };
     const { plaintext, signature, message } = unsealBox(sealed);

@@ -1,4 +1,4 @@
-/** Who gets a personal box of a patient's keys. */
+/** Determines who gets a personal box of a patient's keys. */
 import { equalBytes } from '#crypto';
 import {
   inChargeOf,
@@ -35,13 +35,14 @@ export interface KeyringRecipient {
   readonly needsGift: boolean;
 }
 
-/** The active people in charge of the patient, herself included, and her active devices. */
+/** The patient, the active people in charge of her, and her active devices. */
 export async function readKeyringRecipients(
   { state, keys }: Connection,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<KeyringRecipient[]> {
-  // Account keys and readership come from one block, or keys that a recovery just installed could pass for a reader's.
+  // Read account keys and reader status from one block, or keys that a recovery just installed could be
+  // mistaken for a reader's.
   return await followState(
     state,
     (get, moment) => [...namedRecipients(get, patient, keys.id, moment), ...deviceRecipients(get, patient)],
@@ -89,8 +90,9 @@ export function servedDevice(get: Get, patient: Uint8Array, id: Uint8Array): Per
 }
 
 /**
- * Whether the patient began anew with keys of her own after a recovery, and `holder` has not yet confirmed who she is. The
- * ledger cannot tell her from administrators who took her account, so nothing is written under those keys before that.
+ * Whether the patient started a new record with new keys after a recovery, and `holder` has not yet confirmed
+ * her identity. The ledger cannot distinguish her from administrators who took over her account, so nothing
+ * is written under those keys until then.
  */
 export function isIdentityUnconfirmed(get: Get, patient: Uint8Array, holder: Uint8Array): boolean {
   const restartHeight = readRestartHeight(get, patient);

@@ -1,6 +1,7 @@
 /**
- * The reconciler compares who should hold a patient's keys with who does (`findings.ts`), repairs what this client can, and
- * reports the rest. It seals keys only to those who are readers already, and no repair takes a key away from anybody.
+ * The reconciler compares who should hold a patient's keys with who does (`findings.ts`), repairs what this
+ * client can, and reports the rest. It seals keys only to existing readers, and no repair takes a key away
+ * from anybody.
  */
 import { toHex } from '#crypto';
 import { stateKeys, type LockedReader } from '#consensus/ledger';
@@ -29,17 +30,17 @@ export interface ReconciledKeyring {
   readonly keyring: VaultKeyring;
   readonly store: KeyStore;
   readonly status: () => KeyringStatus;
-  /** Starts a generation. Undefined if another client was faster. */
+  /** Starts a generation. Returns undefined if another client won the race. */
   readonly renew: (options: CallOptions) => Promise<Submitted | undefined>;
   /** Seals the newest keys to all readers and devices again. */
   readonly reseal: (options: CallOptions) => Promise<Submitted>;
 }
 
-/** Brings something that depends on the newest generation up to date. It must be cheap when there is nothing to do. */
+/** Updates something that depends on the newest generation. It must be cheap when there is nothing to do. */
 export type RenewalStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
 
 interface Differences extends Omit<Comparison, 'expected'> {
-  /** Those among the `box-missing` findings whose box has two locks. */
+  /** The readers with a `box-missing` finding whose box has two locks. */
   readonly lockedReaders: readonly LockedReader[];
 }
 
@@ -65,7 +66,7 @@ export class Reconciler {
   async repair(subject: ReconciledKeyring, options: CallOptions): Promise<boolean> {
     const { serial, ledgerSerial, isSound, cannotRenew = false } = subject.status();
     const renew = async (): Promise<boolean> => cannotRenew || (await subject.renew(options)) !== undefined;
-    // Whatever else is wrong, a new generation goes to every reader and to nobody else.
+    // A new generation fixes every other problem too, since it goes to every reader and to nobody else.
     if (serial < ledgerSerial || (!isSound && !cannotRenew)) return await renew();
     let differences = await this.#compare(subject, options);
     if (await this.#repairTeams(differences.repairableTeams, options))
@@ -95,7 +96,10 @@ export class Reconciler {
     return true;
   }
 
-  /** Whether a team's key changed hands. A failure never stops a write, and the finding stays for the team's page. */
+  /**
+   * Repairs the teams' keys, and returns whether anybody got one. A failure never blocks a write; the team's
+   * page still shows it.
+   */
   async #repairTeams(teams: readonly Uint8Array[], options: CallOptions): Promise<boolean> {
     let isChanged = false;
     for (const team of teams) isChanged = (await this.#teamKeys.repairQuietly(team, options)) || isChanged;
@@ -143,7 +147,9 @@ export class Reconciler {
     };
   }
 
-  /** The present findings, including those that no client repairs by itself. It changes nothing. */
+  /**
+   * Returns the current findings, including those that no client repairs automatically. It changes nothing.
+   */
   async report(subject: ReconciledKeyring, options: CallOptions): Promise<KeyFinding[]> {
     const { keys, state } = this.#connection;
     const { keyring } = subject;
@@ -160,13 +166,16 @@ export class Reconciler {
     this.#steps.push(step);
   }
 
-  /** Carries running shares and the emergency summary into the newest generation. */
+  /**
+   * Runs the follow-up steps, which extend running shares and the emergency summary to the newest generation.
+   */
   async runSteps({ keyring: { patient }, status }: ReconciledKeyring, options: CallOptions): Promise<void> {
     const name = toHex(patient);
     if (this.#stepping.has(name)) return;
     this.#stepping.add(name);
     try {
-      // A generation that began meanwhile found the steps running, and left them to this call.
+      // Repeat if a generation began meanwhile: its caller skipped the steps because they were already
+      // running.
       for (
         let serial = -1, round = 0;
         serial !== status().serial && round < SEALING_ATTEMPTS_MAX;

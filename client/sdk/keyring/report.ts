@@ -1,4 +1,7 @@
-/** Completes the reconciler's findings for people: what waits for a deliberate act, and who can repair each finding. */
+/**
+ * Prepares the reconciler's findings for display: it adds those that need a user's decision, and who can
+ * repair each one.
+ */
 import { equalBytes } from '#crypto';
 import {
   peopleWith,

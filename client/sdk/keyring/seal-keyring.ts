@@ -41,16 +41,17 @@ export interface Sealing {
   readonly start?: Pick<Bodies['keyring.start'], 'commitments' | 'backLinks' | 'supplement' | 'locked'>;
   /** A supplement that was just stored. It is the whole result for a patient who has only a card. */
   readonly supplemented?: Submitted | undefined;
-  /** The sender has the keys through a team, and gets no box of her own. */
+  /** True if the sender has the keys through a team, and gets no personal box. */
   readonly isCarer?: boolean;
   /** The patient has chosen to start a new record. */
   readonly isRestart: boolean;
 }
 
 /**
- * Seals the contents to the patient's readers and devices, stores the boxes and puts their links on the ledger. `own`: the
- * link of the box that this client gets.
- * @throws ClientError `no-access` when this client is no reader, or one of `newReaders` is not in charge of the patient
+ * Seals the contents to the patient's readers and devices, stores the boxes and puts their links on the
+ * ledger. `own` in the result is the link of this client's box.
+ * @throws ClientError `no-access` when this client is not a reader, or one of `newReaders` is not in charge
+ * of the patient
  */
 export async function sealKeyring(
   connection: Connection,
@@ -83,8 +84,7 @@ export async function sealKeyring(
   if (start) {
     submitted = await submission.submit('keyring.start', { patient, kitSerial, entries, ...start }, options);
   } else {
-    // The patient's own entry is in the first update. Anybody in charge can name more people than fit into
-    // one update.
+    // There may be more recipients than fit into one update. The patient's own entry is in the first.
     for (const some of chunks(entries, KEYRING_ENTRIES_MAX))
       submitted = await submission.submit('keyring.update', { patient, entries: some, kitSerial }, options);
   }
@@ -119,7 +119,7 @@ async function refuseRestart(
     throw errorFor('keyring-shut');
 }
 
-/** Those of `all` who get a box from `sender`. */
+/** Selects the recipients in `all` who get a box from `sender`. */
 function selectRecipients(
   all: readonly KeyringRecipient[],
   sender: Uint8Array,

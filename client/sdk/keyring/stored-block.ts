@@ -6,7 +6,9 @@ import type { CallOptions } from '../transport/call-options.ts';
 export const isUnavailable = (error: unknown): error is ClientError =>
   error instanceof ClientError && error.api?.code === 'block-unavailable';
 
-/** A block, or the error that says that no node in reach has it. A sender can link a block that was never stored. */
+/**
+ * Returns a block, or the error if no reachable node has it. A sender can link a block that was never stored.
+ */
 export const fetchIfStored = (
   { blocks }: { readonly blocks: BlockReader },
   link: CID,

@@ -1,6 +1,7 @@
 /**
- * Supplements hold what a generation's secret cannot derive: seeds from before the first generation, labels and device
- * plans. A label is written as its first seed, of which only the name and the generation count.
+ * Supplements hold the data that cannot be derived from a generation's secret: seeds from before the first
+ * generation, labels and device plans. A label is stored as its first seed, of which only the name and the
+ * generation are used.
  */
 import {
   CryptoError,
@@ -74,8 +75,8 @@ export const distinctPlans = (plans: readonly DevicePlan[]): DevicePlan[] =>
 
 /**
  * Merges supplements, given oldest first. For a seed the patient's supplement has priority, and then the
- * latest, so that an honest reader can correct a false one. Her plans replace all earlier ones. Another
- * author's supplement is left out if it would leave the patient no room for her own.
+ * latest, so that an honest reader can correct an invalid one. The patient's plans replace all earlier ones.
+ * Another author's supplement is skipped if it would leave no room for the patient's own.
  */
 export function mergeSupplements(
   patient: Uint8Array,

@@ -56,7 +56,7 @@ export class CertifiedBlocks {
 
   /** Returns the number of validators that signed a block. @throws ClientError as `block` */
   async signers(height: number, options: CallOptions = {}): Promise<number> {
-    // Callers usually ask about a head that was just verified, whose certificate is still at hand.
+    // Callers usually ask about a head that was just verified, whose certificate is still cached.
     const certificate = this.#connection.state.certificateAt(height);
     if (certificate !== undefined) return decodeCertificate(certificate).signatures.length;
     return (await this.block(height, options)).signers.length;
@@ -140,7 +140,10 @@ export function decodeCertifiedTransaction(wire: Uint8Array): DecodedTransaction
   }
 }
 
-/** The same, but a transaction of a later version of the rules has the kind `unknown`. */
+/**
+ * Like `decodeCertifiedTransaction`, but a transaction from a later version of the rules gets the kind
+ * `unknown`.
+ */
 export function decodeAnyCertified(wire: Uint8Array): DecodedTransaction | UnknownTransaction {
   try {
     return decodeAnyTransaction(wire);

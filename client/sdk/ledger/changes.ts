@@ -1,4 +1,4 @@
-/** Asks the ledger what changed, instead of whether each thing changed. Every answer is proven. */
+/** Reads the ledger's change lists, which avoids polling each patient. Every result is proven. */
 import { toHex } from '#crypto';
 import {
   changedSince,
@@ -18,9 +18,9 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { ProvenState, ProvenValues } from './proven-state.ts';
 
-/** How far some change lists were read. It is plain JSON, so a program can store it. */
+/** The position up to which some change lists were read. It is plain JSON, so a program can store it. */
 export interface ChangeCursor {
-  /** The number of the network's restarts. A restart undoes blocks, so it makes a cursor useless. */
+  /** The number of network restarts. A restart undoes blocks, so it invalidates a cursor. */
   readonly term: number;
   /** For each watcher (hex), the first block time that was not read. */
   readonly nextMs: Readonly<Record<string, number>>;
@@ -37,8 +37,9 @@ export interface ChangeQuery {
 /** The answer of `changes.patients`. */
 export interface ChangedPatients {
   /**
-   * Undefined if the ledger cannot say, and every patient must be checked: before rules version 5, after a restart, for a
-   * watcher that the cursor lacks, and after changes to many thousands of patients.
+   * Undefined if the ledger cannot tell which patients changed, so that all must be checked. That happens
+   * before rules version 5, after a restart, for a watcher that the cursor lacks, and after changes to many
+   * thousands of patients.
    */
   readonly patients: readonly Uint8Array[] | undefined;
   readonly cursor: ChangeCursor;
@@ -61,7 +62,7 @@ export const changeListKeys = (): Uint8Array[] => [stateKeys.rules(), stateKeys.
 export const listsChanges = ({ get, height }: Pick<ProvenValues, 'get' | 'height'>): boolean =>
   rulesAt(get, height + 1) >= RULES.changeLists;
 
-/** What changed in a chart, and for which patients of a doctor or a team. */
+/** Reports whether a chart changed, and which of a doctor's or a team's patients changed. */
 export class Changes {
   readonly #state: ProvenState;
 
@@ -70,10 +71,10 @@ export class Changes {
   }
 
   /**
-   * Lists the patients for whom anything but a reading was committed while they were in the care of one of the watchers,
-   * including the acts that began and ended that care. A doctor also gets the patients of shares and requests that name her.
-   * Expiries and changes within a team are not listed. If nothing changed, this costs one small request.
-   *
+   * Lists the patients for whom anything other than a read was committed while they were in a watcher's care,
+   * including the actions that began and ended that care. A doctor also gets the patients of shares and
+   * requests addressed to that doctor. Expiries and changes within a team are not listed. If nothing changed,
+   * this takes one small request.
    * @example
    * const { patients, cursor } = await doctor.changes.patients({ watchers: [doctor.keys.id, team], since });
    */
@@ -108,7 +109,10 @@ export class Changes {
     };
   }
 
-  /** Returns the version of each patient's chart, in order. From rules version 5 on, that proves one entry for each. */
+  /**
+   * Returns the version of each patient's chart, in order. From rules version 5 on, this proves one state
+   * entry per patient.
+   */
   async charts(patients: readonly Uint8Array[], options: CallOptions = {}): Promise<ChartVersion[]> {
     if (patients.length === 0) return [];
     const proven = await this.#state.read(
@@ -125,7 +129,10 @@ export class Changes {
     });
   }
 
-  /** Earlier rules keep no head. Every erasure has an audit line, and every record a place in a lane. */
+  /**
+   * Fallback for earlier rules, which keep no chart head. Every erasure has an audit line, and every record
+   * has a lane position.
+   */
   async #chartsByLanes(patients: readonly Uint8Array[], options: CallOptions): Promise<ChartVersion[]> {
     const about = patients.flatMap((patient) => [stateKeys.auditCount(patient), stateKeys.writers(patient)]);
     const { get } = await this.#state.read(about, options);

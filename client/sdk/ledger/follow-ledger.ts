@@ -41,7 +41,9 @@ function idIn(body: object, field: string): string {
   return id instanceof Uint8Array ? toHex(id) : '';
 }
 
-/** Those of these patients, by hex id, whose account is erased or whose record is closed as a duplicate. */
+/**
+ * Filters these hex patient ids to those whose account is erased or whose record is closed as a duplicate.
+ */
 export async function readEndedRecords(
   client: PhrClient,
   patients: readonly string[],

@@ -10,11 +10,14 @@ export interface StateReader {
 }
 
 export interface FollowOptions extends CallOptions {
-  /** What is proven already. */
+  /** Values that are already proven. */
   readonly from?: ProvenValues | undefined;
-  /** The keys (hex) that the last run needed, which this one updates. With them one request is usually enough. */
+  /**
+   * The hex keys that the last run needed. This run updates them. With these hints, one request is usually
+   * enough.
+   */
   readonly hints?: Set<string> | undefined;
-  /** Proves all keys again at each step, so that the answer rests on one block. */
+  /** Proves all keys again at each step, so that the result comes from a single block. */
   readonly isAtomic?: boolean;
 }
 

@@ -30,7 +30,7 @@ export const MEMBERS_TRUST_MS = 30 * DAY_MS;
 export const TRUST_NODE = 'trust-node';
 
 /**
- * What a vault stores about the members: the newest verified set, and the time of the newest head that it
+ * The vault's record of the members: the newest verified set, and the time of the newest head that it
  * certified.
  */
 export interface MemberTrust {
@@ -140,8 +140,8 @@ export class MemberHistory {
   }
 
   /**
-   * A restart may have abandoned a change of the members. Former members could forge exactly that, so going back behind
-   * the members that this device knows always needs the `members` option.
+   * A restart may have abandoned a membership change. Former members could forge such a restart, so rolling
+   * back past the member set that this device knows always needs the `members` option.
    */
   async #followRestart(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<void> {
     const { members, vault } = this.#init;

@@ -42,7 +42,7 @@ import type { NodeHttpClient } from '../transport/http-client.ts';
 import type { Vault } from '../account/vault.ts';
 import { chunks } from '../collections.ts';
 
-/** Heights whose certified head is remembered, to notice two certificates for one height. */
+/** Number of certified heads that are cached, to detect two certificates for one height. */
 const HEADS_REMEMBERED = 256;
 
 /** Values (or proven absences) of state keys under a head that a quorum certified. */
@@ -244,7 +244,7 @@ export class ProvenState {
     const term = termOf(decodeCertificate(certificate).round);
     if (term > (this.#parts.vault.term ?? 0)) this.#enterTerm(term, header.height);
     if (this.isOutlived) throw new ClientError('network-restarted');
-    // Blocks of different terms are no fork.
+    // Blocks of different terms are not a fork.
     if (term < this.#term) return header;
     const head = { header: headerBytes, certificate, hash: hashHeader(header) };
     const known = this.#heads.get(header.height);
@@ -265,7 +265,8 @@ export class ProvenState {
     vault.newestHeight = this.#newestHeight = height;
     if (isUnused) this.#term = term;
     else vault.keyrings = [];
-    // In place, because a caller that is waiting for this very head may hold the keyring.
+    // Reset the keyrings in place, because a caller that is waiting for this head may hold a reference to
+    // one.
     for (const keyring of vault.keyrings)
       Object.assign(keyring, { boxes: [], seeds: [], kits: [], devices: [], isPublished: true });
   }
@@ -351,7 +352,7 @@ export class ProvenState {
     return { header, values, evidence };
   }
 
-  /** Proves the keys now, and keeps the answer as a snapshot while `run` lasts. */
+  /** Proves the keys now, and keeps the result as a snapshot until `run` finishes. */
   async usingSnapshot<T>(
     keys: readonly Uint8Array[],
     options: CallOptions,
@@ -361,7 +362,7 @@ export class ProvenState {
     this.#snapshots.add(snapshot);
     try {
       const answer = await this.#reads.read(keys.map(toHex), options);
-      // A newer answer that overtook this one has not been compared with it.
+      // Leave the snapshot empty if a newer response arrived first, because the two have not been compared.
       if (answer.height === this.#newestHeight) snapshot.fill(answer);
       return await run(snapshot);
     } finally {

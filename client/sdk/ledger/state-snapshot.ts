@@ -1,9 +1,8 @@
 /**
- * One fresh proof that answers all the reads which prepare a write.
- *
- * A snapshot belongs to one call and is requested after that call began. It only answers a read that it covers completely,
- * so the values of a read never come from two heights. It closes as soon as it may be outdated: when the client sends a
- * transaction, when any other answer contradicts it, or after `SNAPSHOT_AGE_MS_MAX`. Reads then go to the node again.
+ * One fresh proof that serves all the reads that prepare a write. A snapshot belongs to one call and is
+ * requested after that call began. It serves only a read that it covers completely, so the values of a read
+ * never come from two heights. It closes as soon as it may be outdated: when the client sends a transaction,
+ * when any other response contradicts it, or after `SNAPSHOT_AGE_MS_MAX`. Reads then go to the node again.
  */
 import { equalBytes } from '#crypto';
 import type { Header } from '#consensus';

@@ -81,13 +81,15 @@ export class TransactionSubmitter {
     return await this.#acknowledge(kind, body, submitted, records);
   }
 
-  /** Journals a record whose answer was lost, and which has been found on the ledger since. */
+  /** Journals a record whose response was lost, and which has since been found on the ledger. */
   async acknowledgeFound(patient: Uint8Array, recordId: Uint8Array, record: QueuedRecord): Promise<void> {
     const found = { hash: recordId, height: this.#connection.state.newestHeight };
     await this.#acknowledge('record.anchor', { patient }, found, journalRecords(recordId, record));
   }
 
-  /** Enters in the write journal something that a transaction ended along with it, as if it had been sent by itself. */
+  /**
+   * Journals a side effect of a transaction, such as a revocation, as if it had been a separate transaction.
+   */
   async acknowledgeEffect<K extends TransactionKind>(
     cause: Submitted,
     ended: Uint8Array,
@@ -97,7 +99,7 @@ export class TransactionSubmitter {
     await this.#acknowledge(kind, body, { ...cause, hash: ended });
   }
 
-  /** Enters a committed transaction in the write journal before the call returns to its sender. */
+  /** Adds a committed transaction to the write journal before the call returns. */
   async #acknowledge(
     kind: TransactionKind,
     sent: object,
@@ -176,7 +178,7 @@ export class TransactionSubmitter {
         }
         return submitted;
       } catch (error) {
-        // Another process of the same person was faster: read the new nonce and sign again.
+        // Another process of the same person used the nonce first. Read the new nonce and sign again.
         if (!isLedgerRefusal(error, 'nonce-used', 'nonce-ahead')) throw error;
       }
     }
@@ -274,7 +276,8 @@ export class TransactionSubmitter {
     const once = options.patienceMs === undefined ? options : { ...options, patienceMs: 0 };
     let attempts = 0;
     const post = async () => {
-      // An outage can end in a restart, and the transaction may rest on keys that went back with it.
+      // Check the head before a retry: an outage can end in a restart, which may have rolled back keys that
+      // the transaction uses.
       if (attempts++ > 0) await headHeight(state, once);
       return await api.post('/transactions', json, submittedSchema, once, init.use);
     };

@@ -6,16 +6,19 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import { isTransientError } from '../transport/retry.ts';
 import type { Submitted } from './submission.ts';
 
-/** Single requests in flight. A browser has six connections, and the page and a gap's filler need some. */
+/**
+ * Maximum concurrent single requests. A browser has six connections, and the page and `fillNonceGap` need
+ * some of them.
+ */
 const SINGLES_CONCURRENT = 4;
 
 /** The ways in which `TransactionSubmitter` signs and sends a batch. */
 export interface BatchSender<Body> {
   /** The whole batch in one request, from this nonce on. */
   readonly sendAll: (firstNonce: number, height: number) => Promise<Submitted[]>;
-  /** Sends one under this nonce, with an expiry counted from `height`. */
+  /** Sends one transaction under this nonce, with an expiry counted from `height`. */
   readonly send: (body: Body, nonce: number, height: number) => Promise<Submitted>;
-  /** Sends one by itself, under the next free nonce. */
+  /** Sends one transaction separately, under the next free nonce. */
   readonly submit: (body: Body) => Promise<Submitted>;
 }
 

@@ -60,7 +60,10 @@ export class SealedTable<Row> {
     }
   }
 
-  /** All rows by id, or only the one named. A row that neither the present nor the former keys open is undefined. */
+  /**
+   * Returns all rows by id, or only the row with this id. A row is undefined if neither the current nor the
+   * former keys open it.
+   */
   async list(id = ''): Promise<Map<string, Row | undefined>> {
     return new Map((await this.sealed(id)).map((row) => [row.id, row.open()]));
   }
@@ -80,7 +83,10 @@ export class SealedTable<Row> {
     await this.#init.store?.delete(this.#prefix() + id);
   }
 
-  /** @throws ClientError `no-keys` after a lock has overwritten the root: anybody could open what is sealed under zeros */
+  /**
+   * @throws ClientError `no-keys` after locking has zeroed the root, because anybody could decrypt data
+   * sealed under zeros
+   */
   keys(): DraftKeys {
     const { root, id } = this.#connection.keys;
     if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
@@ -104,7 +110,10 @@ export class SealedTable<Row> {
     return draftSlot(keys, `${this.#init.kind}/${name}`);
   }
 
-  /** Follows from the person's id, not from her keys: after a change of keys, older rows are still noticed. */
+  /**
+   * The prefix is derived from the person's id and not the keys, so older rows are still found after a key
+   * change.
+   */
   #prefix(): string {
     const { chainId, keys } = this.#connection;
     const { kind, tag = '' } = this.#init;

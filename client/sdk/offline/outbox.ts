@@ -25,9 +25,14 @@ export interface PendingEntry {
   readonly patient: Uint8Array;
   readonly records: readonly UploadRecord[];
   readonly createdAtMs: number;
-  /** It has a value beyond the patient's urgent limits. Tell the writer that nobody has been alerted. */
+  /**
+   * True if it has a value beyond the patient's urgent limits. Tell the writer that nobody has been alerted.
+   */
   readonly isUrgent: boolean;
-  /** Why it cannot be stored, as a code of docs/ERRORS.md. Null while it only waits for the network. */
+  /**
+   * The reason why it cannot be stored, as a code from docs/ERRORS.md. Null while it is only waiting for the
+   * network.
+   */
   readonly refusal: string | null;
 }
 
@@ -72,9 +77,12 @@ export class Outbox {
   readonly #limits: LimitsStore;
   readonly #client: () => Pick<PhrClient, 'emergencies' | 'records' | 'status'>;
   readonly #rows: SealedTable<Row>;
-  /** Separate from the rows, so that noting a refusal cannot bring back an entry that another process has discarded. */
+  /**
+   * Stored separately from the rows, so that saving a refusal cannot restore an entry that another process
+   * has discarded.
+   */
   readonly #refusals: SealedTable<string>;
-  /** Judged once, because reading a patient's limits is audited. */
+  /** Whether each entry is urgent. This is cached, because reading a patient's limits is audited. */
   readonly #urgency = new Map<string, boolean>();
   readonly #sending = new SerialQueue();
 
@@ -132,8 +140,8 @@ export class Outbox {
   }
 
   /**
-   * Sends the entries that wait, oldest first. Call it at every start and from time to time, and show what `list` still has.
-   * A refused entry stays, and is sent again only after `retry`.
+   * Sends the pending entries, oldest first. Call it at every start and periodically, and show the entries
+   * that `list` still returns. A refused entry is kept, and is sent again only after `retry`.
    * @returns the ids of the entries that are now stored
    * @throws ClientError `aborted`
    */
@@ -146,7 +154,7 @@ export class Outbox {
       const stored: string[] = [];
       for (const [id] of waiting) {
         if (await this.#isStopped(options)) break;
-        // Its writer may have discarded it while the earlier ones were sent.
+        // The entry may have been discarded while earlier entries were being sent.
         const row = (await this.#rows.list(id)).get(id);
         if (row === undefined) continue;
         try {
@@ -213,7 +221,10 @@ export class Outbox {
     return { kind: 'pending', id, ...row, isUrgent, refusal };
   }
 
-  /** Spares the writer the timeouts of an attempt that cannot succeed, unless she has asked to wait. */
+  /**
+   * Whether to skip an attempt that would only time out. It is never skipped if the caller has asked for
+   * retries.
+   */
   async #isStopped(options: CallOptions): Promise<boolean> {
     if ((options.patienceMs ?? 0) > 0) return false;
     const status = await this.#client()
@@ -237,7 +248,8 @@ export class Outbox {
     try {
       if (missing.length > 0) uploaded = await client.records.upload({ patient, records: missing }, options);
     } catch (error) {
-      // Only the answer may be lost, or another process may have been faster.
+      // The write may still have succeeded: the response may have been lost, or another process may have sent
+      // it first.
       failure = error;
     }
     const after = await client.records.anchored(ids, options);
@@ -248,7 +260,7 @@ export class Outbox {
       if (entry === undefined) throw failure;
       return { recordId, header: entry.header, sequence: entry.sequence, height: entry.height, holders };
     });
-    // The write journal must know every record that its writer believes stored, in case a restart undoes it.
+    // Journal every record that is reported as stored, in case a restart undoes it.
     for (const record of records) {
       if (uploaded.length === 0 || !missing.includes(record))
         await submission.acknowledgeFound(patient, recordIdOf(patient, keys.id, record.nonce), record);
@@ -259,7 +271,7 @@ export class Outbox {
   }
 }
 
-/** The code of an error that sending again will not cure. */
+/** The code of a permanent error, which a retry would not fix. */
 function refusalOf(error: unknown): string | undefined {
   if (error instanceof CryptoError) return error.code;
   if (!(error instanceof ClientError)) return undefined;

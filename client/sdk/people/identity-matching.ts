@@ -54,7 +54,7 @@ export interface EmergencySearchDay {
   readonly doctor: Uint8Array;
   readonly lastMs: number;
   readonly count: number;
-  /** Emergencies that she requested that day, after her first search. */
+  /** The number of emergencies that the doctor requested that day, after the first search. */
   readonly emergencies: number;
 }
 

@@ -24,8 +24,9 @@ export class Logins {
   }
 
   /**
-   * Returns the logins that the provider refuses, each with the time of the refusal in Unix milliseconds. The map is
-   * empty unless an administrator asks her own institution's node, and that node has a provider.
+   * Returns the logins that the provider refuses, each with the time of the refusal in Unix milliseconds. The
+   * map is empty unless the caller is an administrator of this node's institution, and the node has a
+   * provider.
    */
   async refusals(options: CallOptions = {}): Promise<Map<string, number>> {
     try {

@@ -98,13 +98,17 @@ export async function updateOwner(client: OwnerWriterClient, options: CallOption
   return true;
 }
 
-/** Replaces what a profile says, and keeps what a hospital has added: its numbers, other names, an address. */
+/**
+ * Replaces the fields that come from the profile, and keeps a hospital's additions: its numbers, other names
+ * and an address.
+ */
 function withProfile(
   stored: Resource,
   { name, gender, birthDate, identifier }: Resource,
   home: Uint8Array | undefined,
 ): Resource {
-  // Another institution's FHIR server writes her number back under the name of its issuer.
+  // Another institution's FHIR server writes the patient's number back under its issuer's system, so replace
+  // that too.
   const replaced = new Set<unknown>([DESK_SYSTEM, deskSystemOf(home)]);
   const numbers = [
     ...objectsOf(identifier),

@@ -23,7 +23,7 @@ export async function accountPatient(
   const profile =
     person &&
     (await client.profiles.of(person, options).catch((error: unknown) => {
-      // After a recovery or a claim, her own profile is sealed to keys that she does not have.
+      // After a recovery or a claim, the patient's own profile is sealed to keys that she does not have.
       if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
       throw error;
     }));
@@ -53,7 +53,10 @@ export async function knownPatients(
     .filter(({ resourceType }) => resourceType === 'Patient');
 }
 
-/** Opens the Patient resources in her record. Empty if the caller may not read them. @throws ClientError */
+/**
+ * Opens the Patient resources in a patient's record. Empty if the caller may not read them. @throws
+ * ClientError
+ */
 export async function openPatientResources(
   client: PatientLookupClient,
   init: { patient: Uint8Array; limit?: number },

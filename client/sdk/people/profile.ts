@@ -51,7 +51,7 @@ export const profileSchema = z.strictObject({
   birthDate: optionalDate,
   /** FHIR administrative gender. */
   sex: z.enum(['', 'female', 'male', 'other', 'unknown']),
-  /** The number by which the institution knows her: a record number, or a licence to practise. */
+  /** The institution's number for the person: a record number, or a licence to practise. */
   number: trimmedText(60),
   speciality: trimmedText(120),
   /** Telephone or e-mail, for the institution's office. */
@@ -113,7 +113,7 @@ export class Profiles {
     const from = await findNoteSender(connection, by, {}, options);
     const context = profileBoxContext(connection.chainId, person.id, connection.keys.id);
     const note = openNote(connection, { from, box, context }, parseProfile);
-    // Not cached, because the reader may get her former keys back.
+    // Not cached, because the reader's former keys may be restored later.
     if (note.kind === 'sealed') return shown ?? undefined;
     if (note.kind !== 'opened') throw new ClientError('record-invalid', { what: 'profile' });
     this.#known.set(link, note.value);

@@ -23,7 +23,7 @@ export interface RecordContent {
    * The keywords, each with its position in the writer's lane, so that a reader can detect a gap (SCHEME 6).
    */
   readonly keywords: readonly { readonly keyword: string; readonly n: number }[];
-  /** Where an imported resource came from. Records of earlier releases have none. */
+  /** The source of an imported resource. Records of earlier releases have none. */
   readonly origin?: Origin;
 }
 

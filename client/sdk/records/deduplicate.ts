@@ -23,7 +23,7 @@ export interface UnanchoredRecords {
   readonly opened: readonly Hit[];
 }
 
-/** The number of times that the same bytes can be erased before they are not stored again. */
+/** How many times the same bytes can be erased and stored again. */
 const ATTEMPTS_MAX = 16;
 
 export interface UnanchoredInit {
@@ -98,7 +98,8 @@ export async function findUnanchored(
     options,
   );
   const opened: Hit[] = [];
-  // `again`: records whose id is used up, and which get the nonce of the next attempt.
+  // `again` collects the records whose id belongs to an erased record. They get the nonce of the next
+  // attempt.
   const [again, twins]: [UploadRecord[], UploadRecord[]] = [[], []];
   const left = await mapConcurrently(named, async ({ record, slots }) => {
     const [first] = slots;
@@ -174,7 +175,7 @@ function findAnchors(
   return found;
 }
 
-/** Allows for a writer whose clock is not in the month of her block. */
+/** Allows for a writer's clock being in a different month from the block. */
 const CLOCK_MARGIN_MS = 28 * DAY_MS;
 
 /** Opens a record in the compartment that names it, in `month`, or in its month of entry. Undefined if it is in none. */

@@ -68,7 +68,7 @@ export async function erasePerson(
       const fromMs = Math.max(...(await read()).map((one) => (one.erasure === 'waiting' ? one.fromMs : 0)));
       throw errorFor('duplicates-waiting', { duplicates: held.length, fromMs });
     }
-    // Duplicates go first, because the right to erase them ends with the surviving account.
+    // Erase duplicates first, because the right to erase them ends with the surviving account.
     for (const one of duplicates.filter(({ erasure }) => erasure === 'due').toReversed())
       await submission.submit('person.erase', { patient: one.patient }, options);
   }
@@ -108,8 +108,8 @@ export async function requestErasures(
 }
 
 /**
- * Every record that anybody has proposed to close. The state leads only from a duplicate to its survivor, but each closure
- * needs an administrator, and the directory lists what administrators did.
+ * Finds every record that anybody has proposed to close. The state links only from a duplicate to its
+ * survivor, but each closure needs an administrator, and the directory lists the administrators' actions.
  */
 async function findClosedRecords(connection: Connection, options: CallOptions): Promise<Uint8Array[]> {
   const rules = await followState(connection.state, (get, { height }) => rulesAt(get, height + 1), options);

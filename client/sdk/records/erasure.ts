@@ -27,7 +27,10 @@ export class Erasure {
   readonly #connection: Connection;
   readonly #summaries: EmergencySummaryUpdater;
   readonly #client: () => PhrClient;
-  /** Copies that went with another record, by hex id. A program that tracks a file's parts may still ask to erase them. */
+  /**
+   * Copies that were erased with another record, by hex id. A program that tracks a file's parts may still
+   * ask to erase them.
+   */
   readonly #erasedCopies = new Map<string, Submitted>();
   /** For each patient, the oldest block of the records erased with `summary: 'later'`. */
   readonly #quotedSince = new Map<string, number>();
@@ -82,7 +85,7 @@ export class Erasure {
     options: CallOptions = {},
   ): Promise<Submitted> {
     const client = this.#client();
-    // Whatever is wrong with a call, the transaction's own checks name it.
+    // Submit an invalid call unchanged, so that the transaction's own validation reports the error.
     if (records.length > ERASE_RECORDS_MAX || ![patient, ...records].every(isId))
       return await this.#submit(patient, records, options);
     const { carryOut, planErasure, readEntries } = await loadErasure();
@@ -106,7 +109,7 @@ export class Erasure {
     const context = this.#contextOf(patient);
     const plan = await planErasure(context, versions, options);
     const isHeld = plan.copies.some(({ kind, isDue }) => kind === 'version' && !isDue);
-    // This is refused, unless the wait has ended since the last block.
+    // The ledger refuses this, unless the waiting period has ended since the last block.
     const forced = isHeld ? await this.#submit(patient, ids, options) : undefined;
     const copies = forced ? await withRights(client, patient, plan.copies, options) : plan.copies;
     const result = await carryOut(context, { ...plan, copies }, options);

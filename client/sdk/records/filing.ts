@@ -149,7 +149,10 @@ export class Filing {
     return versions;
   }
 
-  /** The versions that share a resource id with these drafts, including the drafts, by their id keyword. */
+  /**
+   * Finds the versions that share a resource id with these drafts, including the drafts, grouped by id
+   * keyword.
+   */
   async #namesakes(
     patient: Uint8Array,
     drafts: readonly Draft[],
@@ -179,7 +182,7 @@ export class Filing {
     }
   }
 
-  /** Writes no audit line, because nothing of these records is returned to the caller. */
+  /** Opens records without an audit line, because none of their content is returned to the caller. */
   async #open(
     patient: Uint8Array,
     hits: readonly Hit[],
@@ -198,7 +201,10 @@ export class Filing {
   }
 }
 
-/** Gives a record these compartments, as far as its slots allow. Readers who lose it are told that it was replaced. */
+/**
+ * Assigns these compartments to a record, as far as its slots allow. Readers who lose access see that it was
+ * replaced.
+ */
 export function placed<T extends QueuedRecord>(record: T, placement: Placement): T {
   const labels = distinct(placement.labels);
   const [category = record.category, ...categories] = distinct(placement.categories);
@@ -219,7 +225,7 @@ export function placed<T extends QueuedRecord>(record: T, placement: Placement):
   };
 }
 
-/** A record on its way to the ledger. `resource` is only parsed where filing depends on it. */
+/** A record that is being prepared for upload. `resource` is parsed only where filing depends on it. */
 interface Draft extends Version {
   readonly record: QueuedRecord;
   readonly idKeyword: string | undefined;
@@ -306,7 +312,10 @@ function correctionPlacement(
   };
 }
 
-/** An imported version joins the versions that it supersedes. One that is already superseded is history. */
+/**
+ * An imported version is filed with the versions that it supersedes. A version that is already superseded is
+ * filed as history.
+ */
 function importPlacement({ resource, placement }: Draft, versions: readonly Version[]): Placement {
   if (resource === undefined) return placement;
   let { labels, months } = placement;
@@ -330,7 +339,10 @@ function idKeywordOf(resource: Resource | undefined): string | undefined {
   return id === undefined ? undefined : `id:${toHex(sha256(utf8(id))).slice(0, 16)}`;
 }
 
-/** Cuts keywords to what fits into each slot. A record that loses some is marked, so that a word search opens it. */
+/**
+ * Truncates the keywords to fit each slot. A record that loses some is marked, so that a word search opens
+ * it.
+ */
 function fitKeywords(keywords: readonly string[], slots: number): string[] {
   const [room, all] = [Math.floor(KEYWORDS_MAX / slots), distinct(keywords)];
   return all.length <= room ? all : distinct([MORE_WORDS_KEYWORD, ...all]).slice(0, room);

@@ -5,7 +5,7 @@ import type { StateReader } from '../ledger/follow-state.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Returns those of these records that the ledger proves erased, singly or with their patient's account. */
+/** Returns the records that the ledger proves were erased, individually or with their patient's account. */
 export async function findErased<T extends Pick<Hit, 'recordId' | 'patient'>>(
   state: StateReader,
   records: readonly T[],

@@ -1,4 +1,4 @@
-/** Records that an import stores, and those that it need not store because they are copies from the patient's own export. */
+/** Prepares records for an import, and skips those that are copies from the patient's own export. */
 import { equalBytes, fromHex, sha256, toHex } from '#crypto';
 import {
   clinicalMonthOf,
@@ -30,7 +30,7 @@ export function importedRecord(
 
 type RecordReader = Pick<Records, 'anchored' | 'search' | 'openEach'>;
 
-/** Leaves out the records whose export names a record that this patient still has. */
+/** Skips the records whose export refers to a record that this patient still has. */
 export async function withoutNamedCopies(
   reader: RecordReader,
   { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
@@ -46,7 +46,10 @@ export async function withoutNamedCopies(
   return records.filter((record) => !copies.has(record));
 }
 
-/** Whether an imported FHIR file names this very account, which marks it as an export of the record it goes into. */
+/**
+ * Whether an imported FHIR file names this same account, which marks it as an export of the record that it is
+ * imported into.
+ */
 export function namesAccount(records: readonly UploadRecord[], patient: Uint8Array): boolean {
   const id = toHex(patient);
   return records.some((record) => {

@@ -66,11 +66,10 @@ export async function readAnchorProvisional(
 
 /**
  * The next free position of every (compartment, keyword) in this writer's own lanes. Positions are first
- * counted in her own anchors, so that no node learns a keyword, and are then tracked here.
- *
- * While the index still has every word, a client without a log finds them by exponential and then interval
- * search over proven index reads. That works because a lane has one writer and no gaps: its used positions
- * precede all free ones.
+ * counted in the writer's own anchors, so that no node learns a keyword, and are then tracked here. While the
+ * index still has every word, a client without a log finds them by exponential and then interval search over
+ * proven index reads. That works because a lane has one writer and no gaps: its used positions precede all
+ * free ones.
  */
 export class LaneCounters {
   readonly #connection: Connection;
@@ -101,7 +100,8 @@ export class LaneCounters {
     }: { wanted: LaneKeywords; isIndexed: boolean; length: number; end: number | undefined },
     options: CallOptions,
   ): Promise<void> {
-    // The ledger notices an outdated counter by the repeated listing tag, which the parts of a file do not have.
+    // The ledger detects an outdated counter by a repeated listing tag. File parts have none, so their
+    // counters are not reused.
     const mayRepeat = wanted.used.some(
       ({ keyword, name }) => keyword === FILE_PART_KEYWORD && this.#next.has(name),
     );

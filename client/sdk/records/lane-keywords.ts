@@ -42,7 +42,7 @@ export class LaneKeywords {
     return [...this.#compartments.values()].flatMap(({ keywords }) => [...keywords.values()]);
   }
 
-  /** The keywords that are used, and the one that lists each of their compartments. */
+  /** The keywords in use, plus the listing keyword of each of their compartments. */
   withListings(): LaneKeyword[] {
     const unlisted = [...this.#compartments.values()].filter(
       ({ keywords }) => !keywords.has(LISTING_KEYWORD),

@@ -18,7 +18,7 @@ export interface RecordName {
   readonly category: string;
   /** Chosen by the software that writes the record and looks for it. */
   readonly name: string;
-  /** Who wrote its first version, if not the patient. */
+  /** The writer of the record's first version, if that is not the patient. */
   readonly writer?: Uint8Array;
 }
 

@@ -64,7 +64,7 @@ export interface AnchoredHeader {
 interface ProvenHit {
   readonly hit: Hit;
   readonly record: RecordEntry;
-  /** The writer's keys at the anchor's height. She may have others by now. */
+  /** The writer's keys at the anchor's height. They may have changed since. */
   readonly signKeys: readonly Uint8Array[];
   readonly writerRole: Person['role'];
 }
@@ -199,7 +199,10 @@ async function unlessErased<T>(
   }
 }
 
-/** Neither erased nor replaced. A replaced record leaves the state, see `UploadInit.isProvisional`. */
+/**
+ * Whether a record is neither erased nor replaced. A replaced record leaves the state; see
+ * `UploadInit.isProvisional`.
+ */
 function isPresent(record: RecordEntry | undefined, patient: Person | undefined): record is RecordEntry {
   return record?.erasedHeight === null && patient?.status !== 'revoked';
 }

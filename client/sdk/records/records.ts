@@ -56,11 +56,12 @@ export interface RecordSelection {
   readonly months: readonly string[];
 }
 
-/** Runs once the audit lines of an opening are secured. */
+/** Runs once the audit lines of an opening are committed or queued. */
 type OpeningStep = (records: readonly OpenedRecord[], options: CallOptions) => Promise<void>;
 
 /**
- * The records of the patients whose seeds this person holds: her own, or those of a patient in her charge.
+ * The records of the patients whose seeds this person holds: the person's own, and those of patients in the
+ * person's charge.
  */
 export class Records {
   readonly #connection: Connection;
@@ -219,7 +220,8 @@ export class Records {
     if (seeds.length === 0 || months?.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     const all = keyring.seeds.map(({ category }) => category);
     const where = months === undefined ? { seeds } : { compartments: searchCompartmentsFor(seeds, months) };
-    // With the summary scope, records that no seed lists are to be expected. The gap is then in the keys or the question.
+    // With the summary scope, records outside the held seeds are expected. A gap can then only come from the
+    // keys or the query.
     const { isSummaryOnly = false, hasGap = false } = this.#keyrings.status(patient);
     const isPartial =
       isSummaryOnly && (hasGap || categories.some((name) => scopeOfCategory(name) === 'full'));
@@ -272,7 +274,7 @@ export class Records {
         options,
       );
     };
-    // A list of patients is not a look at their devices.
+    // Listing patients must not prompt their devices for new readings.
     const background = { ...options, isBackground: true };
     await Promise.all([
       prefetchKeys(),
@@ -288,7 +290,7 @@ export class Records {
   /** Whether the patient's log, as far as a search has fetched it, has any erasure. */
   hasErasures(patient: Uint8Array): boolean {
     const log = patientLogCacheFor(this.#connection).peek(patient);
-    // A search through the node's index has no log, and meets erased records among its hits.
+    // A search through the node's index has no log, and finds erased records among its hits.
     return log?.lanes.size ? log.erased.length > 0 : this.#connection.erased.size > 0;
   }
 
@@ -363,7 +365,7 @@ export class Records {
           month: hit.compartment.period,
           keywords: keywords.map(({ keyword }) => keyword),
           amends: hit,
-          // A version that only adds a label says nothing new, so it raises no alert.
+          // A version that only adds a label has no new values, so it raises no alert.
           urgent: [],
         };
         return placed(version, { ...placement, labels: [...placement.labels, ...labels] });

@@ -46,7 +46,7 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
   } = init;
   // Each label adds a lane with the same keywords, and all lanes share the record's tags.
   const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
-  // A search for a date means when it happened, wherever it is filed.
+  // A date search uses the clinical date, whichever month the record is filed under.
   const searchMonth = init.month === undefined && isListEntry(resource) ? clinicalMonthOf(resource) : month;
   const derived = keywordsOf(resource, { ...init, category, month: searchMonth, keywordsMax });
   const keywords = withDocumentWords(resource, [...derived, ...(init.keywords ?? [])], keywordsMax);
@@ -67,7 +67,10 @@ export const isFiledByRule = ({
   derivedMonth,
 }: Pick<UploadRecord, 'month' | 'derivedMonth'>): boolean => month === derivedMonth;
 
-/** Undefined for what is not a FHIR resource: one writer's malformed record must not keep the others from being read. */
+/**
+ * Returns undefined for anything but a FHIR resource, so that one malformed record does not block reading the
+ * others.
+ */
 export function tryParseResource({
   resource,
   origin,

@@ -62,7 +62,7 @@ export async function prepareResource(
 ): Promise<{ patient: Uint8Array; records: UploadRecord[] }> {
   if (month !== undefined && !MONTH.test(month)) throw invalid('month must be YYYY-MM or all');
   const bytes = encodeInput(input);
-  // Parsed again, so that a `Date` counts as the text that is stored.
+  // Parse the bytes again, so that a `Date` is treated as the stored text.
   const resource = parseResource(bytes);
   const patient = await resolvePatient(client, named, options);
   const reference = textOf(at(resource, 'subject', 'reference') ?? at(resource, 'patient', 'reference'));
@@ -77,7 +77,10 @@ export async function prepareResource(
   return { patient, records: [{ ...record, ...(amends && { amends }) }] };
 }
 
-/** A misspelt category would match nothing, which looks like a proof that there is nothing. @throws ClientError */
+/**
+ * Rejects a misspelt category, whose empty result would look like proof that no records exist. @throws
+ * ClientError
+ */
 export function checkCategories(categories: readonly string[]): void {
   const isKnown = (name: string): boolean => CATEGORIES.some((known) => known === name) || isLabel(name);
   if (!Array.isArray(categories) || categories.length === 0 || !categories.every(isKnown))
@@ -87,7 +90,7 @@ export function checkCategories(categories: readonly string[]): void {
 function encodeInput(input: unknown): Uint8Array {
   if (!isObject(input) || !RESOURCE_TYPE.test(textOf(input['resourceType']) ?? ''))
     throw invalid('the resource must be an object with a resourceType');
-  // Stored whole, its entries could be neither found nor shared by category.
+  // If a Bundle were stored as one record, its entries could not be found or shared by category.
   if (input['resourceType'] === 'Bundle') throw invalid('write the entries of a Bundle one by one');
   let bytes: Uint8Array;
   try {

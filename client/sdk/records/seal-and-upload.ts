@@ -58,9 +58,15 @@ export interface UploadRecord {
   readonly mediaType?: string;
   /** The source of an imported resource, which is encrypted with it. */
   readonly origin?: Origin;
-  /** The id of the record that this was exported from. `uploadOnce` leaves it out if the patient has that record. */
+  /**
+   * The id of the record that this was exported from. `uploadOnce` skips this record if the patient has that
+   * one.
+   */
   readonly copyOf?: Uint8Array;
-  /** What earlier releases made of the same row of a table. `uploadOnce` leaves it out if the patient has one of them. */
+  /**
+   * The forms in which earlier releases stored the same table row. `uploadOnce` skips the record if the
+   * patient has one of them.
+   */
   readonly earlierForms?: readonly Uint8Array[];
   readonly category: string;
   /** `YYYY-MM` or `all`. */
@@ -96,7 +102,7 @@ export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
    * Called when the node has stored a block of a large body. The next block waits for the returned promise.
    */
   readonly onStored?: (bytes: number) => Promise<void>;
-  /** Its anchor tells the nodes that it is urgent. Set only with the patient's consent. */
+  /** If true, the anchor tells the nodes that the record is urgent. Set only with the patient's consent. */
   readonly raisesNotice?: boolean;
   readonly screening?: UploadedRecord['screening'];
 }
@@ -123,12 +129,15 @@ export interface UploadedRecord {
   readonly recordId: Uint8Array;
   readonly header: CID;
   readonly sequence: number;
-  /** Block that anchored it. */
+  /** The height of the block that anchored the record. */
   readonly height: number;
   /** How many institutions have signed that they hold it. */
   readonly holders: number;
   readonly isProvisional?: boolean;
-  /** Set if it raised an alert, has results that were not checked for urgent values, or has codes without a meaning. */
+  /**
+   * Set if the record raised an alert, has results that were not checked for urgent values, or has unmapped
+   * codes.
+   */
   readonly screening?: {
     readonly isUrgent: boolean;
     /** One reason for each result. */

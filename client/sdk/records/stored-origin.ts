@@ -1,6 +1,7 @@
 /**
- * Keeps a record's origin in its sealed content. Clients of earlier releases refuse a content with a new member, so the
- * origin travels as the last entries of the keyword list, which they accept. These entries have no search tags.
+ * Stores a record's origin in its encrypted content. Clients of earlier releases reject content with a new
+ * field, so the origin is stored as the last entries of the keyword list, which they accept. These entries
+ * have no search tags.
  */
 import { isObject, parseOrigin, type Origin } from '#client/clinical';
 
@@ -30,7 +31,7 @@ export function appendOrigin(keywords: readonly KeywordEntry[], origin: Origin, 
   return [...keywords.slice(0, max - pieces.length), ...pieces];
 }
 
-/** A malformed origin is dropped, and the record reads like one without. */
+/** A malformed origin is dropped, and the record is read as if it had none. */
 export function splitOrigin(entries: readonly KeywordEntry[]): { keywords: KeywordEntry[]; origin?: Origin } {
   const isPiece = ({ keyword }: KeywordEntry): boolean => keyword.startsWith(PREFIX);
   const keywords = entries.filter((entry) => !isPiece(entry));

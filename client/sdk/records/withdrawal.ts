@@ -63,7 +63,8 @@ export async function prepareWithdrawals(
     );
     for (const [stored, opened] of namesakes) {
       const by = retracted.get(stored);
-      // The patient has withdrawn an upheld record before, or corrected it, and another file of hers changes nothing.
+      // Skip an upheld record that the patient has already withdrawn or corrected: importing another file
+      // changes nothing.
       const isAnswered = opened.hit.upheld?.isErased === false && equalBytes(client.keys.id, patient);
       if (by && !isAnswered) records.push(buildNextVersion(opened, enteredInErrorCopy(stored, by), author));
     }

@@ -6,7 +6,7 @@ import { ClientError } from '#node/api';
 import type { ClientCore, PhrClient } from '../client.ts';
 import type { Connection } from '../connection.ts';
 
-/** A client whose methods, detached ones too, always reach the core of the present term. */
+/** Returns a client whose methods, even when detached, always call the core of the current term. */
 export function followRestarts(createCore: (previous?: Connection) => ClientCore): PhrClient {
   let core = createCore();
   const current = (): ClientCore => {
@@ -14,7 +14,7 @@ export function followRestarts(createCore: (previous?: Connection) => ClientCore
     return core;
   };
 
-  /** The call that discovers a restart is made again, unless a part of it may have been committed. */
+  /** The call that detects a restart is retried, unless part of it may have been committed. */
   const call = (run: (client: PhrClient) => unknown): unknown => {
     const { client, connection } = current();
     const sentBefore = connection.submission.sentCount;

@@ -1,4 +1,7 @@
-/** The journal's summary of a committed transaction: enough to name it to its sender, or to repeat it. */
+/**
+ * The journal's summary of a committed transaction, with enough detail to describe it to the user or to
+ * repeat it.
+ */
 import { grantIdOf } from '#crypto';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { previewResource, type Resource } from '#client/clinical';
@@ -46,7 +49,7 @@ const KEPT_FIELDS: ReadonlySet<string> = new Set([
   'provisional',
 ]);
 
-/** Kinds that clients send by themselves, and that nobody could be asked to enter again. */
+/** Transaction kinds that clients send automatically, and that a user could not be asked to enter again. */
 const AUTOMATIC_KINDS =
   /^(access\.|evidence\.|key\.request|keyring\.(?!give)|grant\.extend|emergency\.confirm|network\.|roster\.)/;
 
@@ -79,7 +82,7 @@ export function journalBody(
   return Object.fromEntries(Object.entries(body).filter(([name]) => isKept(name)));
 }
 
-/** Empty for an emergency summary, which clients write again by themselves. */
+/** Empty for an emergency summary, which clients rewrite automatically. */
 export function journalRecords(recordId: Uint8Array, record: QueuedRecord): JournalRecord[] {
   const { category, month, resource } = record;
   if (record.keywords.includes(SUMMARY_KEYWORD)) return [];
@@ -97,7 +100,7 @@ function titleOf(bytes: Uint8Array): string {
       .what.slice(0, TITLE_LENGTH_MAX)
       .toWellFormed();
   } catch {
-    // A record need not be JSON or valid FHIR, and must be saved all the same.
+    // A record must be saved even if it is not JSON or valid FHIR.
     return '';
   }
 }

@@ -8,7 +8,10 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 /** `undone`: the record is proven absent from the ledger. `unavailable`: it is on the ledger, but the node finds no copy. */
 export type LossReason = 'undone' | 'unavailable';
 
-/** Says for each record why it is lost; undefined when it is there, erased, or newer than every restart. */
+/**
+ * Returns the reason why each record is lost, or undefined if it exists, was erased or is newer than every
+ * restart.
+ */
 export async function findLostRecords(
   connection: Connection,
   recordIds: readonly Uint8Array[],
@@ -30,8 +33,8 @@ export async function findLostRecords(
 }
 
 /**
- * The ids (hex) among these that a disaster left on the ledger without a copy. Whoever skips what is already stored must
- * not skip them. It costs nothing on a network that was never restarted.
+ * Finds the hex ids among these whose record is on the ledger but lost all its copies in a disaster.
+ * Deduplication must not skip them. It makes no request on a network that was never restarted.
  */
 export async function findUnavailable(
   connection: Connection,
@@ -42,7 +45,7 @@ export async function findUnavailable(
   return new Set(recordIds.filter((_, i) => reasons[i] === 'unavailable').map(toHex));
 }
 
-/** Holders store a record as a whole, so its header and the root of its body stand for all its blocks. */
+/** Holders store a record as a whole, so it is enough to check its header and the root of its body. */
 async function isAvailable({ blocks }: Connection, header: CID, options: CallOptions): Promise<boolean> {
   const { patienceMs: _, ...once } = options;
   try {

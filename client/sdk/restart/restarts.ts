@@ -1,4 +1,4 @@
-/** Tells a person what a restart by agreement has undone (docs/RECOVERY.md). */
+/** Reports the changes that a restart by agreement has undone (docs/RECOVERY.md). */
 import { toHex } from '#crypto';
 import { STATE, type NetworkRestart, type TransactionKind } from '#consensus/ledger';
 import { ClientError } from '#node/api';
@@ -41,14 +41,19 @@ export interface UndoneChange {
 export interface RestartReport {
   /** The term of the newest restart. */
   readonly term: number;
-  /** Oldest first. Empty when the person's registration or new keys were undone, so that she cannot read the ledger. */
+  /**
+   * The restarts, oldest first. Empty if the person's registration or new keys were undone, so that the
+   * ledger cannot be read.
+   */
   readonly restarts: readonly RestartSpan[];
   readonly lostRecords: readonly LostRecord[];
   /** Revocations and erasures that are in force again. */
   readonly repeated: readonly UndoneChange[];
-  /** Changes that the person must make again if she still wants them, including revocations that were not repeated. */
+  /**
+   * Changes that must be made again if they are still wanted, including revocations that were not repeated.
+   */
   readonly toRedo: readonly UndoneChange[];
-  /** True when this device saved more in that time than it can still name. */
+  /** True if this device saved more in that period than its journal still lists. */
   readonly isTruncated: boolean;
 }
 
@@ -108,7 +113,7 @@ export class Restarts {
     return { term: newest.term, restarts: spans, lostRecords, ...changes };
   }
 
-  /** Ends the reporting of these restarts on this device, and forgets what the report listed. */
+  /** Stops reporting these restarts on this device, and clears the items that the report listed. */
   async dismiss({ term }: Pick<RestartReport, 'term'>, options: CallOptions = {}): Promise<void> {
     const { journal, repeater, state } = this.#connection;
     const restarts = (await state.restarts(options)).filter((restart) => restart.term <= term);
@@ -176,7 +181,7 @@ export class Restarts {
       const mayBeReplaced = entry.body['provisional'] === true && !isUndone(entry);
       const found = (entry.records ?? []).flatMap((record) => {
         const reason = reasons.next().value;
-        // The record that describes a file is saved after its parts, and stands for them.
+        // The record that describes a file is saved after its parts, and is reported in their place.
         const isExplained = reason === 'undone' && (mayBeReplaced || record.isFilePart === true);
         return reason === undefined || isExplained ? [] : lostRecord(entry, record, reason);
       });
@@ -192,7 +197,7 @@ export class Restarts {
   async #undoneChanges(isUndone: (position: Position) => boolean, options: CallOptions) {
     const { journal, state } = this.#connection;
     const revocations = opened((await journal.rows('revocations')).filter(isUndone));
-    // Do not ask the person to grant again something that she later revoked.
+    // Do not ask the person to repeat a grant that was later revoked.
     const stands = (change: JournalEntry): boolean =>
       !revocations.some((one) => isLater(one, change) && isOpposite(one, change));
     const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(stands);
@@ -215,7 +220,10 @@ export class Restarts {
     };
   }
 
-  /** The node does not know these keys. If a certified restart came after they were registered, all since then is undone. */
+  /**
+   * The report for keys that the node does not know. If a certified restart followed their registration,
+   * every write since was undone.
+   */
   async #lockedOutReport(options: CallOptions): Promise<RestartReport | undefined> {
     const { journal, state } = this.#connection;
     await state.fetchHead(options);

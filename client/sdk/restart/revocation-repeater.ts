@@ -12,7 +12,7 @@ import type { WriteJournal } from './write-journal.ts';
 /** Pause after a failed attempt, so that a network that cannot commit does not delay every read. */
 const RETRY_MS = 30_000;
 
-/** Sends again the revocations and erasures that a restart has undone. */
+/** Resubmits the revocations and erasures that a restart has undone. */
 export class RevocationRepeater {
   readonly #journal: WriteJournal;
   readonly #createCore: () => ClientCore;
@@ -20,7 +20,10 @@ export class RevocationRepeater {
   #doneTerm = 0;
   #retryAtMs = 0;
 
-  /** @param createCore makes a client with queues of its own, because the calls that wait for this hold theirs */
+  /**
+   * @param createCore makes a client with separate queues, because the calls that wait for the repeater block
+   * their own queues
+   */
   constructor(journal: WriteJournal, createCore: () => ClientCore) {
     this.#journal = journal;
     this.#createCore = createCore;
@@ -72,7 +75,7 @@ export class RevocationRepeater {
       if (verdict !== 'in-force') {
         patients.push(...(await patientsOf(core, entry, options)));
         if (isJobChange(entry)) teams.push(entry.body['team'] as Uint8Array);
-        // A refusal is not proven, and another tab may have been faster, so check the state. A change of jobs
+        // A refusal is not proven, and another tab may have sent it first, so check the state. A job change
         // may have been sent for only some of its people.
         const isDone = (await send(core, entry, verdict, options)) && !isJobChange(entry);
         if (!isDone && (await inspect()) !== 'in-force') continue;
@@ -81,7 +84,7 @@ export class RevocationRepeater {
     }
     for (const team of uniqueIds(teams))
       await client.teams.renewKey(team, options).catch((error: unknown) => {
-        // The pages tell the leads that the team's key is due.
+        // If this fails, the pages remind the team's leads to renew the key.
         if (!(error instanceof ClientError)) throw error;
       });
     for (const patient of uniqueIds(patients)) {
@@ -89,7 +92,7 @@ export class RevocationRepeater {
         await client.care.renewKeys(patient, options);
         await client.emergencies.refresh(patient, options);
       } catch (error) {
-        // Not every sender has the patient's keys. Whoever writes next renews them first.
+        // The sender may lack the patient's keys. The next writer then renews them before writing.
         if (!(error instanceof ClientError)) throw error;
       }
     }

@@ -1,4 +1,7 @@
-/** The transactions that take access away or object to something, and how to tell from proven state whether one is in force. */
+/**
+ * The transactions that revoke access or raise an objection, and checks on proven state for whether each is
+ * in force.
+ */
 import { equalBytes } from '#crypto';
 import {
   findMember,
@@ -29,23 +32,26 @@ import { isWrittenSince } from '../search/search-gaps.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { JournalEntry } from './journal-entry.ts';
 
-/** The body to send again; `in-force` when nothing is left to revoke; `superseded` when somebody has decided anew. */
+/**
+ * The body to resend; `in-force` if nothing is left to revoke; `superseded` if somebody has made a newer
+ * decision.
+ */
 type Verdict<Body> = Body | 'in-force' | 'superseded';
 
 interface Inspection {
   readonly connection: Connection;
-  /** The last block that the restart kept. Whatever is above it happened after the revocation. */
+  /** The last block that the restart kept. Anything in a later block happened after the revocation. */
   readonly keptHeight: number;
   readonly options: CallOptions;
 }
 
 interface Revocation<Body> {
-  /** Kinds that give what this one takes away. */
+  /** Transaction kinds that grant the access that this one revokes. */
   readonly opposites: readonly TransactionKind[];
   inspect(body: Body, inspection: Inspection): Promise<Verdict<Body>>;
 }
 
-/** @param heights the blocks in which the things to revoke were given */
+/** @param heights the blocks in which the access to revoke was granted */
 const verdictOn = <Body>(body: Body, heights: readonly number[], keptHeight: number): Verdict<Body> =>
   heights.length === 0 ? 'in-force' : heights.some((height) => height > keptHeight) ? 'superseded' : body;
 
@@ -96,7 +102,7 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     async inspect({ person }, { connection: { state }, keptHeight, options }) {
       const found = await state.entry(STATE.person, person, options);
       const heights = found?.status === 'active' ? [found.decidedHeight ?? 0] : [];
-      // The sealed reason was lost with the disks.
+      // The encrypted reason was lost in the disaster.
       return verdictOn({ person, reason: null }, heights, keptHeight);
     },
   },
@@ -105,7 +111,8 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     async inspect(body, { connection: { state }, keptHeight, options }) {
       const { members = [] } = (await state.entry(STATE.team, body.team, options)) ?? {};
       const { staff = [] } = (await state.entry(STATE.teamStaff, body.team, options)) ?? {};
-      // A receptionist's height changes with each roster key, so it does not show that a lead has added her again.
+      // A receptionist's height changes with each roster key, so it does not show whether a lead has added
+      // the person again.
       const receptionists = staff.flatMap((one) =>
         one.job === 'receptionist' ? { ...one, sinceHeight: 0 } : [],
       );
@@ -150,7 +157,7 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
       const deposit = await connection.state.entry(STATE.sharing, body.patient, options);
       if (deposit?.endedHeight !== null) return 'in-force';
       if (deposit.height <= keptHeight) return body;
-      // Clients renew a deposit by themselves, which is nobody's decision.
+      // Clients renew a deposit automatically, so a renewal does not count as a new decision.
       const { transactions } = await new CertifiedBlocks(connection).block(deposit.height, options);
       const isRenewal = transactions
         .map((wire) => decodeAnyCertified(wire))
@@ -213,20 +220,23 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     async inspect(body, { connection, keptHeight, options }) {
       const person = await connection.state.entry(STATE.person, body.patient, options);
       if (person === undefined || person.status === 'revoked') return 'in-force';
-      // Nobody has agreed to erase what was written since.
+      // Nobody has agreed to erase the records written since the restart.
       return (await isWrittenSince(connection, body.patient, keptHeight + 1, options)) ? 'superseded' : body;
     },
   },
 };
 
-/** What the journal keeps of `team.assign`. */
+/** The journalled fields of `team.assign`. */
 interface JobChange {
   readonly team: Uint8Array;
   readonly members: readonly Uint8Array[];
   readonly job: TeamJob;
 }
 
-/** Only members lose rights by a job. Anybody else would gain some, which is left to the lead. */
+/**
+ * Repeats a job change only for members, who lose rights by it. Anybody else would gain rights, which is the
+ * lead's decision.
+ */
 function inspectJobChange(
   get: Get,
   { team, members, job }: JobChange,
@@ -264,7 +274,7 @@ export async function inspectRevocation(
   return await (REVOCATIONS[kind] as Revocation<object>).inspect(body, inspection);
 }
 
-/** Whether `change` gives the very thing that `revocation` takes away. */
+/** Whether `change` grants exactly the access that `revocation` revokes. */
 export function isOpposite(revocation: JournalEntry, change: JournalEntry): boolean {
   if (REVOCATIONS[revocation.kind]?.opposites.includes(change.kind) !== true) return false;
   if (isJobChange(revocation) && revocation.body['job'] === change.body['job']) return false;

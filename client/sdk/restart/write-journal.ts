@@ -104,7 +104,7 @@ export class WriteJournal {
   }
 }
 
-/** Entries that a full or missing store refuses are kept for as long as the client lives. */
+/** Keeps entries in memory, for the client's lifetime, if the store is full or missing. */
 function withMemoryFallback(store: OfflineStore): OfflineStore {
   const memory = vaultJournalStore({});
   return {

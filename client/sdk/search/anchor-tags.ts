@@ -16,7 +16,7 @@ import { isLogUnavailable } from './record-log.ts';
 
 interface Lane {
   readonly tags: TagTable;
-  /** By sequence. */
+  /** Record ids by sequence. */
   readonly ids: Map<number, Uint8Array>;
 }
 

@@ -6,7 +6,7 @@ import type { Hit, SearchResult } from './search.ts';
 
 type Found = Pick<SearchResult, 'hits' | 'complete'>;
 
-/** A reader's way to search and open, within the categories and months of the query. */
+/** A reader's search and open functions, limited to the categories and months of the query. */
 interface Reader {
   search(keywords: readonly string[]): Promise<Found>;
   open(hits: readonly Hit[]): Promise<readonly OpenedRecord[]>;

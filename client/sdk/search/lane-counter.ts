@@ -32,14 +32,20 @@ import type { PatientLog } from './patient-log.ts';
 /** A streaming device writes hundreds of records a day. A longer lane than this is queried instead of fetched. */
 export const DEVICE_RECORDS_MAX = 2_000;
 
-/** The last writers are the likeliest next ones, so their lanes are proven with the head to save a round trip. */
+/**
+ * Recent writers are the most likely to write next, so their lanes are proven with the head to save a round
+ * trip.
+ */
 const LIKELY_WRITERS = 3;
 
 /** The writers of a patient's records. An erased patient has none, although the ledger keeps her index. */
 export const listWriters = (get: Get, patient: Uint8Array): Uint8Array[] =>
   readPerson(get, patient)?.status === 'revoked' ? [] : readWriters(get, patient);
 
-/** A person who views one record, rather than a list of many, wants its devices' newest readings: see `stateKeys.look`. */
+/**
+ * Viewing a single record, unlike a patient list, prompts its devices for their newest readings; see
+ * `stateKeys.look`.
+ */
 export const lookStateKeys = (patient: Uint8Array, { reports, isBackground }: CallOptions): Uint8Array[] =>
   reports === 'openings' || isBackground === true ? [] : [stateKeys.look(patient)];
 
@@ -149,10 +155,14 @@ class Answers {
   }
 }
 
-/** The writers whose lanes the log lacks or may have outgrown; undefined if the head cannot say. */
+/**
+ * The writers whose lanes are missing from the log or may have grown. Undefined if the chart head does not
+ * show that.
+ */
 function writersToCount(log: PatientLog, get: Get, fromMs: number): Uint8Array[] | undefined {
   const { patient, countedFromMs, countedThroughMs } = log;
-  // The window that is wanted includes the one that was counted, and so every lane that may have grown.
+  // The requested window contains the one that was counted before, and so includes every lane that may have
+  // grown.
   if (fromMs < countedFromMs || countedThroughMs === undefined)
     return fromMs > 0 ? writersSince(get, patient, fromMs) : undefined;
   return changedSince(readChartHead(get, patient), countedThroughMs + 1);
@@ -195,7 +205,10 @@ function growLane({ lanes, patient }: PatientLog, writer: Uint8Array, isDevice: 
   return lane;
 }
 
-/** Without a head, any new audit line may stand for an erasure. The head does not count those from before the vote. */
+/**
+ * Without a chart head, any new audit line may be an erasure. The head does not count erasures from before
+ * the rules upgrade.
+ */
 function erasureToken(get: Get, patient: Uint8Array, hasHead: boolean): string {
   if (!hasHead) {
     const lines = readAuditCount(get, patient);

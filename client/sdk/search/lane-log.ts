@@ -61,7 +61,7 @@ const NOTHING_PROVISIONAL: Provisional = { from: null, replaced: 0 };
 export class LaneLog {
   readonly writer: Uint8Array;
   readonly isDevice: boolean;
-  /** By sequence. */
+  /** The records, indexed by sequence. */
   readonly records: LogRecord[] = [];
   #tags = new TagTable();
   /** The ranges that have not been fetched yet. Each is filled from its end. */

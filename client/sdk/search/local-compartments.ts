@@ -117,7 +117,10 @@ export class WrittenCompartments {
     this.#hasOnlyLabels = !seeds.some(({ category }) => RECORD_CATEGORIES.has(category));
   }
 
-  /** Names do not identify seeds: a search of an empty record uses a draft, and the first generation may be another. */
+  /**
+   * Compares the seeds and not their names: a search of an empty record uses a draft seed, which the first
+   * generation may not keep.
+   */
   isFor(seeds: readonly SearchSeed[]): boolean {
     return this.#seeds.every(({ seed }, i) => seeds[i] !== undefined && equalBytes(seed, seeds[i].seed));
   }
@@ -164,7 +167,10 @@ export class WrittenCompartments {
     return written;
   }
 
-  /** The sequences of the records that none of the seeds lists. All of the lane must be here. */
+  /**
+   * The sequences of the records that are not listed under any of the seeds. The whole lane must have been
+   * fetched.
+   */
   unlisted(lane: LaneHistory): readonly number[] {
     const { records, tags } = lane;
     const known = this.#unlisted.get(tags);

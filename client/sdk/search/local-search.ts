@@ -23,8 +23,8 @@ import { searchRemotely, toSearchHit } from './remote-search.ts';
 import { compartmentText, generationText } from './search-compartments.ts';
 
 /**
- * The limits on what a first look fetches from each writer. After an import, a whole lifetime of records is
- * recent.
+ * The limits on a first look's fetch from each writer. They are needed because an import makes years of
+ * records recent.
  */
 const NEWEST_MS = 62 * DAY_MS;
 const NEWEST_RECORDS = 256;
@@ -240,7 +240,7 @@ function lanesFor({
   };
 }
 
-/** Kept for each patient, as long as the seeds stay the same. */
+/** Cached per patient until the seeds change. */
 function writtenFor(connection: Connection, task: SearchTask): WrittenCompartments {
   const { patient, seeds = [], held = seeds } = task;
   const cache = compartmentCaches.get(connection) ?? new Map<string, WrittenCompartments>();

@@ -8,7 +8,7 @@ import { ReadBatcher } from '../transport/read-batcher.ts';
 /** Fewer queries than this are sent one by one. */
 const BATCH_MIN = 4;
 
-/** Sends the log queries that are made in the same moment in one request. It verifies nothing. */
+/** Combines concurrent log queries into one request. It verifies nothing. */
 export class LogBatcher {
   readonly #api: NodeHttpClient;
   readonly #batches = new ReadBatcher(async (queries, options) => {
@@ -20,7 +20,7 @@ export class LogBatcher {
     this.#api = api;
   }
 
-  /** The node's decoded answer; null if the query must be sent by itself. */
+  /** Returns the node's decoded response, or null if the query must be sent separately. */
   async ask(query: LogQuery, options: CallOptions): Promise<unknown> {
     const text = JSON.stringify(query);
     return (await this.#batches.read([text], options)).get(text) ?? null;
@@ -38,7 +38,7 @@ export class LogBatcher {
       const answers = expectList(decode(bytes, LOG_ANSWER_BYTES_MAX), texts.length, texts.length, 'logs');
       return texts.map((text, i) => [text, answers[i]]);
     } catch {
-      // Earlier releases lack the route. Any other failure shows when the query is sent by itself.
+      // Earlier releases lack the route. Any other failure is reported when the query is sent separately.
       return [];
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Loads the boxes that list their contents: a device's writer kits, and a person's seeds from before the patient's first
- * committed generation. It also judges whether they are safe to write with.
+ * Loads the boxes that list their contents: a device's writer kits, and a person's seeds from before the
+ * patient's first committed generation. It also checks whether they are safe to write with.
  */
 import { equalBytes, type SealKeyPair, type WriterKit } from '#crypto';
 import {
@@ -51,7 +51,7 @@ export class SeedListLoader {
   readonly #connection: Connection;
   /** Kits that a device found in each box, by its link. */
   readonly #kits = new Map<string, WriterKit[]>();
-  /** Seeds that this client drew itself. */
+  /** Seeds that this client generated itself. */
   readonly drawn = new WeakSet<GenerationSeed>();
 
   constructor(connection: Connection) {
@@ -59,9 +59,9 @@ export class SeedListLoader {
   }
 
   /**
-   * Merges the boxes of the present state into `keyring`. A box of another custodian that is unusable is left aside as long as
-   * another place has one that opens.
-   * @throws ClientError `record-invalid` when nothing opens
+   * Merges the boxes in the current state into `keyring`. Another custodian's unusable box is ignored as long
+   * as another place has one that opens.
+   * @throws ClientError `record-invalid` when no box opens
    */
   async load(
     keyring: VaultKeyring,
@@ -141,14 +141,16 @@ export class SeedListLoader {
     const isTrusted =
       newest === undefined || (isByInCharge(newest.entry) && this.#hasAllNewest(keyring, newest));
     const isInState = ({ entry }: AcceptedBox): boolean => boxes.some((box) => box.entry === entry);
-    // An unsound box is not remembered, so that it is judged again until a newer generation is there.
+    // An unsound box is not cached, so that it is checked again until a newer generation exists.
     keyring.boxes = accepted
       .filter((one) => isInState(one) && (isTrusted || one !== newest || one.opened === undefined))
       .map(({ entry }) => linkOf(entry));
     const serial = serialOf(accepted);
-    // Anchors name this serial, and people who have left hold the older keys, so a device never goes back to those.
+    // A device never falls back to older kits: anchors name this serial, and people who have left hold the
+    // older keys.
     const current = newestFirst.filter(({ entry }) => (entry.kitSerial ?? 0) === serial);
-    // Kits from somebody in charge come last and so win, because a departing doctor may have planted false ones.
+    // Kits from somebody in charge come last and so take priority, because a departing doctor may have
+    // planted invalid ones.
     const sources = [current[0], current.find(({ entry }) => isByInCharge(entry))];
     keyring.kits = uniqueBy(
       sources.flatMap((box) => (box && this.#kits.get(linkOf(box.entry))) ?? []),
@@ -162,7 +164,10 @@ export class SeedListLoader {
     };
   }
 
-  /** Whether the box has the newest seed of every category. One that it lacks was planted on this client alone. */
+  /**
+   * Whether the box has the newest seed of every category. A seed that it lacks was planted on this client
+   * only.
+   */
   #hasAllNewest(keyring: VaultKeyring, { opened }: AcceptedBox): boolean {
     if (opened === undefined) return true;
     const given = keyring.seeds.filter((seed) => seed.generation > 0 || !this.drawn.has(seed));
@@ -170,8 +175,8 @@ export class SeedListLoader {
   }
 
   /**
-   * Takes the box with which each generation began. Any custodian can write over the `custodian` place, but the blocks keep
-   * what was there, so nobody can take back keys that were once given.
+   * Merges the box with which each generation began. Any custodian can overwrite the `custodian` place, but
+   * the blocks keep the earlier boxes, so nobody can take back keys that were once given.
    */
   async #takeFirstBoxes(
     keyring: VaultKeyring,
@@ -191,7 +196,7 @@ export class SeedListLoader {
     return accepted;
   }
 
-  /** Opens a box and merges it into `keyring`. Returns what is wrong with it instead, and then nothing was merged. */
+  /** Opens a box and merges it into `keyring`. On failure it returns the error and merges nothing. */
   async take(
     keyring: VaultKeyring,
     entry: KeyringEntry,

@@ -13,8 +13,8 @@ export const hasNewestSeeds = (seeds: readonly GenerationSeed[], known: readonly
   });
 
 /**
- * What somebody else seals must leave room to grow. It may name no generation beyond its serial either, or a departing
- * doctor could plant keys that outrank the generation that follows him.
+ * Checks that seeds sealed by somebody else leave room for growth, and name no generation beyond their
+ * serial. Otherwise a departing doctor could plant keys that outrank the next generation.
  * @throws ClientError `record-invalid`
  */
 export function assertSeedCapacity(
@@ -27,8 +27,9 @@ export function assertSeedCapacity(
 }
 
 /**
- * Adds what is new. A seed that is known is never replaced, and a second one under its name does not spoil the rest of the box:
- * otherwise one doctor who gave two people different seeds would cut them off from each other for good.
+ * Adds the new seeds. A known seed is never replaced, and a conflicting seed does not invalidate the rest of
+ * the box. Otherwise a doctor who gave two people different seeds would permanently cut them off from each
+ * other.
  */
 export function mergeSeeds(own: VaultKeyring, contents: KeyringContents): VaultKeyring {
   const seeds = [...own.seeds, ...contents.seeds.filter((seed) => !findSeed(own.seeds, seed))];

@@ -1,6 +1,7 @@
 /**
- * One patient's keys under rules versions 1 to 3, where each box lists all her seeds. On a later network she stays here
- * until her next generation. A device's box of writer kits has the same format, so devices load through this class too.
+ * One patient's keys under rules versions 1 to 3, where each box lists all her seeds. Under later rules this
+ * class is used until her next generation. A device's box of writer kits has the same format, so devices load
+ * through this class too.
  */
 import { equalBytes, type SealKeyPair } from '#crypto';
 import { KEYRING_PLACES } from '#consensus/ledger';
@@ -69,7 +70,7 @@ export class SeedListKeyring implements KeyStore {
     if (this.#nextStore()) return await this.publish({ renewed: true, categories }, options);
     const { connection, keyring, status } = this.#context;
     const all = new Set([...keyring.seeds.map(({ category }) => category), ...categories]);
-    // Numbers of generations that this client was not given are taken.
+    // Skip the numbers of the generations that this client was not given.
     const step = 1 + status().ledgerSerial - status().serial;
     const seeds = [...all].map((category) => ({
       category,
@@ -86,7 +87,8 @@ export class SeedListKeyring implements KeyStore {
       keyring.seeds = [...keyring.seeds, ...seeds];
       return submitted;
     }
-    // Another client began this generation first, and its boxes were just written over. Its seeds count.
+    // Another client began this generation first, and its boxes were just overwritten. Adopt its seeds and
+    // seal them again.
     const taken = await this.#loader.take(keyring, first, connection.keys.seal, options);
     return taken instanceof ClientError ? undefined : await this.#seal(keyring, { renewed: false }, options);
   }
