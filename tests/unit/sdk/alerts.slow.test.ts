@@ -143,8 +143,8 @@ describe('an urgent value', () => {
   });
 });
 
-describe('a notice', () => {
-  it('is flagged on the ledger only with the patient’s consent, and only a limited number of times', async () => {
+describe('an alert notice', () => {
+  it('reaches the ledger only with the patient’s consent, and only a limited number of times', async () => {
     const { network, maria, alice, patient, pulse, get } = await ward();
     const marked = (): number =>
       network.chain
@@ -196,7 +196,7 @@ describe('a notice', () => {
   });
 });
 
-describe('access', () => {
+describe('an alert', () => {
   it('can also be seen and acknowledged by a covering doctor, but not by anyone else', async () => {
     const clinic = await ward();
     const { network, maria, bob, administrators, patient, pulse, share } = clinic;
