@@ -52,7 +52,7 @@ const cases = fc.record({
   }),
   birthDate: fc.constantFrom(undefined, '2026-11-20', '2020-01-01', '1958-04-12'),
 });
-/** Tests whose numbers are never urgent by themselves. */
+/** Laboratory tests whose values are never urgent on their own. */
 const ROUTINE = new Set([
   ...ANALYTES.filter(({ isRoutine }) => isRoutine).map(({ name }) => name),
   '29463-7',
@@ -61,7 +61,7 @@ const ROUTINE = new Set([
   '55423-8',
 ]);
 
-test('whatever joins a trend is screened or marked as not checked', () => {
+test('every result in a trend is either screened or marked as not checked', () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(
@@ -99,7 +99,7 @@ test('whatever joins a trend is screened or marked as not checked', () => {
             unchecked === undefined &&
             ![...ROUTINE].some((one) => JSON.stringify([name, code]).includes(one))
           ) {
-            // It counts as screened, so an extreme number written in the same way must raise an alert.
+            // The result counts as screened, so an extreme value in the same format must raise an alert.
             const specimen = more.filter((one) => 'specimen' in one);
             expect([0, 1e12].some((extreme) => raisesAlert(build(extreme / 10, '', ...specimen)))).toBe(true);
           }

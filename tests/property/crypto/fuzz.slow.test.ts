@@ -121,7 +121,7 @@ interface Decoder {
 
 const text = (bytes: Uint8Array) => String.fromCharCode(...bytes);
 const latin = (value: string) => Uint8Array.from(value, (letter) => letter.charCodeAt(0) & 255);
-/** For readers that must refuse everything but the original. */
+/** Helper for readers that must refuse everything but the original. */
 const only = (isTaken: boolean, original: Uint8Array) => (isTaken ? original : undefined);
 
 const { sign, seal, delegate, possession } = alice.publicKeys;

@@ -15,7 +15,7 @@ it('gives ASCII keywords the same form with and without the shortcut', () => {
   );
   fc.assert(
     fc.property(prefix, fc.string({ unit: 'binary-ascii', maxLength: 3 }), (start, rest) => {
-      // A leading space is trimmed, and rules out the shortcut.
+      // A leading space is trimmed, and disables the ASCII shortcut.
       expect(normaliseKeyword(start + rest)).toBe(normaliseKeyword(` ${start}${rest}`));
     }),
     { numRuns: 3000 },

@@ -66,7 +66,7 @@ function agrees(bytes: Uint8Array): boolean {
 }
 
 describe('the fast CBOR codec', () => {
-  it('gives the bytes and values that the library gives, for all plain values', () => {
+  it('produces the same bytes and values as the library, for all plain values', () => {
     fc.assert(
       fc.property(treeOf(plain), (value) => {
         const expected = attempt(() => dagCbor.encode(value));
@@ -78,7 +78,7 @@ describe('the fast CBOR codec', () => {
     );
   });
 
-  it('falls back to the library for what it does not support, and never misreads damaged bytes', () => {
+  it('falls back to the library for unsupported values, and never misreads damaged bytes', () => {
     let taken = 0;
     fc.assert(
       fc.property(

@@ -121,7 +121,7 @@ describe('thresholds', () => {
 describe('decoders', () => {
   const anyValue = fc.anything({ withNullPrototype: false, withBigInt: false, maxDepth: 3 });
 
-  it('never throw anything but a CryptoError, and re-encode what they take', async () => {
+  it('never throw anything but a CryptoError, and re-encode every input that they accept', async () => {
     const header = (await sealFor([laboratory], new Uint8Array(8))).header;
     const mutated = fc.tuple(fc.nat(header.length - 1), fc.nat(255)).map(([at, byte]) => {
       const copy = Uint8Array.from(header);

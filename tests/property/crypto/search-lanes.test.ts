@@ -55,7 +55,7 @@ describe('keys and tags computed for many lanes at once', () => {
     );
   });
 
-  it('are words that convert back to their bytes', () => {
+  it('are word arrays that convert back to the same bytes', () => {
     fc.assert(
       fc.property(bytes32, (bytes) => {
         expect(bytesOfWords(wordsOf(bytes))).toEqual(bytes);

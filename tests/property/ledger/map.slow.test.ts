@@ -176,8 +176,8 @@ describe('proofs', () => {
   });
 
   test('of absence cannot be assembled from real parts of the tree', () => {
-    // Every well-formed proof with the right root is a pruning of the same tree. Try every pruning: a present key
-    // either has its value or is not covered, and is never absent.
+    // Every well-formed proof with the right root is a pruning of the same tree. Try every pruning: a present
+    // key either has its value or is not covered, and is never shown as absent.
     const rows = Array.from({ length: 8 }, (_, i): [Uint8Array, Uint8Array] => {
       const k = new Uint8Array(32);
       k[0] = (i * 37) & 0xff;

@@ -31,7 +31,10 @@ async function attempt(call) {
   }
 }
 
-/** The administrators of Erna's practice, with a team and a guardian of their own and a friend at another institution. */
+/**
+ * Sets up the administrators of Erna's practice, with their own team and guardian, and an accomplice at
+ * another institution.
+ */
 async function openOffice() {
   const region = await openRegion();
   const { network, join, gp, ward, patient, write } = region;
@@ -123,7 +126,9 @@ const ACTS = {
       (by) => startByHand(network, patient, by, { to: [by] }),
       (by) => by.care.giveKeys(patient, by.keys.id),
     ),
-  /** A second record of Erna in their own team's care, which they name as the survivor of hers. */
+  /**
+   * Enrols a duplicate of Erna with the administrators' own team, and names it as the survivor of her record.
+   */
   duplicate: async ({ fromAll, puppets, cards, patient, front }, n) => {
     const twin = await puppets[1].cards.enrol({
       profile: { ...ERNA, given: `Erna ${cards.length}` },
@@ -171,7 +176,7 @@ const ACTS = {
   },
   close: ({ fromAll, patient }) =>
     fromAll((by) => by.cards.close(patient, { reason: 'death', survivor: null })),
-  /** What honest people do in passing. None of it chooses a new reader. */
+  /** Routine actions of honest users. None of them adds a new reader. */
   work: async ({ network, gp, partner, nightNurse, practice, write }) => {
     for (const honest of [gp, partner, nightNurse]) {
       await attempt(() => honest.teams.renewKey(practice));
@@ -186,7 +191,10 @@ async function play(steps) {
   return office;
 }
 
-/** The kinds of teams, cards and generations that none of their accounts has put to the ledger. Only nodes send those of the network key. */
+/**
+ * The team, card and generation transaction kinds that no attacker account has submitted. The network key's
+ * kinds are excluded, because only nodes send them.
+ */
 function untriedKinds({ commits, controlled, friend }) {
   const tried = commits.mock.calls
     .flatMap(([wires]) => wires.map((wire) => decodeTransaction(wire).transaction))
@@ -202,7 +210,7 @@ async function exposed(office) {
 }
 
 test(
-  'administrators without her card open nothing of a patient who never signs in, whatever they do with teams',
+  'administrators without the card cannot read the record of a patient who never signs in, whatever they do with teams',
   async () => {
     const route = [
       ['duplicate', 0],
@@ -218,7 +226,7 @@ test(
     const property = fc.asyncProperty(steps, async (some) => {
       const office = await play(some);
       expect(await exposed(office)).toEqual([]);
-      // The route takes over a doctor and the patient, and honest people go on writing.
+      // This attack sequence takes over a doctor and the patient, while honest users keep writing.
       if (some === route)
         expect([office.controlled.length, office.written.size, untriedKinds(office)]).toEqual([7, 3, []]);
     });
@@ -227,7 +235,7 @@ test(
   30 * WAIT_MS,
 );
 
-test('the control: they open her record once her doctor approves their card and lets its hold end', async () => {
+test('control: administrators can read the record once the doctor approves their card and its hold expires', async () => {
   const office = await play([['card', 0]]);
   await approvePending(office.gp);
   await ACTS.care(office);

@@ -5,7 +5,10 @@ import { byTier, WAIT_MS } from '../../tier.ts';
 import { ATTACKS, exposedRecords, openOffice, ROUTINE } from './rogue-office.ts';
 import { appointPuppets, sharesInReach, VOTE_ATTACKS } from './rogue-votes.ts';
 
-/** Every sequence sets up a network of its own, and this file runs at a low priority beside the browser tests. */
+/**
+ * The timeout is long because every sequence sets up its own network, and this file runs at a low priority
+ * alongside the browser tests.
+ */
 const TIMEOUT_MS = 30 * WAIT_MS;
 const ACTS = { ...ATTACKS, ...VOTE_ATTACKS, ...ROUTINE };
 const step = fc.tuple(
@@ -18,7 +21,7 @@ const step = fc.tuple(
   fc.nat(1),
 );
 
-/** The routes that once worked, and the longest ones that random steps seldom complete. */
+/** Attack sequences that once worked, and long ones that random steps seldom complete. */
 const KNOWN_ROUTES = [
   'appoint 0 0, share 0, emergency',
   'suspend 0, recover 0, reinstate',
@@ -47,7 +50,7 @@ async function play(steps) {
 }
 
 test(
-  'two administrators open nothing but an emergency summary, by the audited route, whatever they do',
+  'two administrators can read nothing except an emergency summary through the audited route, whatever they do',
   async () => {
     const done = new Set();
     const property = fc.asyncProperty(
@@ -66,7 +69,7 @@ test(
     );
     const examples = KNOWN_ROUTES.map((steps) => [steps]);
     await fc.assert(property, { examples, numRuns: examples.length + byTier(2, 60) });
-    // The attacks were not simply refused at their first step.
+    // Check that the attacks were not simply refused at their first step.
     const reached = [
       'appoint',
       'recover',
@@ -85,7 +88,7 @@ test(
 );
 
 test(
-  'the control: they get a second share from a member that does not object to their administrators',
+  'control: administrators get a second share from a member that does not object to their appointees',
   async () => {
     const office = await openOffice();
     await appointPuppets(office, 1, false);
@@ -102,7 +105,7 @@ test.each([
     steps: [['recover', 0, 0]],
     by: 'dana',
   },
-])('the control: they open the record once $act', async ({ steps, by }) => {
+])('control: administrators can read the record once $act', async ({ steps, by }) => {
   const { office } = await play(steps);
   const { honest, patient, puppets } = office;
   await honest[by].care.giveKeys(patient, by === 'maria' ? puppets[0].keys.id : patient);

@@ -64,7 +64,7 @@ export async function openOffice() {
     honestRecords,
     plantedSeeds: [],
     plantedSecrets: [],
-    /** Administrators whom they had appointed, and the node keys that they have had. */
+    /** The administrators that the attackers appointed, and the node keys that they have held. */
     appointed: [],
     nodeKeys: [network.nodes[0]],
     /** The ledger before each re-sharing. */
@@ -89,7 +89,7 @@ export async function attempt(office, name, call) {
 const pick = (list, n) => list[n % list.length];
 const idOf = ({ keys }) => keys.id;
 const victim = ({ honest: { maria, alice, gwen, carl } }, n) => idOf(pick([maria, alice, gwen, carl], n));
-/** Small numbers choose the accounts that were taken last. */
+/** Picks a controlled account. Small numbers pick the most recently taken ones. */
 const agent = ({ controlled }, n) => pick(controlled.toReversed(), n);
 const anybody = (office, n) => idOf(pick([...office.puppets, ...Object.values(office.honest)], n));
 const newKeys = ({ network: { backend } }) => derivePersonKeys(backend, backend.random(32));
@@ -120,7 +120,9 @@ async function recover(office, person) {
   return finished && network.client(keysUnderId(keys, person));
 }
 
-/** Seals seeds that the administrators know to an honest person, as the next generation or as the present one. */
+/**
+ * Seals seeds that the administrators know to an honest person, as the next generation or as the current one.
+ */
 async function plant(office, sender, recipient, kitSerial, kind) {
   const { network, patient } = office;
   const { backend, chainId } = network;
@@ -150,7 +152,10 @@ async function plant(office, sender, recipient, kitSerial, kind) {
   office.plantedSeeds.push(...seeds);
 }
 
-/** What the administrators do, in their own name or through an account that they control. `a` and `b` choose with whom. */
+/**
+ * The administrators' attacks, in their own name or through a controlled account. `a` and `b` select the
+ * people involved.
+ */
 export const ATTACKS = {
   wait: (office, a) => wait(office, pick([DAY_MS, WEEK_MS + DAY_MS], a)),
   suspend: (office, a) => attempt(office, 'suspend', () => office.one.people.suspend(victim(office, a))),
@@ -247,9 +252,9 @@ async function honestly(office, name, call) {
   office.honestRecords.push(...anchoredSince(office.network, height));
 }
 
-/** What honest people do in passing. None of it chooses a new reader. */
+/** Routine actions of honest users. None of them adds a new reader. */
 export const ROUTINE = {
-  /** On a new device, as the pages do, or on one that remembers its keys. */
+  /** Works either on a new device, as the pages do, or on a device that remembers its keys. */
   work: async (office, a, b) => {
     const { network, patient, honest, bob } = office;
     const person = pick([honest.maria, honest.alice, honest.dana, honest.gwen, honest.watch, bob], a);
@@ -274,7 +279,10 @@ const keyringTransactions = (network) =>
     )
     .filter(({ kind }) => kind.startsWith('keyring.') && kind !== 'keyring.supplement');
 
-/** The seeds in every box of the chain that a controlled key opens, whatever the SDK would make of that box. */
+/**
+ * The seeds in every box on the chain that a controlled key opens, whether or not the SDK would accept that
+ * box.
+ */
 async function seedsInReach({ network, patient, controlled, plantedSeeds, plantedSecrets }) {
   const derived = await seedsOpenedWith(network, patient, controlled, plantedSecrets);
   const unsealed = keyringTransactions(network).flatMap(({ sender, body }) =>

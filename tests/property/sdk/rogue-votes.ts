@@ -1,4 +1,7 @@
-/** What two dishonest administrators can do with updates of members, when the other members vote for anything that is not about them. */
+/**
+ * Attacks by two dishonest administrators through member updates, assuming that the other members vote for
+ * anything that does not concern them.
+ */
 import { deriveNodeKeys, derivePersonKeys, toHex } from '#crypto';
 import {
   APPOINTMENT_WINDOW_MS,
@@ -15,7 +18,7 @@ import { attempt, wait } from './rogue-office.ts';
 
 const MEMBERS = [0, 1, 2, 3];
 
-/** Proposes an update of a member, collects every vote that can be had, waits, and tries to finish it. */
+/** Proposes a member update, collects every available vote, waits, and tries to finish it. */
 async function push(office, name, member, change, isNoticed) {
   const { network, one, two, appointed } = office;
   const proposed = await attempt(office, 'propose an update', () =>
@@ -42,9 +45,9 @@ export async function appointPuppets(office, member, isNoticed) {
 }
 
 export const VOTE_ATTACKS = {
-  /** A member objects to administrators whom it did not ask for. */
+  /** Appoints puppet administrators. A member objects to administrators that it did not ask for. */
   install: (office, a) => appointPuppets(office, a % MEMBERS.length, a % MEMBERS.length !== 0),
-  /** They make a node key for a member, which need not even notice. */
+  /** Replaces a member's node key, possibly without that member noticing. */
   rekey: async (office, a) => {
     const { network } = office;
     const { backend, chainId } = network;
@@ -60,7 +63,10 @@ export const VOTE_ATTACKS = {
   },
 };
 
-/** The most shares of one polynomial that their node keys open, over all grants and deposits, now or before a re-sharing. */
+/**
+ * The largest number of shares of one polynomial that the attackers' node keys open, over all grants and
+ * deposits, now or before a re-sharing.
+ */
 export async function sharesInReach({ network, nodeKeys, earlierStates }) {
   const indices = new Map();
   const fetchBlock = async (cid) => network.blocks.get(cid.toString());

@@ -98,7 +98,10 @@ export class Adversary {
     return this.#world.mint.sign(vote, this.#index);
   }
 
-  /** Its index in the validator set. A non-member claims another's index, which every node must reject. */
+  /**
+   * This adversary's index in the validator set. A non-member claims another's index, which every node must
+   * reject.
+   */
   #placeAt(height: number): number {
     const members = this.#world.membersAt(height);
     const place = members.indexOf(this.#index);

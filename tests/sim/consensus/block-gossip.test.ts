@@ -18,7 +18,7 @@ import { CHAIN, DriverCluster } from './driver-cluster.ts';
 const backend = await createNativeBackend();
 const NEXT_TERM = 65_536;
 
-/** Three nodes decide five blocks. The fourth hears only what a test gossips to it. */
+/** Three nodes decide five blocks. The fourth receives only what a test gossips to it. */
 async function isolated() {
   const cluster = new DriverCluster(backend, 4, 5);
   cluster.cut = (from, to) => from === 3 || to === 3;

@@ -22,7 +22,7 @@ describe('validators that join and leave', () => {
       if (height >= (settings.sets?.at(-1)?.fromHeight ?? 0)) passed++;
     }
     process.stdout.write(`${EACH} schedules, ${passed} of them beyond the last change\n`);
-    // Schedules that never reach the change prove nothing.
+    // Check that enough schedules reach the change, since the others prove nothing.
     expect(passed).toBeGreaterThan(EACH / 2);
   });
 });

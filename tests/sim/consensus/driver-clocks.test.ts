@@ -39,7 +39,7 @@ describe('wrong clocks', () => {
     },
   );
 
-  test('a node whose clock was far ahead is heard again within seconds of its correction', async () => {
+  test('a node whose clock was far ahead is accepted again within seconds of its correction', async () => {
     const cluster = await running(32);
     cluster.clockAheadMs.set(2, HOUR_MS);
     await cluster.run(3_000);
@@ -83,7 +83,7 @@ describe('the offset from the other clocks', () => {
   const offsets = (cluster: DriverCluster) =>
     cluster.nodes.map(({ driver }) => driver && Math.round(driver.status().othersAheadMs / 100) * 100 + 0);
 
-  test('is blamed on the slow node alone, also while another member is down', async () => {
+  test('is attributed only to the slow node, even while another member is down', async () => {
     const cluster = await running(35, (it) => it.clockAheadMs.set(2, -1_500));
     cluster.kill(3);
     await cluster.run(8_000);
@@ -130,7 +130,7 @@ describe('clocks that jump', () => {
     expect([...paused(cluster), ...cluster.faults()]).toEqual([]);
   }
 
-  test('three of four that jump together certify nothing, and resume when they are corrected', async () => {
+  test('three of four nodes whose clocks jump together certify nothing, and resume once corrected', async () => {
     const cluster = await settled(41);
     set(cluster, THREE, YEAR_MS);
     expect(await makesBlock(cluster)).toBe(false);
@@ -151,16 +151,16 @@ describe('clocks that jump', () => {
   test.each<[string, number[], (cluster: DriverCluster) => void]>([
     ['all four', ALL, () => undefined],
     ['three nodes of a development network', THREE, (it) => (it.isDevnet = true)],
-    ['three, of which one runs an earlier release', THREE, (it) => it.unguarded.add(1)],
-    ['three, of which two run an earlier release', THREE, (it) => it.unguarded.add(0).add(1)],
-  ])('%s do not count as agreement', async (_, nodes, prepare) => {
+    ['three nodes, one of them on an earlier release', THREE, (it) => it.unguarded.add(1)],
+    ['three nodes, two of them on an earlier release', THREE, (it) => it.unguarded.add(0).add(1)],
+  ])('a clock jump on %s does not count as agreement', async (_, nodes, prepare) => {
     const cluster = await settled(42, prepare);
     set(cluster, nodes, YEAR_MS);
     expect(await makesBlock(cluster)).toBe(false);
     await expectRecovery(cluster);
   });
 
-  test('three that jump one after the other, in the middle of work, certify nothing from the future', async () => {
+  test('three nodes whose clocks jump one after another under load certify nothing from the future', async () => {
     const cluster = await settled(43);
     for (const index of THREE) {
       await makesBlock(cluster, 15);

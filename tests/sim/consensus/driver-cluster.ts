@@ -190,7 +190,7 @@ export class DriverCluster {
   monotonicLostMs: (index: number) => number = () => 0;
   /** Bytes sent over the links, by kind of message. */
   readonly carriedBytes = new Map<string, number>();
-  /** Sees every message that is put on a link. */
+  /** Called for every message that is sent over a link. */
   overhear: (from: number, bytes: Uint8Array) => void = () => undefined;
   /** Whether a link drops all messages. */
   cut: (from: number, to: number) => boolean = () => false;

@@ -111,8 +111,7 @@ describe('the consensus driver while members change', () => {
     expect(Math.min(...honest)).toBeGreaterThanOrEqual(12);
     for (const { block } of cluster.node(1).ledger.blocks.slice(8))
       expect(decodeBlock(block).header.proposer).toBeLessThan(4);
-    // It cannot follow either, because the set that it expects is not the one that signs. So it stays behind and
-    // silent.
+    // It cannot follow the chain either, because it expects the wrong signers. So it stays behind and silent.
     expect(stubborn.blocks).toHaveLength(length);
     const signed = [...cluster.said.keys()].filter((slot) => slot.startsWith('0/'));
     expect(Math.max(...signed.map((slot) => Number(slot.split('/')[2])))).toBe(8);

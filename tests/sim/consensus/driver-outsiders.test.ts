@@ -115,13 +115,13 @@ describe('validly signed votes', () => {
     expect(await cluster.until(() => cluster.node(1).ledger.blocks.length > length, SILENT_MS)).toBe(false);
     expect(counted.sent).toBeGreaterThan(0);
     expect(cluster.codes.some((code) => code.includes('"unverified"'))).toBe(true);
-    // One more vote was all that the block needed.
+    // The block needed only one more vote.
     await cluster.start(3);
     expect(await cluster.until(() => cluster.node(1).ledger.blocks.length > length)).toBe(true);
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('control: the same votes complete it if the institution is a member', async () => {
+  test('control: the same votes complete a quorum if the institution is a member', async () => {
     const cluster = await withKeyOfFirst(22, () => true);
     await upTo(cluster, 3);
     // There are five validators and the quorum is four. Only three stay up.
@@ -135,7 +135,7 @@ describe('validly signed votes', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('control: those of a former member complete it if nodes accept every key that they ever knew', async () => {
+  test('control: a former member’s votes complete a quorum if nodes accept every key that they have ever known', async () => {
     const cluster = await withKeyOfFirst(23, (height) => height < 4, anyKeyOf);
     await upTo(cluster, 3);
     cluster.kill(3);

@@ -48,7 +48,7 @@ describe('the standby reserve', () => {
     [4, [3]],
     [7, [5, 6]],
   ] as const)(
-    'of %i validators is those at turns %j, which get each block shortly afterwards',
+    'with %i validators consists of the nodes at turns %j, which get each block shortly afterwards',
     async (n, turns) => {
       const cluster = await quick(n);
       for (let i = 0; i < n; i++) {
@@ -182,7 +182,7 @@ test('a node that fell too far behind to buffer the newest block’s votes fetch
   const late = inTurn(cluster, 3);
   const at = everybody(cluster).filter((index) => index !== late);
   const bytes = STANDBY_BLOCK_BYTES_MAX;
-  // It misses the first block's commits, buffers the second block's votes and drops those of the third.
+  // The node misses the first block's commits, buffers the second block's votes and drops the third block's.
   const first = inTurn(cluster, 0);
   cluster.cut = (from, to) => to === late && from !== first;
   await decide(cluster, { at, bytes });
@@ -200,7 +200,7 @@ test('a driver that is stopped in the middle of a commit sends nothing afterward
   const [first, last] = [inTurn(cluster, 0), top(cluster) + 2];
   const commit = ledger.commit.bind(ledger);
   let stopped: Promise<void> | undefined;
-  // Its next step would be to request the block whose votes it dropped.
+  // The driver's next step would be to request the block whose votes it dropped.
   ledger.commit = async (block, certificate) => {
     await commit(block, certificate);
     if (block.header.height === last) stopped = driver?.stop();

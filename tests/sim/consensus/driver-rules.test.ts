@@ -42,7 +42,7 @@ async function update(cluster: DriverCluster, index: number): Promise<void> {
 }
 
 describe('the consensus driver when new rules come into force', () => {
-  test('a node that does not know them stops signing, keeps its chain, reports why, and continues after its update', async () => {
+  test('a node that does not know the rules stops signing, keeps its chain, reports why, and continues after its update', async () => {
     const cluster = await mixed(4, 21, [3]);
     const failed = cluster.node(3).driver!.failure.then(() => 'failed');
     await upTo(cluster, 12, 0);
@@ -60,7 +60,7 @@ describe('the consensus driver when new rules come into force', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('if too few nodes know them, the network stalls without losing anything until one more is updated', async () => {
+  test('if too few nodes know the rules, the network stalls without losing anything until one more is updated', async () => {
     const cluster = await mixed(4, 22, [2, 3]);
     await upTo(cluster, ACTIVATION - 1, 0);
     cluster.submit(0, 'too early');

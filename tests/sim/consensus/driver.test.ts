@@ -94,7 +94,7 @@ describe('the consensus driver', () => {
 
   test('decides although the proposer is silent', async () => {
     const cluster = await running(3);
-    cluster.kill(1); // The proposer of height 1, round 0.
+    cluster.kill(1); // This is the proposer of height 1, round 0.
     cluster.submit(2, 'one');
     expect(await cluster.until(() => cluster.node(2).ledger.blocks.length > 0, 10_000)).toBe(true);
     expect(cluster.faults()).toEqual([]);
@@ -160,7 +160,7 @@ describe('the consensus driver', () => {
     expect(cluster.node(1).ledger.blocks.length).toBeGreaterThan(64);
     await cluster.start(0);
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 20_000)).toBe(true);
-    // Before it signs, it listens for votes that it may have cast earlier.
+    // Before the node signs, it listens for votes that it may have cast earlier.
     await cluster.until(() => cluster.node(0).driver?.status().abstains === false, 5_000);
     expect(cluster.node(0).driver?.status()).toMatchObject({ syncing: false, abstains: false });
     cluster.kill(3);
@@ -199,7 +199,7 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('a node that lost its journal signs nothing until it is past what it may have signed', async () => {
+  test('a node that lost its journal signs nothing until it is past every height that it may have signed', async () => {
     const cluster = await running(7);
     cluster.submit(0, 'first');
     await cluster.until(() => cluster.heights().every((height) => height === 1));
@@ -229,7 +229,7 @@ describe('the consensus driver', () => {
       heights: [1, 1, 1, 1],
       what: 'is old and has no journal stays silent in the same situation',
     },
-  ])('a late node whose key $what', async ({ isNewKey, heights }) => {
+  ])('a late-starting node whose key $what', async ({ isNewKey, heights }) => {
     const cluster = new DriverCluster(backend, 4, 11);
     for (const index of [0, 1, 2]) await cluster.start(index, { isNewKey: true });
     cluster.submit(0, 'first');
@@ -297,7 +297,7 @@ describe('the consensus driver', () => {
     }
     cluster.submit(0, 'one');
     expect(await cluster.until(() => cluster.heights().every((height) => height === 1))).toBe(true);
-    // It is logged each time the count doubles: 1, 2, 4 ... 256.
+    // The error is logged each time its count doubles: 1, 2, 4 ... 256.
     expect(cluster.codes.filter((code) => code.includes('message-refused')).length).toBe(9);
   });
 });

@@ -16,7 +16,7 @@ const rules = (change: (rules: Rules) => Partial<Rules>): Faults => ({
   rules: (production) => ({ ...production, ...change(production) }),
 });
 
-/** Blocks are prepared in round after round and hardly ever decided. */
+/** Settings under which blocks are prepared in round after round, but hardly ever decided. */
 const FEW_COMMITS: Partial<Settings> = {
   n: 4,
   byzantine: new Map([[0, 'mutator']]),

@@ -33,7 +33,7 @@ export class Outsider {
     if (this.#isNew(`height ${vote.height}`)) this.#deceive(vote.height, message);
   }
 
-  /** It already sees every vote, so it answers only requests for blocks. */
+  /** The outsider already sees every vote, so it answers only requests for blocks. */
   receive(payload: Payload): void {
     if (payload.kind === 'sync') this.#offer(payload.from, payload.height);
   }

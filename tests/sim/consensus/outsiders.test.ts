@@ -51,7 +51,8 @@ describe('validly signed votes and certificates of an institution', () => {
       if ((seen.get('vote of a parrot counted') ?? 0) > 0) counted++;
     }
     process.stdout.write(`refused in ${met}, counted as a member in ${counted} schedules\n`);
-    // Schedules in which no such vote reaches a node, inside and outside its membership, prove nothing.
+    // A schedule proves nothing unless such votes reach a node both during and outside the institution's
+    // membership.
     expect(met).toBeGreaterThan(SCHEDULES / 4);
     expect(counted).toBeGreaterThan(SCHEDULES / 6);
   });
@@ -61,7 +62,7 @@ describe('validly signed votes and certificates of an institution', () => {
  * Two of the four members are honest, so a quorum always depends on the outsider's key. If its institution is a member,
  * blocks continue. If it is not, nothing is ever decided.
  */
-describe('a quorum that lacks one vote', () => {
+describe('a quorum that is one vote short', () => {
   const byzantine = new Map<number, Byzantine>([
     [3, 'silent'],
     [4, 'outsider'],
@@ -90,22 +91,22 @@ describe('a quorum that lacks one vote', () => {
     { fromHeight: LAST + 1, members: WITH },
   ];
 
-  test.each(SEEDS)('gets it from a member, seed %i', (seed) => {
+  test.each(SEEDS)('is completed by a member’s vote, seed %i', (seed) => {
     const { violation, height, seen } = lacking(seed, [{ fromHeight: 1, members: WITH }]);
     expect(violation?.message).toBeUndefined();
     expect(height).toBeGreaterThan(LAST);
     expect(seen.get('vote of a parrot counted') ?? 0).toBeGreaterThan(0);
   });
 
-  test.each(SEEDS)('does not get it from one that has left, seed %i', (seed) => {
+  test.each(SEEDS)('is not completed by a former member’s vote, seed %i', (seed) => {
     const { violation, height, seen } = lacking(seed, leaves);
     expect(violation?.invariant).toBe('liveness');
-    // Every height of its own epoch is decided with its vote, and no later one is.
+    // Every height of the leaver's epoch is decided with its vote, and no later height is.
     expect(height).toBe(LAST);
     expect(seen.get('vote of an outsider refused') ?? 0).toBeGreaterThan(0);
   });
 
-  test.each(SEEDS)('does not get it from one that has not joined yet, seed %i', (seed) => {
+  test.each(SEEDS)('is not completed by a future member’s vote, seed %i', (seed) => {
     const { violation, height, seen } = lacking(seed, joins);
     expect(violation?.invariant).toBe('liveness');
     expect(height).toBe(0);
@@ -115,10 +116,15 @@ describe('a quorum that lacks one vote', () => {
   test.each([
     ['has left', leaves],
     ['has not joined yet', joins],
-  ] as const)('control: a node that skips the membership check accepts it from one that %s', (_, sets) => {
-    const found = SEEDS.map((seed) => lacking(seed, sets, { countsSigner: () => true }).violation?.invariant);
-    for (const invariant of found) expect(FORGED).toContain(invariant);
-  });
+  ] as const)(
+    'control: a node that skips the membership check accepts the vote of an institution that %s',
+    (_, sets) => {
+      const found = SEEDS.map(
+        (seed) => lacking(seed, sets, { countsSigner: () => true }).violation?.invariant,
+      );
+      for (const invariant of found) expect(FORGED).toContain(invariant);
+    },
+  );
 });
 
 /** The invariants that a forged quorum can break, as the oracle sees it. */

@@ -37,7 +37,7 @@ export class Random {
     return items[this.below(items.length)];
   }
 
-  /** Each item with probability one half. */
+  /** Returns each item with probability one half. */
   subset<T>(items: readonly T[]): T[] {
     return items.filter(() => this.chance(0.5));
   }

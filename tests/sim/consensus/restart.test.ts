@@ -48,7 +48,7 @@ class Site {
     );
   }
 
-  /** The nodes lose their disks together, and start from their backups one by one. */
+  /** Makes the nodes lose their disks together, and restarts them from their backups one by one. */
   async restore(victims: readonly number[]): Promise<void> {
     for (const index of victims) {
       this.cluster.kill(index);

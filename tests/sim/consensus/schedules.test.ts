@@ -9,7 +9,7 @@ const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(1_000, 2_000));
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 
-describe('a whole cluster from one seed', () => {
+describe('a cluster simulated from one seed', () => {
   test('keeps every invariant of the protocol under crashes, loss, partitions and Byzantine validators', () => {
     const count = ONLY ? 1 : SCHEDULES;
     print(`simulation: ${count} schedules from SIM_SEED=${SEED}`);

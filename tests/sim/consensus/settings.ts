@@ -16,7 +16,7 @@ export interface Settings {
   readonly n: number;
   /** Validator sets in ascending order of height, from 1. If absent, all replicas are always validators. */
   readonly sets?: readonly SimSet[];
-  /** By replica; at most f of every set. */
+  /** The Byzantine behaviour of each faulty replica. At most f of every validator set are faulty. */
   readonly byzantine: ReadonlyMap<number, Byzantine>;
   readonly delayMaxMs: number;
   /** Delay after the network healed. */

@@ -1,4 +1,4 @@
-/** The people and teams of a simulated lifetime. `pat` is the patient whose life it is. */
+/** The people and teams of a simulated lifetime. `pat` is the patient. */
 
 export interface Part {
   readonly role: 'patient' | 'doctor' | 'staff' | 'researcher' | 'auditor' | 'administrator';
@@ -31,7 +31,7 @@ export const CAST: Readonly<Record<string, Part>> = {
   audrey: { role: 'auditor', home: 2 },
 };
 
-/** Each team as it is founded. */
+/** Each team's initial membership. */
 export const TEAMS: Readonly<Record<string, { leads: readonly string[]; members: readonly string[] }>> = {
   practice: { leads: ['gp', 'partner'], members: [] },
   ward: { leads: ['chief'], members: ['nurse', 'night'] },

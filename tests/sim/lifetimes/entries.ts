@@ -12,7 +12,7 @@ export const CATEGORY_OF = {
 export type EntryKind = keyof typeof CATEGORY_OF;
 
 export const ENTRY_KINDS = Object.keys(CATEGORY_OF) as EntryKind[];
-/** What a reader with the summary scope sees. */
+/** The entry kinds that a reader with the summary scope sees. */
 export const SUMMARY_KINDS: readonly EntryKind[] = ['allergy', 'condition'];
 
 /** The tokens that a value quotes anywhere, sorted. Parts of random base64 do not count. */

@@ -1,23 +1,26 @@
 /**
- * The other half of the reference model: which entries a person may be able to open with every key that she ever held.
- *
- * Whoever got a secret can always read that generation and all earlier ones (CARE-TEAMS.md), so for each scope that is all
- * entries up to some number. When her right ends, the number is fixed by the next write of somebody with the full scope.
- * Until then devices and summary teams "write under the old keys" (docs/security/CARE.md).
+ * The other half of the reference model: which entries a person may be able to open with every key that they
+ * ever held. Whoever got a secret can always read that generation and all earlier ones (CARE-TEAMS.md), so
+ * for each scope the exposure is all entries up to some number. When access ends, that number is fixed by the
+ * next write of somebody with the full scope. Until then devices and summary teams "write under the old keys"
+ * (docs/security/CARE.md).
  */
 import type { Scope } from './model.ts';
 
 interface Reach {
   /** The number of the last entry that the holder may open. */
   last: number;
-  /** Set once the right has ended: the day from which a write must shut the holder out. */
+  /** Set once access has ended: the day from which a write must exclude the holder. */
   due?: number | undefined;
 }
 
 const SCOPES = ['full', 'summary'] as const;
 
 export class Exposure {
-  /** By holder. A holder is a person with one set of her own keys, because a thief may have the former ones. */
+  /**
+   * Each holder's reach. A holder is a person with one set of personal keys, because a thief may have the
+   * former ones.
+   */
   #reach = new Map<string, Record<Scope, Reach>>();
   #keyChanges = new Map<string, number>();
 
@@ -35,7 +38,7 @@ export class Exposure {
     return entryNumber <= (this.#reach.get(holder)?.[scope].last ?? 0);
   }
 
-  /** Records a person's current scope. Access that she has just lost must be cut off by the given day. */
+  /** Records a person's current scope. Access that has just ended must be cut off by the given day. */
   follow(name: string, present: Scope | undefined, due: number): void {
     for (const scope of SCOPES) {
       const reach = this.#of(name)[scope];
@@ -44,7 +47,7 @@ export class Exposure {
     }
   }
 
-  /** Allows no delay for a right that has ended. */
+  /** Removes the grace period for access that has ended. */
   hasten(name: string, today: number): void {
     for (const reach of Object.values(this.#of(name))) if (reach.last === Infinity) reach.due = today;
   }

@@ -1,6 +1,6 @@
 /**
- * What goes wrong during a step. A fault lasts until a call fails because of it. Then it is over, and the user repeats
- * that call.
+ * Faults that can be injected into a step. A fault lasts until it makes a call fail, and the user then
+ * repeats that call.
  */
 import { setTimeout } from 'node:timers/promises';
 import { ClientError, ledgerRefusalOf, type PhrClient } from '#client/sdk';
@@ -20,12 +20,12 @@ interface Fault {
   readonly args: readonly (readonly string[])[];
   /** Changes what the model promises after the step. Returns false if the fault does not fit the step. */
   apply(transition: Transition, ...args: string[]): boolean;
-  /** Starts the fault. It may return what remains to be done after the step. */
+  /** Starts the fault. May return a function to run after the step. */
   inject(world: World, transition: Transition, ...args: string[]): unknown;
 }
 
-/** Which of a step's transactions is hit. */
 const HOLD_MS_MAX = 2_000;
+/** Which of a step's transactions the fault hits. */
 const NTH = ['1', '1', '2', '2', '3', '4'];
 
 /** Failed key maintenance does not fail the call, and is left to the next writer. */
@@ -40,7 +40,7 @@ function interrupt({ before, after, step }: Transition): boolean {
   return true;
 }
 
-/** Breaks the connection at the nth transaction, before or after the node has got it. */
+/** Breaks the connection at the nth transaction, before or after the node has received it. */
 function breakConnection(world: World, nth: string, moment: 'before' | 'after'): void {
   let sent = 0;
   world.wire.intercept = async (path, send) => {
@@ -75,7 +75,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     },
   },
 
-  /** Nodes give no shares of keys. The network must cope with one such node. */
+  /** Some nodes return no key shares. The network must tolerate one such node. */
   'nodes-down': {
     args: [['1', '2']],
     apply: (transition, count) => count === '1' || interrupt(transition),
@@ -90,7 +90,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     args: [['1', '2', '3', '4', '6', 'all']],
     apply(transition) {
       const { before, after } = transition;
-      // docs/security/CARE.md: a writer whose box is unavailable skips that generation, and so may those who were given it later.
+      // docs/security/CARE.md: a writer whose box is unavailable skips that generation, and so may readers
+      // who got their keys later.
       for (const name of after.appointments.keys()) after.behind.add(name);
       return !before.backup && interrupt(transition);
     },
@@ -109,7 +110,10 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     },
   },
 
-  /** Somebody else writes an allergy just before the step's nth transaction arrives, or with 0 at the same time. */
+  /**
+   * Somebody else writes an allergy just before the step's nth transaction arrives, or concurrently if n is
+   * 0.
+   */
   race: {
     args: [['0', '0', ...NTH], PEOPLE],
     apply(transition, _nth, writer) {
@@ -121,7 +125,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       if (!isFree || !before.scopeOf(writer) || after.scopeOf(writer) !== before.scopeOf(writer))
         return false;
       if (writer === 'pat' && step.name === 'correct') return false;
-      // The entry may come before the step's effect, so the model credits it with renewing nothing.
+      // The entry may be written before the step takes effect, so the model assumes that it renews no keys.
       after.addEntry('allergy');
       after.entries.at(-1)!.author = writer;
       return interrupt(transition);
@@ -144,7 +148,10 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** Runs a step under its fault, as a user would: a call that fails, or says that it is incomplete, is made once more. */
+/**
+ * Runs a step under its fault, as a user would: a call that fails or reports an incomplete result is retried
+ * once.
+ */
 export async function withFault(world: World, transition: Transition, run: () => unknown): Promise<void> {
   const { name, args } = transition.step.fault!;
   const heal = (): void => {
@@ -175,7 +182,7 @@ async function repeatOnce(world: World, call: () => Promise<unknown>, heal: () =
   heal();
   const wasPartlyDone = world.network.height > height;
   return await call().catch((error: unknown) => {
-    // The user is told that it is done already. The checks find out whether all of it is.
+    // The retry may report that the action is already done. The checks verify that all of it is.
     const isDone =
       error instanceof ClientError && (ledgerRefusalOf(error) !== undefined || error.code === 'not-found');
     if (!wasPartlyDone || !isDone) throw error;

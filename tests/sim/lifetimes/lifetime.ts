@@ -16,10 +16,10 @@ export interface Outcome {
 }
 
 export interface PlayOptions {
-  /** Whether to go on with `closingSteps`. */
+  /** Whether to run `closingSteps` afterwards. */
   readonly isClosing?: boolean;
   readonly onStep?: (step: Step, model: Model) => void;
-  /** Gets the world before the first step, so that a test can plant a fault in it. */
+  /** Receives the world before the first step, so that a test can plant a fault in it. */
   readonly tamper?: (world: World) => void;
 }
 
@@ -63,7 +63,7 @@ async function perform(world: World, before: Model, after: Model, step: Step): P
   try {
     await (step.fault ? withFault(world, { before, after, step }, run) : run());
   } catch (error) {
-    // Somebody who lacks keys may be refused. She asks her colleagues for help, and tries again.
+    // A user who lacks keys may be refused. She then asks her colleagues for help and retries.
     if (!(error instanceof ClientError) || !participants.some((name) => before.isBehind(name))) throw error;
     await askForKeys(world, before);
     await run();
@@ -77,7 +77,9 @@ async function askForKeys(world: World, model: Model): Promise<void> {
       await (await world.as(name)).care.renewKeys(world.patient);
 }
 
-/** Everybody is checked. If somebody may still lack keys, the key holders act and she is checked again. */
+/**
+ * Checks everybody. If somebody may still lack keys, the key holders act and that person is checked again.
+ */
 function* closingSteps(current: () => Model): Generator<Step> {
   const check = (name: string, device: string): Step => ({ name: 'check', args: [name, device] });
   const people = [...current().registered];

@@ -1,4 +1,4 @@
-/** Hand-written lifetimes: combinations of features that must keep working. */
+/** Scripted lifetimes: combinations of features that must keep working. */
 import { describe, expect, it } from 'vitest';
 import { CATEGORIES } from '#client/clinical';
 import { DAY_MS, outcomeOf, World } from './world.ts';
@@ -6,7 +6,7 @@ import { DAY_MS, outcomeOf, World } from './world.ts';
 const everything = (...tokens: string[]) => ({ tokens, complete: true });
 
 describe('a practice', () => {
-  it('keeps its patients when all its first doctors have retired', async () => {
+  it('keeps its patients when all its original doctors have retired', async () => {
     using world = await World.open();
     await world.enrol();
     await world.write('gp', 'allergy', 'zqpenicillin');
@@ -29,7 +29,7 @@ describe('a practice', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('gives a share that a nurse elsewhere carries into new keys', async () => {
+  it('creates a share that a nurse in another team extends to new keys', async () => {
     using world = await World.open();
     await world.enrol();
     const grant = await world.share('gp', 'bob');
@@ -41,7 +41,7 @@ describe('a practice', () => {
 });
 
 describe('a ward', () => {
-  it('continues after its only lead was recovered', async () => {
+  it('keeps working after its only lead’s account was recovered', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'ward');
@@ -51,7 +51,7 @@ describe('a ward', () => {
     expect(await world.read('chief')).toMatchObject(everything('zqlatex'));
   });
 
-  it('reads, as a delegate does, while the patient is suspended', async () => {
+  it('can read while the patient is suspended, and so can a delegate', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'ward');
@@ -63,7 +63,7 @@ describe('a ward', () => {
 });
 
 describe('a card', () => {
-  it('admits after ten years and two changes of members', async () => {
+  it('still admits the patient after ten years and two membership changes', async () => {
     using world = await World.open();
     await world.enrol();
     await world.write('gp', 'file', 'zqletter');
@@ -76,7 +76,7 @@ describe('a card', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqletter'));
   });
 
-  it('stops, with emergency access, when a death is recorded', async () => {
+  it('stops working when a death is recorded, and so does emergency access', async () => {
     using world = await World.open();
     await world.enrol();
     await world.close('gp', { reason: 'death', survivor: null });
@@ -86,7 +86,7 @@ describe('a card', () => {
 });
 
 describe('a wearable', () => {
-  /** Alice changes the keys by stopping a share, and the watch writes with the new ones. */
+  /** Alice renews the keys by revoking a share, and the watch writes with the new keys. */
   async function watchOnKeysOfAlice(world: World): Promise<string> {
     await world.assign('alice');
     const watch = await world.device();
@@ -98,7 +98,7 @@ describe('a wearable', () => {
   const unassign = async (world: World, doctor: string) =>
     await world.administrator(0).care.endAssignment(world.patient, await world.id(doctor));
 
-  it('alerts a delegate after the doctor who made its keys has left', async () => {
+  it('alerts a delegate after the doctor who created its keys has left', async () => {
     using world = await World.open();
     const watch = await watchOnKeysOfAlice(world);
     await world.refer('alice', 'ward');
@@ -109,7 +109,7 @@ describe('a wearable', () => {
     expect((await (await world.fresh('bob')).alerts.list({ grant })).alerts).toHaveLength(1);
   });
 
-  it('keeps the limits of a ward doctor after the discharge and new keys', async () => {
+  it('keeps a ward doctor’s limits after the discharge and a key change', async () => {
     using world = await World.open();
     await world.assign('alice');
     const watch = await world.device();
@@ -126,7 +126,7 @@ describe('a wearable', () => {
 });
 
 describe('new keys', () => {
-  it('come from a stored recovery key after a member has joined and one has left', async () => {
+  it('can be installed with a stored recovery key after one member has joined and another has left', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqpenicillin');
     await (await world.as('pat')).recoveries.deposit({ passphrase: null });
@@ -155,7 +155,7 @@ describe('new keys', () => {
     }
   });
 
-  it('keep a study from rules 3 through the vote and a card', async () => {
+  it('can share a study that was labelled under rules 3, after the vote and a card issue', async () => {
     using world = await World.open(3);
     await world.write('pat', 'lab', 'zqresult');
     const pat = await world.as('pat');
@@ -169,7 +169,7 @@ describe('new keys', () => {
 });
 
 describe('a guardianship', () => {
-  it('can be made again after it ran out', async () => {
+  it('can be created again after it has expired', async () => {
     using world = await World.open();
     await world.enrol();
     await world.appoint('dad', 'gp');

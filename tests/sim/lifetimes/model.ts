@@ -1,9 +1,10 @@
 /**
- * The reference model: who must be able to read what, as the manual promises it. It imports nothing of the product and
- * knows nothing of generations or boxes. It is plain data, so a script can be drawn and checked without a network.
+ * The reference model: who must be able to read what, as the manual promises. It imports no product code and
+ * does not model generations or boxes. It is plain data, so a script can be drawn and checked without a
+ * network.
  *
- * Time is counted in whole days. A lifetime's blocks add up to less than a day, so whatever ends on day n is over at
- * every step of day n.
+ * Time is counted in whole days. A lifetime's blocks add up to less than a day, so anything that ends on day
+ * n is over at every step of day n.
  */
 import { CAST, PEOPLE } from './cast.ts';
 import { SUMMARY_KINDS, type EntryKind } from './entries.ts';
@@ -16,13 +17,13 @@ export const CARE_DAYS = 92;
 export type Scope = 'full' | 'summary';
 
 export interface Entry {
-  /** Counts all entries ever written, including those that a restart has lost. */
+  /** The entry's position among all entries ever written, including those lost in a restart. */
   readonly number: number;
   readonly kind: EntryKind;
   readonly token: string;
   readonly day: number;
   readonly writer: string | undefined;
-  /** Who wrote it, if that is not `writer`. */
+  /** The author, if different from `writer`. */
   author?: string;
   /**
    * For a correction by the patient or a guardian: the number of the clinician's entry that it is attached
@@ -38,7 +39,7 @@ export interface Appointment {
   readonly role: 'doctor' | 'cover' | 'guardian';
   until: number;
   hasKeys: boolean;
-  /** Cover lasts only while the person who named it could name it again. */
+  /** Cover lasts only while the person who named it still has the right to name it. */
   readonly namedBy?: string;
 }
 
@@ -51,14 +52,14 @@ export interface Team {
   readonly behind: Set<string>;
 }
 
-/** One reason why a team cares for the patient. The home team's has no end. */
+/** One legal basis for a team's care of the patient. The home team's period has no end. */
 export interface Period {
   readonly team: string;
   readonly scope: Scope;
   readonly until: number;
   /** Orders periods that end on the same day. */
   readonly consentStep: number;
-  /** The teams whose referrals led here. */
+  /** The teams whose referrals led to this period. */
   readonly via: readonly string[];
 }
 
@@ -67,9 +68,9 @@ export interface Share {
   readonly until: number;
   /** Entries of later months are outside the share. */
   readonly lastDay: number;
-  /** The teams that would end it if they were barred. */
+  /** The teams whose barring would end the share. */
   readonly via: readonly string[];
-  /** It must reach the entries up to this number, and may miss later ones if it says so. */
+  /** The share must cover the entries up to this number. It may miss later ones if it reports that. */
   promised: number;
   isRevoked?: boolean;
   /** ACCOUNT.md: after a change of keys, "shares that you received must be given again". */
@@ -83,7 +84,7 @@ export class Model {
   entriesWritten = 0;
   /** Institutions in the network: the fifth joins, and later one leaves. */
   consortium: 'founders' | 'joined' | 'left' = 'founders';
-  /** What a restart will go back to, and the one revocation since then that a device will repeat. */
+  /** The state that a restart will restore, and the one later revocation that a device will resend. */
   backup: { model: Model; revocation?: string } | undefined;
 
   readonly registered = new Set<string>();
@@ -98,12 +99,12 @@ export class Model {
   hasMoved = false;
   isClosed = false;
   readonly entries: Entry[] = [];
-  /** The records that were merged into hers, by the token of the entry that each brought. */
+  /** The duplicates that were merged into the patient's record, each identified by its entry's token. */
   readonly duplicates: string[] = [];
   readonly appointments = new Map<string, Appointment>();
   readonly everAppointed = new Set<string>();
   periods: Period[] = [];
-  /** The team that enrolled her for one stay. It keeps a box, and no right to open it. */
+  /** The team that enrolled the patient for one stay. It keeps a box, but has no right to open it. */
   dormantTeam: string | undefined;
   readonly barred = new Set<string>();
   /** The newest share of each delegate. */
@@ -112,7 +113,10 @@ export class Model {
   emergency: { doctor: string; until: number } | undefined;
   wearableUntil = 0;
 
-  /** People who may lack some of her keys until a key holder next acts. What they read must not say "complete" falsely. */
+  /**
+   * People who may lack some of the patient's keys until a key holder next acts. Their results must not be
+   * falsely marked complete.
+   */
   readonly behind = new Set<string>();
   /** SDK.md, "The emergency summary": it may lag after an interruption, or a write by somebody who cannot update it. */
   summaryMayLag = false;
@@ -138,7 +142,7 @@ export class Model {
     return !this.suspended.has(name) && (name !== 'pat' || this.patient === 'account');
   }
 
-  /** A person's role by appointment, whether or not she is suspended or has the keys. */
+  /** A person's appointed role, regardless of suspension or keys. */
   roleOf(name: string): Appointment['role'] | undefined {
     const appointment = this.appointments.get(name);
     if (!appointment || appointment.until <= this.day) return undefined;
@@ -153,19 +157,22 @@ export class Model {
     return isHomeDoctor || (this.isActive(name) && role !== undefined);
   }
 
-  /** The patient or an appointed person, active and with the keys. */
+  /** Whether this is the patient or an appointee who is active and has the keys. */
   isKeyHolder(name: string): boolean {
     if (!this.isActive(name)) return false;
     if (name === 'pat') return this.patientHasKeys;
     return this.roleOf(name) !== undefined && this.appointments.get(name)!.hasKeys;
   }
 
-  /** The patient or her guardian, able to decide. */
+  /** Whether this is the patient or her guardian, and currently able to decide. */
   isHerSide(name: string): boolean {
     return this.isKeyHolder(name) && (name === 'pat' || this.roleOf(name) === 'guardian');
   }
 
-  /** While she has no home team, the team that enrolled her for a stay stands in, as long as it cares for her. */
+  /**
+   * While the patient has no home team, the team that enrolled her for a stay counts as one for as long as it
+   * cares for her.
+   */
   isInHomeTeam(name: string): boolean {
     return this.periodsOf(name).some(
       ({ team, scope, until }) => until === Infinity || (team === this.dormantTeam && scope === 'full'),
@@ -176,7 +183,7 @@ export class Model {
     return isDoctor(name) && this.isInHomeTeam(name);
   }
 
-  /** A doctor in charge or of the home team. */
+  /** Whether this is a doctor in charge or a doctor of the home team. */
   isHerDoctor(name: string): boolean {
     return (this.roleOf(name) === 'doctor' && this.isKeyHolder(name)) || this.isHomeDoctor(name);
   }
@@ -193,7 +200,7 @@ export class Model {
     return members.filter(([, job]) => job !== 'receptionist').map(([name]) => name);
   }
 
-  /** The period that counts for a team: the widest, and of those the longest. The others end with it. */
+  /** A team's effective period: the widest, and among those the longest. Its other periods end with it. */
   periodOf(team: string): Period | undefined {
     const [period] = this.periods
       .filter((one) => one.team === team)
@@ -204,8 +211,8 @@ export class Model {
   }
 
   /**
-   * The teams whose barring would end the access that this person grants. Empty if she has access in her own
-   * right.
+   * The teams whose barring would end the access that this person grants. Empty if the person has independent
+   * access.
    */
   teamsBehind(name: string): string[] {
     const namedBy = this.roleOf(name) === 'cover' ? this.appointments.get(name)!.namedBy! : name;
@@ -281,9 +288,9 @@ export class Model {
     );
   }
 
-  // Changes that several acts share
+  // State changes shared by several acts
 
-  /** The token of the entry that is written next. */
+  /** The token of the next entry. */
   nextToken(kind: EntryKind): string {
     return `zq${kind}${this.entriesWritten + 1}`;
   }
@@ -301,7 +308,9 @@ export class Model {
     if (writer !== undefined) this.summaryMayLag = !this.readsAll(writer) || this.isBehind(writer);
   }
 
-  /** Somebody with the full scope has checked the keys, as every client does before it writes. */
+  /**
+   * Records that somebody with the full scope has checked the keys, as every client does before it writes.
+   */
   keysRenewedBy(name: string): void {
     // docs/security/CARE.md: "A suspension or a bar changes the keys before the next custodian with the full scope writes".
     for (const other of this.suspended) this.exposure.hasten(other, this.day);
@@ -311,7 +320,10 @@ export class Model {
     this.sharesMayLag = false;
   }
 
-  /** Somebody has signed in or changed the team. A lead then renews its key, and from version 5 on any holder passes it on. */
+  /**
+   * Records that a member has signed in or changed the team. A lead then renews the team key, and from
+   * version 5 any holder passes it on.
+   */
   teamKeyCheckedBy(member: string, team: string): void {
     const { leads, behind } = this.teams.get(team)!;
     const isHolder = this.cliniciansOf(team).includes(member) && !behind.has(member);
@@ -344,8 +356,8 @@ export class Model {
       const isPaused = isAppointed && (isShutOut || (name !== 'pat' && !this.roleOf(name)));
       if ((isPaused && isWrittenOn) || (isGapPassedOn && is && is !== was && !this.isBehind(name)))
         this.behind.add(name);
-      // docs/security/CARE.md, "Care teams and cards": somebody who leaves a team's care in the ordinary way
-      // can read for up to a day longer.
+      // docs/security/CARE.md, "Care teams and cards": after an ordinary end of care, a carer can read for up
+      // to a day longer.
       const wasCarer = before.periodsOf(name).length > 0 || before.emergencyDoctor === name;
       this.exposure.follow(name, is, before.day + Number(wasCarer));
     }

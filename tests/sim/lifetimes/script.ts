@@ -67,13 +67,14 @@ export function parseScript(text: string): Script {
 
 export const participantsOf = ({ args }: Call): string[] => args.filter((arg) => PEOPLE.includes(arg));
 
-/** Whether the state of the network leaves room for an act at all. */
+/** Whether the network's current state allows this act at all. */
 export function isInSeason(model: Model, name: string): boolean {
   const { isGeneral, afterRestart } = ACTS[name]!;
   if (model.patient === 'erased') return name === 'check';
   if (!model.isLiving && !isGeneral) return false;
   if (!model.backup) return true;
-  // RECOVERY.md: a revocation is not repeated "if the access was given again later", which the model does not follow.
+  // RECOVERY.md: a revocation is not repeated "if the access was given again later", which the model does not
+  // track.
   return model.backup.revocation ? ['write', 'measure', 'check', 'restart'].includes(name) : !!afterRestart;
 }
 

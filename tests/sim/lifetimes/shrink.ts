@@ -22,7 +22,8 @@ export async function shrink(failed: Outcome, options: PlayOptions = {}): Promis
   const steps = () => best.script.steps;
   await attempt({ steps: steps().filter(({ name }, i) => name !== 'check' || i === steps().length - 1) });
   await attempt({ steps: steps().map((step) => ({ ...step, fault: undefined })) });
-  // A seed does not determine the keys, so a failure may not recur. Shrinking it would only waste time.
+  // A seed does not determine the keys, so a failure may not recur. Shrinking such a failure would only waste
+  // time.
   if (best === failed && !(await attempt({}))) return failed;
   for (
     let size = Math.ceil(steps().length / 4), isShorter = true;

@@ -25,7 +25,7 @@ describe('random lifetimes', () => {
 });
 
 describe('scripts', () => {
-  it('are determined by their seed, and survive being printed', () => {
+  it('are determined by their seed, and round-trip through printing', () => {
     const text = formatScript(drawScript(7));
     expect(formatScript(drawScript(7))).toBe(text);
     expect(formatScript(drawScript(8))).not.toBe(text);
@@ -40,7 +40,7 @@ describe('scripts', () => {
     expect([...unused]).toEqual([]);
   });
 
-  it('name what is wrong with them', () => {
+  it('report what is wrong when they cannot be parsed', () => {
     expect(() => parseScript('register; fly')).toThrow('"fly" is none of');
     expect(() => parseScript('measure loudly')).toThrow('should be: measure pulse|urgent');
   });
@@ -75,18 +75,18 @@ describe('the controls', () => {
     expect(await failureOf(`${CARE}; unassign office alice; write pat lab`)).toBeUndefined();
   });
 
-  it('notice a search that misses an entry and says "complete"', async () => {
+  it('detect a search that misses an entry but is marked complete', async () => {
     expect(await failureOf(CARE, loseEntries)).toBe('the full record misses entries and says "complete"');
   });
 
-  it('notice a reading without an audit line', async () => {
+  it('detect a read without an audit line', async () => {
     const addHit = distortSearches('alice', ({ hits }) => ({
       hits: [...hits, { recordId: new Uint8Array(32) }],
     }));
     expect(await failureOf(CARE, addHit)).toBe('a reading has no audit line');
   });
 
-  it('notice that a dismissed doctor can decrypt a new entry', async () => {
+  it('detect that a dismissed doctor can decrypt a new entry', async () => {
     const ignoreDismissal = (world: World): void =>
       void vi.spyOn(world.administrator(0).care, 'endAssignment').mockResolvedValue(undefined!);
     const script = `${CARE}; unassign office alice; write pat lab; sign-in alice`;

@@ -1,8 +1,7 @@
 /**
- * Draws a script from a seed, with the model alone.
- *
- * This is swarm testing (Groce et al., ISSTA 2012): each lifetime uses only some of the acts, faults and people. With all
- * of them, some act nearly always repairs a fault before another can show it, and the same people seldom meet twice.
+ * Draws a script from a seed, using only the model. This is swarm testing (Groce et al., ISSTA 2012): each
+ * lifetime uses only some of the acts, faults and people. With all of them, some act nearly always repairs a
+ * fault before another can expose it, and the same people seldom meet twice.
  */
 import { Random } from '../consensus/random.ts';
 import { ACTS } from './acts/index.ts';
@@ -12,7 +11,7 @@ import { Model, NEWEST_RULES, OLDEST_RULES } from './model.ts';
 import { advance, isInSeason, type Script, type Step } from './script.ts';
 
 export const FEATURES = [...Object.keys(ACTS), ...Object.keys(FAULTS)];
-/** Without these a lifetime shows nothing. */
+/** Acts that every lifetime needs in order to detect anything. */
 const ESSENTIAL = ['check', 'write'];
 const BEGINNINGS = ['register', 'register', 'enrol', 'enrol', 'enrol-stay'];
 const ATTEMPTS_MAX = 50;
@@ -22,7 +21,7 @@ interface Swarm {
   readonly beginsUnderRules: number;
   readonly faults: readonly string[];
   readonly faultChance: number;
-  /** The chance that somebody whom a step concerns is checked right after it. */
+  /** The probability that a person affected by a step is checked right after it. */
   readonly checkChance: number;
 }
 
@@ -77,7 +76,7 @@ function drawSwarm(
     names.add(random.pick(BEGINNINGS)!);
   }
   if (!features && random.chance(0.6)) names.add('wait');
-  // A set's iterator also visits what is added meanwhile.
+  // A Set's iterator also visits the items that are added during iteration.
   for (const name of names) for (const needed of ACTS[name]?.needs ?? []) names.add(needed);
   for (const name of without) names.delete(name);
 
@@ -93,7 +92,7 @@ function drawSwarm(
     .filter(([name]) => names.has(name))
     .map(([name, { weight, args }]) => ({
       name,
-      // A write repairs most faults, so some lifetimes have very few.
+      // A write repairs most faults, so some lifetimes have very few writes.
       weight: weight * random.pick(name === 'write' ? [0.1, 0.3, 1, 1] : [0.5, 1, 1, 3])!,
       choices: combinations(args.map((values) => values.filter((value) => !absent.has(value)))),
     }));

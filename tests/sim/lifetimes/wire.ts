@@ -3,7 +3,7 @@ import { API_PREFIX } from '#client/sdk';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { fetchUrl } from '../../unit/sdk/support/fake-responses.ts';
 
-/** Sees each request, and may pass it on with `send`, delay it, answer it itself or throw. */
+/** Receives each request, and may forward it with `send`, delay it, answer it itself or throw. */
 export type Interceptor = (path: string, send: () => Promise<Response>) => Promise<Response>;
 
 export class Wire {

@@ -55,11 +55,11 @@ export const unlessRefused = <T>(call: Promise<T>): Promise<T | undefined> =>
 export interface Person {
   readonly id: Uint8Array;
   home: number;
-  /** The present keys, without the former ones. A patient who has only a card has none. */
+  /** The current keys, without the former ones. A patient who has only a card has none. */
   keys?: PersonKeys;
-  /** Every root key that she has had, as on her recovery sheets. */
+  /** Every root key that this person has had, as printed on the recovery sheets. */
   roots?: Uint8Array[];
-  /** The same with the former keys that a sign-in finds. */
+  /** The current keys together with the former keys that a sign-in finds. */
   signedInKeys?: PersonKeys | undefined;
   /** The client that stays open, with all its caches. */
   client?: PhrClient;
@@ -71,8 +71,8 @@ let backendLoading: Promise<Backend> | undefined;
 
 type SavedNetwork = ReturnType<FakeNetwork['save']>;
 /**
- * For each version of the rules, a network that has just dealt its key. Dealing takes as long as five steps
- * of a lifetime.
+ * For each version of the rules, a saved network that has just dealt its key, because dealing takes as long
+ * as five steps of a lifetime.
  */
 const foundedNetworks = new Map<number, SavedNetwork>();
 const copyOf = (saved: SavedNetwork): SavedNetwork => ({
@@ -90,9 +90,9 @@ export class World {
   rules: number;
   /** The text of the patient's newest card. */
   card = '';
-  /** The name of her newest wearable. */
+  /** The name of the patient's newest wearable. */
   wearable = '';
-  /** What each write returned, by token. */
+  /** The result of each write, by token. */
   readonly written = new Map<string, UploadedRecord & { file?: string }>();
   /** The newest share of each delegate, and the newest emergency of each doctor. */
   grants = new Map<string, Uint8Array>();
@@ -172,13 +172,13 @@ export class World {
     return this.person(name).id;
   }
 
-  /** The same person on a new device. */
+  /** Creates a client for this person on a new device. */
   async fresh(name: string): Promise<PhrClient> {
     await this.as(name);
     const person = this.person(name);
     const fetch = this.wire.fetchOf(person.home);
     const node = { baseUrl: 'http://node.test', backend: this.network.backend, fetch };
-    // A recovered person may get her former keys back at any time.
+    // A recovered person may regain the former keys at any time.
     if (person.signedInKeys?.former === undefined)
       person.signedInKeys = await withFormerKeys(node, person.keys!);
     const client = this.clientOf(person.signedInKeys, person.home);
@@ -191,7 +191,10 @@ export class World {
     this.person(name).client = await this.fresh(name);
   }
 
-  /** What the pages do by themselves after a sign-in, and when a lead opens a team's page. They ignore failures too. */
+  /**
+   * Runs the maintenance that the pages run after a sign-in and when a lead opens a team's page. Like the
+   * pages, it ignores failures.
+   */
   async signIn(name: string): Promise<void> {
     const client = await this.as(name);
     const { id } = client.keys;
@@ -220,7 +223,7 @@ export class World {
     return this.administrator(this.person('pat').home + 1);
   }
 
-  /** Gives the second approval to the act that waits for one. */
+  /** Gives the second approval to the action that is waiting for one. */
   async approvePending(client: PhrClient, institution = client.nodeId): Promise<void> {
     const [act] = await client.teams.pending(institution);
     await (act!.kind === 'card.set' ? client.cards.approve(act!.body) : client.teams.approve(act!));
@@ -251,7 +254,9 @@ export class World {
     this.network.administrators[node]![which] = client.keys;
   }
 
-  /** A recovery by two administrators, which takes eight days. `meanwhile` gets the new signing key. */
+  /**
+   * Runs a recovery by two administrators, which takes eight days. `meanwhile` receives the new signing key.
+   */
   async recover(name: string, meanwhile?: (signKey: Uint8Array) => Promise<unknown>): Promise<PhrClient> {
     const { backend, chainId } = this.network;
     const person = await this.id(name);
@@ -264,7 +269,7 @@ export class World {
     return this.#adopt(name, this.clientOf({ ...keys, id: person }, this.person(name).home));
   }
 
-  /** A move to another institution. The first sign-in there replaces the keys, as on the pages. */
+  /** Moves a person to another institution. The first sign-in there replaces the keys, as on the pages. */
   async move(name: string, node: number): Promise<void> {
     await (await this.as(name)).people.move({ home: this.network.nodes[node]!.id, profile: profileOf(name) });
     this.wait(4);
@@ -313,7 +318,9 @@ export class World {
     await (await this.as(by)).teams.removeMember(await this.team(team), await this.id(name));
   }
 
-  /** Renews a team's key. If no lead holds the present one, administrators make a holder the lead for a moment. */
+  /**
+   * Renews a team's key. If no lead holds the current key, administrators temporarily make a holder the lead.
+   */
   async repairTeamKey(name: string, leads: readonly string[]): Promise<void> {
     const team = await this.team(name);
     const { isDue, holders } = await this.administratorOf(leads[0]!).teams.keyStatus(team);
@@ -350,7 +357,9 @@ export class World {
     return enrolled;
   }
 
-  /** Blocks her card. A doctor of her home team prints a new one, which an administrator approves. */
+  /**
+   * Blocks the patient's card. A doctor of the home team prints a new one, which an administrator approves.
+   */
   async replaceCard(doctor = 'gp'): Promise<void> {
     const [client, { patient }] = [await this.as(doctor), this];
     if ((await client.cards.status(patient)).state !== 'none') await client.cards.block(patient);
@@ -360,7 +369,10 @@ export class World {
     await client.cards.activate(patient);
   }
 
-  /** The patient turns her card into an account. Somebody of her home team scans it or, under version 4, gives her the keys. */
+  /**
+   * Turns the patient's card into an account. A member of the home team scans the card or, under version 4,
+   * gives her the keys.
+   */
   async claim(by?: string): Promise<PhrClient> {
     const { patient, card } = this;
     const isByCard = this.rules >= RULES.cardHolds;
@@ -403,7 +415,7 @@ export class World {
     await (await this.as(by)).carePeriods.admit({ card: this.card, team: await this.team(team), scope });
   }
 
-  /** Closes a record, or with `null` opens it again. */
+  /** Closes a record, or reopens it if `closure` is `null`. */
   async close(by: string, closure: Parameters<PhrClient['cards']['close']>[1], name = 'pat'): Promise<void> {
     await (await this.as(by)).cards.close(this.person(name).id, closure);
     await this.approvePending(this.administratorOf(name));
@@ -451,14 +463,17 @@ export class World {
     });
   }
 
-  /** Searches on a new device, or with the client given. `tokens` leaves out what only an emergency summary quotes. */
+  /**
+   * Searches on a new device, or with the given client. `tokens` omits those that only an emergency summary
+   * quotes.
+   */
   async read(by: string | PhrClient, query: object = { patient: this.patient }) {
     const found = await (typeof by === 'string' ? await this.fresh(by) : by).searchResources(query);
     const entries = found.resources.filter(({ resourceType }) => resourceType !== 'Bundle');
     return { ...found, tokens: tokensIn(entries) };
   }
 
-  /** A running share of allergies and vital signs for 60 days, unless `terms` say otherwise. */
+  /** Creates a running share of allergies and vital signs for 60 days, unless `terms` say otherwise. */
   async share(by: string, to: string, terms: object = {}): Promise<Uint8Array> {
     const [client, delegate] = [await this.as(by), await this.id(to)];
     const { grant } = await client.sharing.grant({
@@ -473,7 +488,7 @@ export class World {
     return grant;
   }
 
-  /** A countersigned emergency that lasts a day. */
+  /** Opens a countersigned emergency that lasts a day. */
   async emergency(doctor: string): Promise<Uint8Array> {
     const request = { reason: EMERGENCY_REASONS[0], text: 'Found unconscious', lifetimeMs: DAY_MS };
     const { emergency } = await (
@@ -538,7 +553,7 @@ export class World {
       await unlessRefused(client.restarts.check());
   }
 
-  /** All members but one vote for a proposal of the first administrator. */
+  /** Has all members but one vote for the first administrator's proposal. */
   async #decide({ hash }: { hash: Uint8Array }): Promise<void> {
     const members = this.network.members().map((keys) => this.network.nodes.indexOf(keys));
     for (const node of members.slice(0, -1))

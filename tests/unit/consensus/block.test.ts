@@ -71,7 +71,7 @@ const holds = (certificate: CommitCertificate): boolean =>
   verifyCertificate(nobleBackend, certificate, CHAIN, validators);
 
 describe('quorums', () => {
-  test('any two share an honest validator, and the honest validators alone form one', () => {
+  test('any two quorums share an honest validator, and the honest validators alone form a quorum', () => {
     for (let n = 1; n <= 64; n++) {
       expect(2 * quorum(n) - n).toBeGreaterThan(faultBound(n));
       expect(quorum(n)).toBeLessThanOrEqual(n - faultBound(n));

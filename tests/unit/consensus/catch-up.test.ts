@@ -69,7 +69,7 @@ test('a peer that failed is skipped for a while, unless nobody else is ahead', (
   expect(catchUp.next(SYNC_BAN_MS + 2)?.validator).toBe(1);
 });
 
-test('a clock that was set back does not keep it waiting for a peer that is gone', () => {
+test('a clock that was set back does not keep a node waiting for a peer that is gone', () => {
   const catchUp = new CatchUp(0, FOUR);
   const hourMs = 3_600_000;
   catchUp.reached(1, hourMs);

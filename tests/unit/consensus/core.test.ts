@@ -100,9 +100,9 @@ describe('refuses', () => {
     const mixed = { round: 0, name: 'A', proof: [...prepares(0, 'A', [0, 1]), vote(2, 'prepare', 0, 'B')] };
     for (const claim of [short, twice, later, mixed]) bench.feed(roundChange(2, 1, claim));
     bench.feed(roundChange(0, 1), roundChange(3, 1));
-    expect(bench.core.status().round).toBe(1); // The two honest round changes made it follow.
+    expect(bench.core.status().round).toBe(1); // The node followed the two honest round changes.
     const built = bench.effects.filter(({ kind }) => kind === 'build');
-    expect(built).toHaveLength(1); // It may build a new block, because none was proven prepared.
+    expect(built).toHaveLength(1); // The node may build a new block, because no block was proven prepared.
   });
 });
 

@@ -23,7 +23,7 @@ describe.each(backends)('sealed boxes on $name', (backend) => {
     expect(openBox(backend, init)).toEqual(utf8('seeds'));
     expect(box.length).toBe(BOX_OVERHEAD_BYTES + 5);
   });
-  it('opens for a recipient who has since replaced the key that it was sealed to', () => {
+  it('Lengths that need one byte of padding, none, or a whole new unit, and lengths just before, at and after the end of a chunk.', () => {
     const withFormer = (...former: (typeof bob.seal)[]) => ({ ...init, recipient: { ...eve.seal, former } });
     expect(openBox(backend, withFormer(alice.seal, bob.seal))).toEqual(utf8('seeds'));
     expect(() => openBox(backend, withFormer(alice.seal))).toThrow(failed);

@@ -298,7 +298,7 @@ describe('emergency access', () => {
     return () => combineReleases(nativeBackend, releases, compartmentOf().name);
   }
 
-  it('comes only from a sharing of a scalar and 64 bytes', () => {
+  it('comes only from a sharing that has both a scalar and 64 bytes', () => {
     const { a, A } = compartmentOf();
     const both = combinedOver({ scalar: a, bytes: new Uint8Array(64).map((_, i) => i) })();
     expect(both.compartment).toMatchObject({ A, kappa: Uint8Array.from({ length: 32 }, (_, i) => i) });

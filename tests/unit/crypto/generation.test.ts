@@ -93,7 +93,7 @@ describe('a key box', () => {
       expect(markedOwner(unmarked)).toBeUndefined();
   });
 
-  it('opens for its reader, also after a change of keys, and nowhere else', async () => {
+  it('opens only for its reader, even after a key change', async () => {
     expect(await openKeyBox(generation, maria, box)).toEqual(generation.secret);
     expect(
       await openKeyBox(generation, { id: maria.id, seal: { ...alice.seal, former: [maria.seal] } }, box),
@@ -142,7 +142,7 @@ describe('a supplement', () => {
     expect(openBoth(generation, block)).toEqual(parts);
   });
 
-  it('is never taken for a checkpoint, which has its own tag and no mark', () => {
+  it('cannot be mistaken for a checkpoint, which has its own tag and no mark', () => {
     const checkpoint = sealCheckpoint(nobleBackend, generation, parts);
     const context = [generation.commitments.summary, checkpoint.slice(4, 36)];
     const keys = kdf(tag('generation-checkpoint'), secretsOf(generation).summary, context, 88);
@@ -151,7 +151,7 @@ describe('a supplement', () => {
     expect(openCheckpoint(generation, block.slice(40), 'full')).toBeUndefined();
   });
 
-  it('does not open under another generation, altered or cut', () => {
+  it('does not open under another generation, or when altered or truncated', () => {
     expect([openBoth(earlier, block), openBoth(generation, block.slice(0, 3))]).toEqual([
       undefined,
       undefined,

@@ -89,7 +89,7 @@ describe("another writer's lane", () => {
     await expect(
       sealRecord(nativeBackend, { ...record, writer: asWatch, slots: [kit] }),
     ).rejects.toMatchObject({ code: 'input-invalid' });
-    // If she relabels her kit, the record neither opens nor verifies.
+    // If Eve relabels her kit, the record neither opens nor verifies.
     const forged = await sealRecord(nativeBackend, {
       ...record,
       writer: asWatch,

@@ -176,7 +176,7 @@ describe('a box', () => {
     recipientSeal: bob.seal.publicKey,
     context: utf8('c'),
   };
-  it('holds 16 MiB and not a byte more', () => {
+  it('holds at most 16 MiB', () => {
     const most = new Uint8Array(BOX_PLAINTEXT_BYTES_MAX);
     expect(most).toHaveLength(16 * 1024 * 1024);
     expect(() => sealBox(nativeBackend, { ...init, plaintext: new Uint8Array(most.length + 1) })).toThrow(
@@ -265,7 +265,7 @@ describe('records', () => {
     }
   });
 
-  it('have at most 1 GiB sealed: the largest padded length that fits, and not a byte more', async () => {
+  it('have at most 1 GiB sealed: the largest padded length that fits is accepted, and one more byte is not', async () => {
     // 2^30 - 2^24 is the last Padme length whose chunks with their tags stay below 2^30.
     const largest = 2 ** 30 - 2 ** 24 - 1;
     const zeros = new Uint8Array(2 ** 24);
@@ -344,14 +344,14 @@ describe('records', () => {
 });
 
 describe('typed input', () => {
-  it('is a keyword of 1 to 256 bytes', () => {
+  it('accepts a keyword of 1 to 256 bytes', () => {
     expect(normaliseKeyword('é'.repeat(128))).toHaveLength(128);
     for (const wrong of ['', ' \u200b ', 'é'.repeat(129), 'x'.repeat(257), ' '.repeat(5000)]) {
       expect(() => normaliseKeyword(wrong)).toThrow(refusal('input-invalid'));
     }
   });
 
-  it('is a passphrase of 1 to 1024 bytes, over a root of 32', async () => {
+  it('accepts a passphrase of 1 to 1024 bytes with a 32-byte root', async () => {
     await expect(wrapRoot({ root: new Uint8Array(31), passphrase: 'p' })).rejects.toMatchObject({
       code: 'key-invalid',
     });

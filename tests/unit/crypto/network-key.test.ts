@@ -110,7 +110,7 @@ test('a sealed answer opens for the requester and her request alone', () => {
   }
 });
 
-test('an emergency box gives its inner key under its own label only', () => {
+test('an emergency box releases its inner key only under its own label', () => {
   const { seed } = joinNetworkSeeds(keyId, [bytesOf('z1'), bytesOf('z2')]);
   const { cipherText, sharedSecret } = xWing.encapsulate(
     emergencyServiceKeys(seed).publicKey,

@@ -6,7 +6,7 @@ const key = { seed: bytes(32, 1), sender: bytes(32, 2) };
 
 describe('the recipient of a disclosure', () => {
   it.each([0, 316])(
-    'takes 400 bytes for a content of %i, and opens only for its seed and sender',
+    'is sealed to 400 bytes for %i bytes of content, and opens only for its seed and sender',
     (length) => {
       const box = sealRecipient(nobleBackend, key, bytes(length, 7));
       expect(box).toHaveLength(400);

@@ -49,7 +49,7 @@ describe('the keys of a roster', () => {
     expect(blocks.map(markedOwner)).toEqual([patient, patient]);
   });
 
-  it('reach one receptionist, together with the earlier keys', async () => {
+  it('can be sealed to one receptionist, together with the earlier keys', async () => {
     const [rosa, other] = [6, 7].map((byte) => derivePersonKeys(backend, filled(byte)));
     const earlier = new Map([[1, filled(8)]]);
     const box = sealRosterKeys(backend, name, { key, earlier }, { id: rosa.id, seal: rosa.seal.publicKey });

@@ -31,8 +31,8 @@ describe('search tags', () => {
     const published = [0, 1].map((n) => toHex(searchTag(keywordKey(lane, 'hiv'), n)));
     const guesses = (laneKey: Uint8Array) =>
       dictionary.filter((word) => published.includes(toHex(searchTag(keywordKey(laneKey, word), 0))));
-    // What others hold: the writer's public id, another lane's key, another period's index key, and the
-    // compartment's A.
+    // The values that others hold: the writer's public id, another lane's key, another period's index key,
+    // and the compartment's A.
     const outside = [
       watch.id,
       compartment.A,

@@ -29,7 +29,7 @@ describe('a body of 128 MB, sealed and opened as a stream', () => {
     expect(growth, said).toBeLessThan(GROWTH_MB_MAX);
   });
 
-  it('is seen to grow by its length when the blocks are kept (positive control)', async () => {
+  it('measurably grows by its length when the blocks are kept (positive control)', async () => {
     const { code, growth, said } = await stream(String(MEGABYTES), 'keep');
     expect(code, said).toBe(1);
     expect(growth, said).toBeGreaterThan(0.9 * MEGABYTES);

@@ -84,7 +84,7 @@ describe('a box with two locks', () => {
       expect(verifyLockCapsule(backend, label, link, flipped(capsule, at))).toBeUndefined();
   });
 
-  it('is checked by whoever has its scope, who cannot seal a wider one', () => {
+  it('can be verified by a holder of its scope, who cannot seal a box of a wider scope', () => {
     const held = { ...generation, scope: 'summary', secret };
     const verdicts = [
       { box, E },

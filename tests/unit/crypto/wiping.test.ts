@@ -82,7 +82,7 @@ describe('single-use secrets', () => {
     expect(share).toEqual(grant.shares[0]![0]);
   });
 
-  it("do not include the caller's: a shared secret is left unchanged", () => {
+  it('do not include the caller’s secret, which is left unchanged when it is shared', () => {
     const bytes = bytesOf('root');
     const holders = nodes.map(({ id, seal }, i) => ({ id, index: i + 1, seal: seal.publicKey }));
     createSharing(nativeBackend, {

@@ -1,6 +1,6 @@
 /**
- * What version 5 changed, as short stories with the outcome of each step. The rules' tests play them, and a recorded
- * chain keeps them for later releases.
+ * Short scenarios for the changes in version 5, with the expected outcome of each step. The rule tests play
+ * them, and a recorded chain preserves them for later releases.
  */
 import { deepStrictEqual } from 'node:assert';
 import { grantIdOf, toHex } from '#crypto';
@@ -54,7 +54,7 @@ export function addRegion(chain) {
   };
 }
 
-/** One patient, named after her story. */
+/** One patient, named after the scenario. */
 export class Story {
   #grants = 0;
 
@@ -73,7 +73,7 @@ export class Story {
     return this.step('ok', sender, kind, body);
   }
 
-  /** Enrols her with a card, and starts her first generation. */
+  /** Enrols the patient with a card, and starts her first generation. */
   enrol({ by = 'practice nurse', team = this.teams.practice, untilMs } = {}) {
     const body = enrolment(team, this.name);
     this.patient = nameAccount(this.name, body.patient);
@@ -84,7 +84,7 @@ export class Story {
     return hash;
   }
 
-  /** Registers her with an account, and a doctor in charge who has her keys. */
+  /** Registers the patient with an account, and assigns a doctor in charge who has her keys. */
   register(doctor = 'gp') {
     this.chain.admit(this.name, 'patient', 'north');
     this.chain.assign(this.name, doctor, 'north');
@@ -156,7 +156,7 @@ export const CARE_STORIES = {
     for (const by of ['day nurse', 'locum', 'gp']) s.ok(by, 'record.anchor', s.note(by, 'note'));
     const emergency = s.ok('surgeon', 'emergency.request', chain.emergency(name));
     s.ok('south-admin-1', 'emergency.countersign', { emergency });
-    // Her doctor undoes what a thief may have done in her name.
+    // The doctor undoes what a thief may have done in the patient's name.
     s.ok('gp', 'cover.end', { patient, doctor: idOf('locum') });
     s.ok('gp', 'care.end', { patient, team: s.teams.ward, bar: true });
   },
@@ -408,7 +408,7 @@ export const CARE_STORIES = {
     chain.timeMs += OBJECTION_WINDOW_MS;
     s.ok('day nurse', 'care.open', fromOffice());
 
-    // The office's request lapses, so the doctor's approval becomes the first half of a new one.
+    // The administrator's request expires, so the doctor's approval starts a new request.
     replace(`${name} lapsed`, 'north-admin-1');
     chain.timeMs += 8 * DAY_MS;
     s.step('card-on-hold', 'day nurse', 'care.open', replace(`${name} lapsed`, 'gp', 'north-admin-2')());

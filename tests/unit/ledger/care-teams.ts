@@ -30,7 +30,7 @@ export const teamSettings = (name, lead, more = {}) => ({
   ...more,
 });
 
-/** A new key for the members named, of whom the first leads. */
+/** Builds a new team key for the named members. The first is the lead. */
 export function teamChange(chain, team, names) {
   const { keyNumber = 0, revision = 0 } = readTeam(chain.get, team) ?? {};
   const members = names.map((name, i) => ({
@@ -176,7 +176,10 @@ export function addCareScene(chain) {
   return { practice, ward };
 }
 
-/** Commits every kind of care teams at least once. `afterRequest` gets the id of a key request by the day nurse. */
+/**
+ * Commits every care team transaction kind at least once. `afterRequest` receives the id of the day nurse's
+ * key request.
+ */
 export function useCareKinds(chain, afterRequest = (_request) => {}) {
   const { ward: team } = addCareScene(chain);
   const patient = ERNA;

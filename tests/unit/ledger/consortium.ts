@@ -58,7 +58,7 @@ const steady = { ...backend, random: (length: number) => new Uint8Array(length) 
 const people = new Map<string, PersonKeys>();
 const nodes = new Map<string, NodeKeys>();
 
-/** The keys of an actor: always the same for a name. */
+/** An actor's keys, derived deterministically from the name. */
 export function person(name: string): PersonKeys {
   if (!people.has(name)) people.set(name, derivePersonKeys(steady, sha256(utf8(`person ${name}`))));
   return people.get(name)!;
@@ -281,14 +281,14 @@ export class Consortium {
     };
   }
 
-  /** New keys for a person, by the name they are derived from, with the new key's signature. */
+  /** A person's new keys, derived from `newName`, with the new key's signature. */
   keyChange(name: string, newName: string): Bodies['person.rotate-keys'] {
     const { publicKeys, sign } = person(newName);
     const signature = signKeyChange(backend, this.chainId, person(name).id, publicKeys, sign.secretKey);
     return { keys: publicKeys, signature };
   }
 
-  /** A device by name, with its consent to be this patient's. */
+  /** The enrolment of a named device, with its consent to belong to this patient. */
   device(patient: string, name: string): Bodies['device.enrol'] {
     const { publicKeys: keys, sign } = person(name);
     return {
@@ -435,7 +435,10 @@ export class Consortium {
     };
   }
 
-  /** The keys named `former` vouch for those named `present`, as keys of the account `name`. */
+  /**
+   * A proof in which the keys named `former` vouch for those named `present` as the keys of the account
+   * `name`.
+   */
   recoveryProof(name: string, present: string, former = name): Bodies['recovery.prove'] {
     const { secretKey } = person(former).sign;
     return {
@@ -448,7 +451,7 @@ export class Consortium {
     return this.sign(keys, kind, body, { sender: person(name).id, nonce: this.nonce(name) });
   }
 
-  /** Both administrators of its home give an account the keys named `keys`, and nobody objects. */
+  /** Has both home administrators recover an account to the keys named `keys`, with no objection. */
   recover(name: string, keys: string, home: InstitutionName = 'north'): void {
     const account = { person: person(name).id };
     this.must(`${home}-admin-1`, 'recovery.start', { ...account, ...this.keyChange(name, keys) });

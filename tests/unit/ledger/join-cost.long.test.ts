@@ -13,7 +13,8 @@ import { backend, Consortium, genesisOf, id32, INSTITUTIONS, person } from './co
 import { settleNetworkKey } from './network-key.ts';
 
 /**
- * Counts the blocks that nodes send until a fifth member holds its share, and the other items that they must re-share.
+ * Counts the blocks of node transactions until a fifth member holds its share, and the other items that the
+ * nodes must re-share.
  */
 function joinCost(chain) {
   const fromHeight = chain.height + 14;

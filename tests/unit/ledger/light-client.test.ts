@@ -85,7 +85,7 @@ describe('a certified head', () => {
     expect(verifyHead(backend, decodeGenesis(encodeGenesis(chain.genesis)), ...bytes)).toEqual(header);
   });
 
-  test('carries proven values to a client, present and absent', () => {
+  test('proves both present and absent values to a client', () => {
     const chain = standardConsortium();
     const header = headerOf(chain, []);
     const keys = [

@@ -50,7 +50,9 @@ export function dealerOf({ chainId, height }: Chain, keys: NodeKeys): NetworkKey
   return new NetworkKeyDealer({ backend: { ...backend, random }, chainId, keys });
 }
 
-/** Lets these nodes take turns until none has anything to send. `send` returns 'ok' or the ledger's refusal. */
+/**
+ * Lets these nodes take turns until none has anything to send. `send` returns 'ok' or the ledger's refusal.
+ */
 export function runDealers(
   chain: Chain,
   nodes: readonly NodeKeys[],

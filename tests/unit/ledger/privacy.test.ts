@@ -102,7 +102,7 @@ async function play(clinic: Clinic): Promise<void> {
   await administrators[0]?.people.suspend(alice.keys.id, `${REASON} ${NAME}`);
 }
 
-/** The same person applies at two institutions, under her name, with her number. */
+/** Has the same person apply at two institutions, with the same name and number. */
 async function identify({ network }: Clinic): Promise<void> {
   const [familyName = '', givenNames = ''] = NAME.split(' ').toReversed();
   const identity = { familyName, givenNames, birthDate: '1961-03-09', number: { country: 'CH', value: MRN } };

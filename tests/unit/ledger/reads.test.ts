@@ -26,7 +26,7 @@ it('the read cache carries over to the next state with the block’s changes, an
     undefined,
     utf8('new'),
   ]);
-  // The array is identical, which is how its decoded entry is found.
+  // The array must be the same object, because its decoded entry is looked up by identity.
   expect(next(kept)).toBe(first[0]);
   for (const get of [former, readsOf(before)])
     expect([kept, changed, removed, added].map(get)).toEqual([

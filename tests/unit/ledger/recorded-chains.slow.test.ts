@@ -131,7 +131,7 @@ function run(chain: ReturnType<typeof chainOf>, state: LedgerState, block: Block
 }
 
 describe('the recorded chains of releases', () => {
-  test('are all named here', () => {
+  test('are all listed here', () => {
     const names = readdirSync(FOLDER).filter((name) => name.endsWith('.chain'));
     expect(names.toSorted()).toEqual(Object.keys(RECORDED).toSorted());
   });

@@ -5,7 +5,7 @@ import { backend, genesisOf } from './consortium.ts';
 
 const genesis = genesisOf();
 const FIRST = ['north', 'east', 'south', 'west'];
-/** One joins, one leaves, one joins, one leaves: in the end two of the first four are left. */
+/** Two members join and two leave, alternately, so that two of the original four remain. */
 const SETS: NamedSet[] = [
   { fromHeight: 1, names: FIRST },
   { fromHeight: 10, names: [...FIRST, 'fifth'] },
@@ -91,7 +91,10 @@ describe('a verifier that follows the members from the genesis', () => {
 });
 
 describe('a chain forged by validators that were removed', () => {
-  /** West and south left; with north, still a member, they were a quorum of the first set. */
+  /**
+   * West and south have left. Together with north, which is still a member, they were a quorum of the first
+   * set.
+   */
   const forged = new CertifiedChain(genesis, [{ fromHeight: 1, names: FIRST }], 'forged');
 
   test('is refused at every height after their removal by a verifier that followed the changes', () => {

@@ -114,7 +114,7 @@ test('kinds write the bytes that they wrote when they were released', () => {
   `);
 });
 
-test('the kinds that version 4 added write the same bytes as then', () => {
+test('the kinds that version 4 added still write the same bytes', () => {
   const played = newestScene(4);
   const added = TRANSACTION_KINDS.filter((kind) => KINDS[kind].since === 4);
   const rows = rowsOf(played, added);
@@ -137,7 +137,7 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   chain.must('alice', 'login.link', { login: patient });
   chain.must('north-admin-1', 'login.unlink', { person: person('alice').id });
   rows.push(rowOf('login.unlink', chain));
-  // The scene itself has the network key's kinds.
+  // The fixture itself commits the network key's kinds.
   const together = [...Object.keys(careBodies(chain, patient)), 'evidence.unlock', 'key.deal', 'key.confirm'];
   expect(
     added.filter((kind) => !together.includes(kind) && !rows.some((row) => row.startsWith(`${kind} `))),

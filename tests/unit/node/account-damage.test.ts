@@ -78,9 +78,9 @@ it.each([
   ['a changed revision', () => execute('UPDATE pages SET revision = revision * 2')],
   ['a changed address', () => flipBytesIn(file, utf8('bob@example.org'))],
   ['a changed count of urgent mails', () => execute('UPDATE mail SET urgent = 0')],
-  ['a changed key of the decoys', () => flipBytesIn(file, id('decoy'))],
+  ['a changed decoy key', () => flipBytesIn(file, id('decoy'))],
   ['a changed column name', () => execute('ALTER TABLE doors RENAME box TO boy')],
-])('finds %s in the accounts, keeps the other rows and asks for every page again', (_, spoil) => {
+])('detects %s in the accounts, keeps the other rows and requests every backup page again', (_, spoil) => {
   spoil();
   expect(verify).toThrow(`${file} is damaged`);
   expect(repair().entries()).toMatchObject([{ part: 'accounts', file, isHandled: true }]);
@@ -116,7 +116,7 @@ it('still detects damage after the damaged row is updated', () => {
   expect(verify).toThrow('table mail');
 });
 
-it('gives the accounts of an earlier release their checksums, and sends its addresses to the other members', () => {
+it('adds checksums to an earlier release’s accounts, and sends its addresses to the other members', () => {
   execute('DROP TABLE checksums; DROP TABLE alert_mails; DELETE FROM pages; ALTER TABLE mail DROP changed');
   expect(repair().entries()).toEqual([]);
   const store = new WrapStore(file, id('decoy'));

@@ -170,7 +170,7 @@ describe('block retention', () => {
     return { recordId, header };
   }
 
-  test('an erased record in an unavailable bucket is refused, holds up no other, and is deleted later', async () => {
+  test('an erased record in an unavailable bucket is refused, does not delay other deletions, and is deleted later', async () => {
     const node = await openNode(clinic);
     const records = [await upload(), await upload()].toSorted((a, b) =>
       Buffer.compare(a.recordId, b.recordId),
@@ -352,7 +352,7 @@ describe('block retention', () => {
     ['maria', 'after'],
     ['maria', 'before'],
   ] as const)(
-    'a key box that %s sends stays when another account links it first and is erased %s that',
+    'a key box that %s sends is kept if another account linked it first and is erased %s the send',
     async (sender, when) => {
       const puppet = await registerAndApprove(clinic.network, `puppet ${sender} ${when}`, 'patient');
       const box = await storeKeyBox(clinic.maria);
@@ -405,7 +405,7 @@ describe('block retention', () => {
     expect([await node.holds(header), await node.holds(body)]).toEqual([false, false]);
   });
 
-  test("erasing a person deletes every block that was first linked for her, and nobody else's", async () => {
+  test("erasing a person deletes every block that was first linked for that person, and nobody else's", async () => {
     const node = await openNode(clinic);
     const { network } = clinic;
     const eve = await registerAndApprove(network, 'eve', 'patient');
@@ -413,7 +413,7 @@ describe('block retention', () => {
     await eve.records.upload({ patient: eve.keys.id, records: wearableReadings(2, undefined, 9) });
     await eve.emergencies.optIn({ patient: eve.keys.id });
     const hers = [...network.blocks.keys()].filter((name) => !before.has(name)).map(parseLink);
-    // Tom links one of her blocks as his own. That neither keeps her block nor endangers his.
+    // Tom links one of Maria's blocks as his own. That neither preserves her block nor endangers his.
     const toms = await tom.put([{ codec: 'raw', bytes: utf8('a box of Tom’s') }]);
     const entries = [{ recipient: tom.keys.id, box: hers[0]! }];
     await tom.submit('keyring.update', { patient: tom.keys.id, entries, kitSerial: 0 });
@@ -426,7 +426,7 @@ describe('block retention', () => {
     const left = await Promise.all(hers.map(async (cid) => await node.holds(cid)));
     expect(left).toEqual(hers.map(() => false));
     expect(await node.holds(toms[0]!)).toBe(true);
-    // A node that processes the chain only after the erasure keeps nothing of hers either.
+    // A node that processes the chain only after the erasure keeps none of her blocks either.
     const anew = await openNode(clinic);
     await anew.follow();
     expect(await Promise.all(hers.map(async (cid) => await anew.holds(cid)))).toEqual(left);

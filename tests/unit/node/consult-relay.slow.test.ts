@@ -93,7 +93,7 @@ const posted = (grant: Uint8Array, name: string) => ({
   note: sha256(utf8(name)),
   box: utf8(name),
 });
-/** North's answer to the node `from`. */
+/** North's response to a request from the node `from`. */
 const northSays = (from: number, request: Uint8Array): unknown =>
   (decode(posts[0]!.answer(clinic.network.nodes[from]!.id, request), 64) as { refused: unknown }).refused;
 

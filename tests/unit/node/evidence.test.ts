@@ -126,7 +126,7 @@ const propose = ({ application }: Peer): Block => {
 };
 
 describe('equivocation that a node finds', () => {
-  test('reaches every ledger in the next block, whoever proposes it, and leaves the pools', async () => {
+  test('reaches every ledger in the next block, whoever proposes it, and is removed from the pools', async () => {
     finder.relay.equivocation(votesOf(5));
     expect([finder.sent.length, finder.work, finder.application.hasWork()]).toEqual([1, 1, true]);
     expect(other.relay.receive(finder.sent[0]!)).toBe('accept');
@@ -149,7 +149,7 @@ describe('equivocation that a node finds', () => {
     const before = peer(directory);
     before.relay.equivocation(votesOf(5));
     before.relay.equivocation(votesOf(6));
-    // Killed: nothing was closed, and the peers were never told.
+    // Simulate a kill: nothing was closed, and the peers were never told.
     const again = peer(directory);
     expect([again.application.evidence.size, again.application.hasWork()]).toEqual([2, true]);
     const block = propose(again);
@@ -175,7 +175,7 @@ describe('equivocation that a node finds', () => {
     expect(onDisk()).toEqual([]);
   });
 
-  test('gets a block refused if it is invalid or does not match the header', () => {
+  test('causes a block to be refused if it is invalid or does not match the header', () => {
     finder.relay.equivocation(votesOf(5));
     const good = propose(finder);
     const refused = (block: Block): unknown => other.application.validate(block);

@@ -43,7 +43,7 @@ async function leftAfter(dataDir: string, status: Partial<NodeStatus>): Promise<
   return listSetAside(dataDir).map((path) => relative(dataDir, path));
 }
 
-it('deletes what restores and repairs set aside, but only once the node is complete', async () => {
+it('deletes the folders that restores and repairs set aside, but only once the node is complete', async () => {
   const dataDir = scratchDirectory();
   setAside(join(dataDir, 'before-restore-1'), ['one']);
   for (const name of ['accounts-damaged-2', 'ledger-damaged', 'ledger', 'lost+found']) {

@@ -75,7 +75,7 @@ const codeOf = (action: () => unknown): unknown => {
   }
 };
 
-it('a block file that is truncated anywhere or has any byte changed ends at its last complete block, and continues there', () => {
+it('a block file that is truncated or has a changed byte is cut at its last complete block, and continues from there', () => {
   const path = join(scratchDirectory(), 'chain-1.log');
   const entryOf = (height: number) => ({ ...blockOf(height), changes: uint32(height) });
   const file = new ChainFile(path, 'wx+');

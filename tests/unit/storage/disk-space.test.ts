@@ -14,7 +14,7 @@ describe('disk space', () => {
     await expect(space.require(2 ** 50)).rejects.toMatchObject({ code: 'disk-full' });
   });
 
-  it('also runs out with the inodes, on a file system that limits them', () => {
+  it('also counts as full when inodes run out, on a file system that limits them', () => {
     const disk = { bavail: 2 ** 28, bsize: 4096, files: 2 ** 26 };
     expect(availableBytes({ ...disk, ffree: 2 ** 26 })).toBe(2 ** 40);
     expect(availableBytes({ ...disk, ffree: 8_000 })).toBeLessThan(DISK_RESERVE_BYTES);

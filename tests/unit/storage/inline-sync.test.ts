@@ -17,6 +17,6 @@ it('waits for a fast disk, even if it is occasionally slow', () => {
   expect(waitedFor((count) => (count % 100 === 99 ? 15 : 0.3))).toBe(1_000);
 });
 
-it.each([2, 10, 200])('waits one millisecond per sync on average for a disk that takes %i', (ms) => {
+it.each([2, 10, 200])('blocks for one millisecond per sync on average if the disk takes %i ms', (ms) => {
   expect(waitedFor(() => ms)).toBe(1_000 / ms);
 });

@@ -99,7 +99,7 @@ describe('journal', () => {
     }
     const pages = writes.map(({ from, to }) => [Math.floor(from / 4096), to / 4096]);
     expect(pages).toEqual([
-      // Including the space reserved for later groups.
+      // The first write includes the space reserved for later groups.
       [0, 65],
       [1, 2],
       [2, 3],
@@ -161,7 +161,7 @@ describe('journal', () => {
     },
   );
 
-  it('does not call a record durable because of a sync that began before it was appended', async () => {
+  it('does not treat a record as durable because of a sync that began before it was appended', async () => {
     const gate = Promise.withResolvers<void>();
     const finished: string[] = [];
     let syncs = 0;

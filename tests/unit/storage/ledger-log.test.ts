@@ -28,7 +28,7 @@ describe('the write-ahead log', () => {
     const store = openLedgerStore(directory, { logBytesMax });
     const reader = new DatabaseSync(join(directory, 'ledger.sqlite'), { readOnly: true });
     const length = () => reader.prepare('PRAGMA wal_checkpoint(NOOP)').get() ?? {};
-    // Hashes, since rows are compressed.
+    // Use hashes as values, because rows are compressed.
     const fill = (number: number): void =>
       store.put(
         'room',
@@ -53,7 +53,7 @@ describe('a block on a fast disk', () => {
     syncBuiltinESMExports();
   });
 
-  it('is synced at once, and never called durable after a sync that failed', async () => {
+  it('is synced at once, and never reported as durable after a failed sync', async () => {
     const store = openLedgerStore(scratchDirectory());
     commit(store, 1);
     const sync = vi.fn(() => {
@@ -100,7 +100,7 @@ describe('a block on a slow disk', () => {
     store.close();
   });
 
-  it('batches the promises that arrive while the disk is busy, and each is on disk when it is given', async () => {
+  it('batches the writes that arrive while the disk is busy, and each is on disk when its promise resolves', async () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     const file = new DatabaseSync(join(directory, 'ledger.sqlite'), { readOnly: true });
@@ -123,7 +123,7 @@ describe('a block on a slow disk', () => {
     store.close();
   });
 
-  it('is never called durable after a sync that failed', async () => {
+  it('is never reported as durable after a failed sync', async () => {
     const store = openLedgerStore(scratchDirectory());
     commit(store, 1);
     const synced = store.synced();

@@ -220,7 +220,7 @@ describe('ledger store', () => {
     store.close();
   });
 
-  it('refuses a store of another schema version rather than guess', () => {
+  it('refuses a store with another schema version', () => {
     const directory = scratchDirectory();
     openLedgerStore(directory).close();
     const database = new DatabaseSync(join(directory, 'ledger.sqlite'));
@@ -276,7 +276,7 @@ describe('deleted data', () => {
   const inFiles = (directory: string): string[] =>
     readdirSync(directory).filter((name) => readFileSync(join(directory, name)).includes(secret));
 
-  it('is off the disk after a scrub, and a scrub that a reader blocks says so at once', () => {
+  it('is removed from the disk by a scrub, which reports at once if a reader blocks it', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     store.put('one', key(1), secret);
@@ -294,8 +294,8 @@ describe('deleted data', () => {
   });
 });
 
-describe('a ledger that another process holds for a moment', () => {
-  it('is waited for, not refused', async () => {
+describe('a ledger that another process has briefly locked', () => {
+  it('is opened once the lock is released', async () => {
     const directory = scratchDirectory();
     openLedgerStore(directory).close();
     const file = join(directory, 'ledger.sqlite');

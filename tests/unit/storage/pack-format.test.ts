@@ -73,7 +73,7 @@ it('accounts for every byte of any input', () => {
 });
 
 it('recovers from a torn block that is full of fake sections', () => {
-  // Each claims 1 MiB, so trying all of them would hash 150 GB.
+  // Each fake section claims 1 MiB, so trying all of them would hash 150 GB.
   const torn = Buffer.alloc(2 << 20, '80804001551220', 'hex');
   expect(scan(Buffer.concat([pack, torn]))).toEqual({
     ...scan(pack),

@@ -84,7 +84,7 @@ async function runCompactor(
 }
 
 describe('writing', () => {
-  it('shares one sync among concurrent puts, and neither shows nor acknowledges a block before it', async () => {
+  it('shares one sync among concurrent puts, and neither exposes nor acknowledges a block before the sync', async () => {
     let acknowledged = 0;
     const atSync: number[][] = [];
     const disk = steppedDisk(async (step) => {
@@ -101,7 +101,7 @@ describe('writing', () => {
   it.each([
     ['torn', 'ENOSPC', 'disk-full'],
     ['sync', 'EIO', 'write-failed'],
-  ])('keeps nothing of a write that fails (%s, %s), and goes on afterwards', async (failing, cause, code) => {
+  ])('keeps nothing of a failed write (%s, %s), and continues afterwards', async (failing, cause, code) => {
     for (const before of [0, 2]) {
       const directory = await filled(before);
       let isBroken = true;
@@ -117,7 +117,7 @@ describe('writing', () => {
     }
   });
 
-  it('cuts off the zeros that a power cut leaves behind the last block', async () => {
+  it('truncates the zeros that a power cut leaves after the last block', async () => {
     const directory = await filled(2);
     const file = packFiles(directory)[0]!;
     const before = readFileSync(file);
@@ -223,7 +223,7 @@ describe('compaction', () => {
     ]);
   });
 
-  it('hides no block from a reader beside it', async () => {
+  it('hides no block from a concurrent reader', async () => {
     const directory = await filled(7);
     await using writer = await open(directory);
     await writer.putBatch(blocksOf(12));
@@ -239,7 +239,7 @@ describe('compaction', () => {
     expect([await missingFrom(reader, 12), reader.quarantined, scanner.quarantined]).toEqual([[6, 11], 0, 0]);
   });
 
-  it('on a node removes within a day an erased block that a damaged index hid from deletion', async () => {
+  it('lets a node remove, within a day, an erased block that a damaged index hid from deletion', async () => {
     const directory = await filled();
     loseRow(directory, 3);
     const { cid } = blockOf(3);
@@ -256,7 +256,7 @@ describe('compaction', () => {
     ['damaged', (file: string) => flipBit(file, 35)],
     ['lost', (file: string) => rmSync(file)],
   ])(
-    'on a node removes within minutes an erased block that a rebuild revived: tombstone %s',
+    'lets a node remove, within minutes, an erased block that a rebuild revived: tombstone %s',
     async (_, harm) => {
       const directory = await filled(12, [3]);
       harm(`${packFiles(directory)[0]}.deleted`);
@@ -340,7 +340,7 @@ describe('damage', () => {
 });
 
 describe('the store of an earlier release', () => {
-  /** Block 5 has a torn file and block 6 none: the log has both. Block 7 is in the quarantine. */
+  /** Block 5 has a torn file and block 6 has no file, but the log has both. Block 7 is in the quarantine. */
   async function legacyStore(): Promise<string> {
     const directory = scratchDirectory();
     for (const block of blocksOf(5)) writeLegacyBlock(directory, block);

@@ -110,7 +110,7 @@ it('keeps its log bounded, and moves the rest to its tables as it goes', () => {
   store.close();
 });
 
-it('has a log that does not grow over many rounds, since all of it is in memory', () => {
+it('has a log that does not grow over many rounds, since the whole log is held in memory', () => {
   const directory = scratchDirectory();
   const store = open(directory);
   const lengths = Array.from({ length: 30 }, (_, turn) => {
@@ -120,7 +120,7 @@ it('has a log that does not grow over many rounds, since all of it is in memory'
       );
     return rowsIn(directory, 'recent');
   });
-  // This many writes fill it.
+  // The number of writes that fill the log.
   const full = ROW_LOG_BYTES_MAX / (100 * 64);
   expect(Math.max(...lengths)).toBeLessThan(2 * full);
   expect([...store.list('room')]).toHaveLength(60_000);

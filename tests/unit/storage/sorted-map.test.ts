@@ -14,7 +14,7 @@ it('iterates in key order from any key, while thousands of entries are added and
     );
   for (let i = 0; i < 12_000; i += 1) {
     const key = keyOf((i * 7) % 3_000);
-    // First it grows, then it shrinks to nothing.
+    // The map first grows, and then shrinks to nothing.
     if (i < 6_000 ? i % 5 === 0 : true) {
       map.delete(key);
       plain.delete(key);

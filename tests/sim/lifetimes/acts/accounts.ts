@@ -1,4 +1,4 @@
-/** Accounts and their keys: signing in, suspension, replacement, recovery, a claim and a move. */
+/** Actions on accounts and their keys: signing in, suspension, replacement, recovery, claiming and moving. */
 import { PEOPLE } from '../cast.ts';
 import { isDoctor, type Model } from '../model.ts';
 import { outcomeOf } from '../world.ts';
@@ -59,7 +59,7 @@ export const ACCOUNT_ACTS: Acts = {
       hasAccount(model, name) &&
       hasOffice(model, name) &&
       model.suspended.size < 2 &&
-      // Before version 5 the patient's suspension stops her care (consensus/ledger/spec/VERSIONS.md).
+      // Before version 5, suspending the patient stops her care (consensus/ledger/spec/VERSIONS.md).
       (name !== 'pat' || model.rules >= 5),
     apply: (model, name) => model.suspended.add(name),
     run: (world, _model, name) => world.suspend(name),
@@ -134,7 +134,10 @@ export const ACCOUNT_ACTS: Acts = {
     run: async (world) => await (await world.as('pat')).recoveries.deposit({ passphrase: null }),
   },
 
-  /** The patient is recovered and gets her record back by herself. With `sheets` she tries her oldest code first. */
+  /**
+   * The patient's account is recovered, and she restores her record without help. With `sheets`, she tries
+   * her oldest code first.
+   */
   regain: {
     weight: 2,
     args: [['deposit', 'sheet', 'sheets']],

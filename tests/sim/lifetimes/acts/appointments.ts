@@ -1,4 +1,4 @@
-/** Doctors in charge, cover and guardians. */
+/** Actions that appoint and remove doctors in charge, covering doctors and guardians. */
 import { DOCTORS, FAMILY, GUARDIANS, PEOPLE } from '../cast.ts';
 import type { Model } from '../model.ts';
 import { DAY_MS } from '../world.ts';

@@ -1,4 +1,4 @@
-/** How a patient becomes known, her card, the teams that care for her, and the end of her record. */
+/** Actions on a patient's care: registration, cards, care teams, and closing the record. */
 import { CONSORTIUM } from '#consensus/ledger';
 import { DOCTORS, FAMILY, PEOPLE, TEAM_NAMES } from '../cast.ts';
 import { CARE_DAYS, isDoctor, type Model, type Period, type Scope } from '../model.ts';
@@ -10,7 +10,8 @@ function enrol(model: Model, by: string): void {
   Object.assign(model, { patient: 'card-only', hasCard: true, emergencyAccess: 'box', summaryMayLag: true });
   model.registered.add(by);
   model.enrolledBy = by;
-  // CARE-TEAMS.md, "Who can read what": the desk reads the generation in which it wrote her name.
+  // CARE-TEAMS.md, "Who can read what": the desk can read the generation in which it wrote the patient's
+  // name.
   model.exposure.follow(by, 'full', model.day);
 }
 
@@ -19,17 +20,17 @@ const takesPatients = (model: Model, team: string): boolean =>
 
 const isHomeTeam = (model: Model, team: string): boolean => model.periodOf(team)?.until === Infinity;
 
-/** Her doctors decide for a patient who has no keys or is suspended. */
+/** Whether this doctor decides for the patient, which applies while she has no keys or is suspended. */
 const standsIn = (model: Model, name: string): boolean =>
   model.rules >= 5 && !model.isKeyHolder('pat') && model.isHerDoctor(name);
 
-/** Whether opening this care takes nothing away from the team. */
+/** Whether opening this care period leaves the team's existing access intact. */
 const widens = (model: Model, team: string, scope: string): boolean =>
   takesPatients(model, team) &&
   !isHomeTeam(model, team) &&
   (scope === 'full' || model.periodOf(team)?.scope !== 'full');
 
-/** Opens care on a consent that is given now, unless `terms` say otherwise. */
+/** Opens a care period based on a new consent, unless `terms` say otherwise. */
 function openCare(model: Model, team: string, scope: string, terms: Partial<Period> = {}): void {
   const until = model.day + CARE_DAYS;
   model.periods.push({ team, scope: scope as Scope, until, consentStep: model.step, via: [], ...terms });
@@ -101,7 +102,10 @@ export const CARE_ACTS: Acts = {
     run: (world, _model, by) => world.enrol('pat', { by, team: 'ward', stay: true }),
   },
 
-  /** Her card is lost, so another institution lets the team that enrolled her read again and print a new one. */
+  /**
+   * The patient's card is lost, so another institution lets the enrolling team read again and print a new
+   * card.
+   */
   wake: {
     weight: 6,
     args: [DOCTORS],

@@ -10,7 +10,7 @@ import { SHARING_ACTS } from './sharing.ts';
 import { TEAM_ACTS } from './teams.ts';
 
 export const ACTS: Acts = {
-  /** Reading gives a client keys and may repair something, so a check is a step like any other. */
+  /** Reading gives a client keys and may trigger repairs, so a check counts as an ordinary step. */
   check: {
     weight: 4,
     args: [PEOPLE, ['warm', 'new']],

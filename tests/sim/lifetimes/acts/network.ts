@@ -1,4 +1,4 @@
-/** Time, votes, changes of members, and restarts from a backup. */
+/** Actions on the network: time, votes, membership changes, and restarts from a backup. */
 import { NEWEST_RULES } from '../model.ts';
 import type { Acts } from './act.ts';
 
@@ -44,7 +44,7 @@ export const NETWORK_ACTS: Acts = {
     run: (world) => world.memberLeaves(),
   },
 
-  /** What happens between a backup and the restart is lost. */
+  /** Takes a backup. Everything between the backup and the restart is lost. */
   backup: {
     ...GENERAL,
     weight: 2,

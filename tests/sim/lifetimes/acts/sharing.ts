@@ -1,11 +1,11 @@
-/** Shares and emergencies. */
+/** Actions on shares and emergencies. */
 import { DOCTORS, FAMILY } from '../cast.ts';
 import type { Model } from '../model.ts';
 import type { Acts } from './act.ts';
 
 const SHARE_DAYS = 60;
 const DELEGATES = ['bob', 'carl', 'rosa'];
-/** A researcher gets what exists; a doctor also gets what follows. */
+/** A researcher gets only existing records, while a doctor also gets later ones. */
 const STUDY = { purpose: 'HRESCH', includeNew: false };
 
 export const SHARING_ACTS: Acts = {

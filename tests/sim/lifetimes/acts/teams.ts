@@ -1,4 +1,4 @@
-/** Who works in which team. */
+/** Actions on team membership. */
 import { CAST, DOCTORS, STAFF, TEAM_NAMES, TEAMS } from '../cast.ts';
 import type { Job, Model } from '../model.ts';
 import type { Acts } from './act.ts';
@@ -75,7 +75,7 @@ export const TEAM_ACTS: Acts = {
     },
   },
 
-  /** Gives a member of staff a job in a team, whether or not she has one there. */
+  /** Assigns a staff member a job in a team, replacing any current job there. */
   job: {
     weight: 4,
     args: [WORKERS, TEAM_NAMES, STAFF, ['receptionist', 'receptionist', 'program', 'clinician']],

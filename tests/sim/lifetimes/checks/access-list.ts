@@ -1,4 +1,7 @@
-/** The patient's list of who can read her record names exactly the people who can. `reading.ts` checks that they really can. */
+/**
+ * Checks that the patient's access list names exactly the people who can read her record. `reading.ts` checks
+ * that they really can.
+ */
 import { equalBytes } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import type { Model } from '../model.ts';

@@ -16,7 +16,7 @@ export function must(holds: unknown, kind: string, detail = ''): asserts holds {
   if (!holds) throw new Failure(kind, detail);
 }
 
-/** The result of a call that must not fail. */
+/** Returns the result of a call that must not fail. */
 export const mustWork = <T>(call: Promise<T>, kind: string): Promise<T> =>
   call.catch((error: unknown) => {
     throw error instanceof Failure

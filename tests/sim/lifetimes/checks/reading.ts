@@ -1,4 +1,7 @@
-/** What a person finds through the SDK: everything that she is entitled to, nothing else, and all of it audited. */
+/**
+ * Checks that a reader finds everything that she is entitled to through the SDK, that she finds nothing else,
+ * and that all reads are audited.
+ */
 import { equalBytes, toHex } from '#crypto';
 import { readAudit, readAuditCount, readCheckpoint } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
@@ -41,7 +44,10 @@ export async function checkPerson(world: World, model: Model, name: string, devi
   if (model.isLiving && (model.isHerSide(name) || standsIn)) await checkAccessList(world, model, client);
 }
 
-/** `found` has all of `promised` and nothing beyond `allowed`. If it says "complete", it has all of `allowed`. */
+/**
+ * Checks that `found` has all of `promised` and nothing beyond `allowed`. A result marked complete must have
+ * all of `allowed`.
+ */
 function compare(what: string, found: Found, allowed: readonly Entry[], promised = allowed): void {
   const extra = found.tokens.filter((token) => !allowed.some((entry) => entry.token === token));
   must(extra.length === 0, `${what} shows too much`, extra.join());
@@ -69,7 +75,10 @@ async function auditedSearch({ world, name, client }: Reader, query: object, als
   return found;
 }
 
-/** Without months, a reader who lacks some keys tries every month since 1900, which takes most of a lifetime's time. */
+/**
+ * The months to search. Without them, a reader who lacks some keys tries every month since 1900, which would
+ * dominate the run time.
+ */
 const monthsOf = ({ entries }: Model): string[] => [
   ...new Set(['all', ...entries.map(({ day }) => monthOfDay(day))]),
 ];
@@ -77,7 +86,8 @@ const monthsOf = ({ entries }: Model): string[] => [
 async function checkRecord(reader: Reader, scope: Scope): Promise<void> {
   const { world, model, name } = reader;
   const query = { patient: world.patient, ...(scope === 'summary' && { months: monthsOf(model) }) };
-  // Somebody who was never given a box of her own gets the keys from the nodes, which log that themselves.
+  // A reader who was never given a personal box gets the keys from the nodes, which log the request
+  // themselves.
   const asksNodes = reader.isOnNewDevice && name !== 'pat' && !model.everAppointed.has(name);
   const search = auditedSearch(reader, query, asksNodes ? 'key.request' : undefined);
   const what = `the ${scope} record`;
@@ -147,12 +157,16 @@ async function checkNewestFile({ world, model, client }: Reader): Promise<void> 
 async function checkOutsider({ world, model, name, client, isOnNewDevice }: Reader): Promise<void> {
   const found = await unlessRefused(world.read(client, { patient: world.patient, months: monthsOf(model) }));
   must(!found?.tokens.length, 'an outsider reads', found?.tokens.join());
-  // The ledger lets somebody write who is appointed and waits for the keys, or has enrolled her within the hour.
+  // The ledger accepts writes from an appointee who is waiting for the keys, and from whoever enrolled the
+  // patient within the hour.
   if (isOnNewDevice || name === 'pat' || name === model.enrolledBy || model.roleOf(name)) return;
   must(!(await unlessRefused(world.write(client, 'allergy', 'zqforbidden'))), 'an outsider writes');
 }
 
-/** A team's roster has the patient exactly while it cares for her, if need be without her name. */
+/**
+ * Checks that a team's roster lists the patient exactly while the team cares for her, possibly without her
+ * name.
+ */
 async function checkRoster({ world, model, client }: Reader, team: string): Promise<void> {
   const { entries, missing } = await mustWork(
     client.roster.list(await world.team(team)),
@@ -189,7 +203,8 @@ async function checkShare(reader: Reader, share: Share): Promise<void> {
   compare('a share', found, shared, mayLag ? [] : shared.filter(({ number }) => number <= share.promised));
   must(found.complete || mayLag || share.promised < Infinity, 'a running share is incomplete', found.gap);
   if (found.complete) return;
-  // SDK.md, "Incomplete searches": a search that names its months is exempt from some warnings, and must still be true.
+  // SDK.md, "Incomplete searches": a search with explicit months is exempt from some warnings, but must still
+  // be accurate.
   const month = monthOfDay(Math.min(model.day, share.lastDay));
   const query = { grant: world.grants.get(name), categories: ['allergy', 'vital-signs'], months: [month] };
   const narrow = await unlessRefused(world.read(reader.client, query));
@@ -209,6 +224,7 @@ async function checkEmergency({ world, model, name, client }: Reader): Promise<v
   // SDK.md: `devices` means that "only devices have written since it was last checked".
   const mayLag = model.summaryMayLag || model.rules < 4 || found.summary === 'devices';
   must(mayLag, `${what} is incomplete`, found.summary);
-  // A summary that is behind may quote what has been corrected since. A box also opens the entries themselves.
+  // An outdated summary may quote entries that have since been corrected. A box also opens the entries
+  // themselves.
   compare(what, found, model.entries, model.emergencyAccess === 'box' ? current : []);
 }

@@ -1,6 +1,6 @@
 /**
- * What people could open with changed software. Everybody keeps a copy of every key that any of her clients ever held, and
- * the check really decrypts with those copies.
+ * Checks what people could decrypt with modified software. Everybody keeps a copy of every key that their
+ * clients ever held, and the check really decrypts with those copies.
  */
 import { decodeRecordHeader, deriveCompartment, equalBytes, toHex, type PersonKeys } from '#crypto';
 import type { PhrClient } from '#client/sdk';
@@ -31,7 +31,7 @@ export class Hoards {
   readonly #world: World;
   readonly #byHolder = new Map<string, Hoard>();
   readonly #seeds = new Map<string, Seed>();
-  /** By token, the seed that opens the entry. */
+  /** The seed that opens each entry, by token. */
   readonly #openers = new Map<string, string>();
 
   constructor(world: World) {
@@ -52,7 +52,10 @@ export class Hoards {
     }
   }
 
-  /** Lets everybody without a right to the newest entry try her own keys on every box that was ever addressed to her. */
+  /**
+   * Has everybody without a right to the newest entry try their own keys on every box that was ever addressed
+   * to them.
+   */
   async pryBoxes(model: Model): Promise<void> {
     const { network, patient } = this.#world;
     for (const [holder, hoard] of this.#byHolder)

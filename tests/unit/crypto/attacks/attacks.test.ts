@@ -76,7 +76,7 @@ describe('collusion drill', () => {
     for (const other of others) {
       const header = headerOf(await sealFor([other], plaintext));
       expect(canOpen(nativeBackend, header, { kind: 'owner', compartment: other })).toBe(true);
-      // Even if kappa and ix of the other compartment leak too, only its own scalar opens it.
+      // Even if the other compartment's kappa and ix leak too, only its own scalar opens it.
       for (const claimed of [stolen, { ...other, a: stolen.a }]) {
         expect(canOpen(nativeBackend, header, { kind: 'owner', compartment: claimed })).toBe(false);
       }
@@ -177,7 +177,8 @@ describe("a junk record that reuses another record's capsule", () => {
     async (transform) => {
       const { target, statement, ownProof, capsule } = await junkOn(transform);
       const probe = signed(statement, ownProof);
-      // Every proof that she can make or copy: her own record's, the target's, one for k, one for k on the target.
+      // Every proof that Eve can make or copy: her own record's, the target's, one for k, and one for k on
+      // the target.
       const forK = prove(nativeBackend, proofContext(probe), [{ witness: k, pairs: [{ image: capsule }] }]);
       const one = prove(nativeBackend, proofContext(probe), [
         { witness: k, pairs: [{ base: target.slots[0]!.E, image: capsule }] },

@@ -38,7 +38,7 @@ const CODES = Array.from({ length: 24 }, (_, i) => `loinc:${4500 + 7 * i}-${i % 
  */
 interface KeywordScheme<Trapdoor> {
   trapdoor(keyword: string): Trapdoor;
-  /** The test that somebody without any secret can compute. */
+  /** The keyword test that anybody can compute without a secret. */
   matches(trapdoor: Trapdoor, guess: string): boolean;
 }
 

@@ -150,7 +150,7 @@ function places(): Readonly<Record<string, Place>> {
 }
 
 describe('a box sealed for one context', () => {
-  it('opens there and nowhere else, for every kind of box and every pair of contexts', () => {
+  it('opens only in that context, for every kind of box and every pair of contexts', () => {
     const all = Object.entries(places());
     expect(all).toHaveLength(18);
     for (const [from, { box }] of all) {
@@ -246,10 +246,7 @@ describe("a holder's index", () => {
     });
   const context = { chainId: CHAIN, sharingId, requester: bob.id, accessId: bytesOf('request'), height: 1 };
 
-  /**
-   * The holder at `by` releases the part of the holder at `of` and signs it herself, under her own index or
-   * his.
-   */
+  /** The holder at `by` releases and signs the part of the holder at `of`, under either holder's index. */
   const released = (by: number, of: number, at: number) => {
     const { id, validator } = nodes[by]!;
     const box = sealRelease(nativeBackend, {
@@ -265,7 +262,7 @@ describe("a holder's index", () => {
     return () => openRelease(nativeBackend, { requester: bob, holder, context, sharing, capsules: [], box });
   };
 
-  it('cannot be used by another holder, even if she has his part and signs for it', () => {
+  it('cannot be used by another holder, even one who has the matching part and signs for it', () => {
     expect(released(0, 0, 0)().index).toBe(1);
     for (const [by, of] of [
       [0, 1],

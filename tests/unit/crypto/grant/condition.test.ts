@@ -95,7 +95,7 @@ describe('the condition of a running grant', () => {
       expect(openCondition(key, sealContent(content, length))).toBeUndefined();
   });
 
-  it('gives nothing or exactly what was sealed, for any content', () => {
+  it('opens to exactly the sealed content or not at all, for any content', () => {
     const valid = encode(condition);
     const mutated = fc.nat(valid.length * 8 - 1).map((bit) => flipBit(valid, bit));
     const property = fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 200 })), (content) => {

@@ -78,7 +78,7 @@ describe('a grant', () => {
     [4, 4],
     [5, 8],
     [9, 16],
-  ])('of %i compartments shows %i rekeys', (count, shown) => {
+  ])('of %i compartments has %i visible rekeys', (count, shown) => {
     const compartments = Array.from({ length: count }, (_, i) => compartmentOf({ generation: i }));
     const grant = grantWith({ compartments });
     expect(grant.rekeys).toHaveLength(shown);

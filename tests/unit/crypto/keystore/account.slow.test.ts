@@ -22,7 +22,7 @@ const place = { chainId: bytes('chain'), nodeId: bytes('node') };
 const account = { root: bytes('root'), person: bytes('person') };
 const refused = expect.objectContaining({ code: 'open-failed' });
 
-it('a saved view has its own secrets for each root and name, even a name of another box', () => {
+it('a saved view has distinct secrets for each root and name, even if another box uses that name', () => {
   const { root } = account;
   expect(secretsOfView(root, 'ward')).toEqual(secretsOfView(root, 'ward'));
   const values = [

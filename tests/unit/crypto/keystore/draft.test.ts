@@ -30,14 +30,14 @@ describe('a draft', () => {
     }
   });
 
-  it('is never encrypted the same way twice, and has the same length as other short ones', () => {
+  it('is never encrypted the same way twice, and has the same length as other short drafts', () => {
     const [one, other] = [sealDraft(keys, slot, utf8('yes')), sealDraft(keys, slot, utf8('a'.repeat(900)))];
     expect(one.length).toBe(other.length);
     expect(sealDraft(keys, slot, utf8('yes'))).not.toEqual(one);
     expect(sealDraft(keys, slot, utf8('a'.repeat(1100))).length).toBeGreaterThan(one.length);
   });
 
-  it('has a slot that reveals neither form nor person, and holds no more than a note', () => {
+  it('has a slot that reveals neither form nor person, and has a size limit', () => {
     expect(toHex(slot)).not.toBe(toHex(draftSlot(keys, 'reading')));
     expect(toHex(keys.owner)).not.toBe(toHex(draftKeys(root, new Uint8Array(32)).owner));
     expect(() => sealDraft(keys, slot, new Uint8Array(DRAFT_BYTES_MAX + 1))).toThrow(

@@ -25,7 +25,7 @@ describe('keystore', () => {
 });
 
 describe('recovery code', () => {
-  it('tolerates differences in writing, and detects one wrong or two swapped characters', () => {
+  it('tolerates formatting differences, and detects one wrong or two swapped characters', () => {
     const root = bytesOf('root');
     const code = recoveryCodeOf(root);
     expect(code).toMatch(/^([0-9A-HJKMNP-TV-Z]{4}-){13}[0-9A-HJKMNP-TV-Z]{4}$/);

@@ -129,7 +129,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     'of %i bytes are not sealed if the consumer fails on the last block',
     async (length) => {
       const { blocks } = await blocksOf(piecesOf(plaintextOf(length), 1 << 20), bodies, false);
-      // The list of links comes after it, when there are several.
+      // When there are several blocks, the list of links comes after the last one.
       const count = Math.max(1, blocks.length - 1);
       let taken = 0;
       const put = async (): Promise<void> => {

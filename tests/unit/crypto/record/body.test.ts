@@ -43,7 +43,7 @@ const full = new Uint8Array(CHUNK_BYTES).fill(7);
 const text = new Uint8Array(CHUNK_BYTES - 3).fill(9);
 const end = padded(CHUNK_BYTES, [...text, 0x80]);
 
-describe('bodies made by hand', () => {
+describe('manually constructed bodies', () => {
   it('open when everything is in place (positive control)', async () => {
     const one = await bodyOf([{ bytes: padded(512, [1, 2, 0x80]), index: 0, isLast: true }]);
     expect(await one()).toEqual(Uint8Array.of(1, 2));

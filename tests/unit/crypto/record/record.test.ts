@@ -69,7 +69,7 @@ describe.each(backends)('records on $name', (backend) => {
     }
   });
 
-  it('has a proof that gives the same result whether or not a slot was opened', async () => {
+  it('has a proof that verifies the same way whether or not a slot was opened', async () => {
     const compartments = [laboratory, compartmentOf({ category: 'study-heart', period: 'all' })];
     const sealed = await sealFor(compartments, plaintext, { backend });
     const header = headerOf(sealed);

@@ -87,7 +87,7 @@ describe('an attacker who can compute discrete logarithms on the ledger', () => 
       expect(() => unseal(sharingId, { r, z }, sealed)).toThrow(refused);
       expect(a(z)).not.toEqual(emergency.a);
     }
-    // Control: with what every holder has in addition to its shares, everything opens.
+    // Control: adding the lock value that every holder has opens everything.
     const z = parts[3]!.lock;
     expect(unseal(sharingId, { r, z }, sealed)).toHaveLength(64);
     expect(a(z)).toEqual(emergency.a);

@@ -75,7 +75,7 @@ describe.each(backends)('emergency access on $name', (backend) => {
     expect(SEALED_OVERHEAD_BYTES).toBe(48);
     const releases = nodes.map((_, i) => receive(backend, sharing, i, [], release(backend, sharing, i, [])));
     expect(joinReleases(releases)).toEqual(bytes);
-    // The block is sealed under a different key from the one that the shares give.
+    // The block is sealed under a different key from the one that the shares reconstruct.
     const [first, ...others] = releases;
     const torn = { ...first!, sealed: flipBit(sharing.sealed, 0) };
     expect(() => joinReleases([torn, ...others])).toThrow(refused);
@@ -142,7 +142,7 @@ describe.each(backends)('emergency access on $name', (backend) => {
 describe('a part', () => {
   const sharing = share(nativeBackend, emergencySecret(emergency));
 
-  it('opens for its holder, from its issuer, under the commitments of the ledger, and not otherwise', () => {
+  it('opens only for its holder, from its issuer, and under the ledger’s commitments', () => {
     const { commitments } = sharing;
     const changes: object[] = [
       { holder: nodes[1] },

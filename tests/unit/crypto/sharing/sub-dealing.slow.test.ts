@@ -194,8 +194,7 @@ describe('colluding holders', () => {
   const subShare = (dealer: number, j: number): bigint[] =>
     row([...shareOf(dealer), ...[1, 2, 3].map((k) => [higher(dealer, k), BigInt(j) ** BigInt(k)] as const)]);
   /**
-   * Everything that they have seen: old shares, all coefficients of their own deals, and every box that they
-   * received.
+   * The colluders' view: old shares, all coefficients of their own deals, and every box that they received.
    */
   const seenBy = (before: readonly number[], after: readonly number[]): bigint[][] => [
     ...before.map((i) => row(shareOf(i))),

@@ -25,7 +25,7 @@ import {
 import { settleNetworkKey } from '../network-key.ts';
 import { careBodies } from '../care-teams.ts';
 
-/** One of each role, by name; maria is a patient of north, tom of east. */
+/** One actor for each role, by name. Maria is a patient of north, and Tom of east. */
 export const ACTORS = {
   stranger: 'zoe',
   applicant: 'pat',
@@ -56,7 +56,7 @@ export interface MatrixFixture {
   updates: Record<Patient, Uint8Array>;
 }
 
-/** Recoveries whose window has passed, guardianships, cover and emergencies of both patients. */
+/** Adds recoveries whose window has passed, guardianships, cover and emergencies for both patients. */
 function addCare(chain: Consortium): MatrixFixture['emergencies'] {
   for (const name of ['gwen', 'gus', 'gil']) chain.admit(name, 'patient', 'west');
   for (const name of ['dora', 'ed']) chain.admit(name, 'doctor', 'east');
@@ -134,9 +134,9 @@ export function createMatrixFixture(chain = standardConsortium()): MatrixFixture
 }
 
 /**
- * Adds what the kinds of version 4 need. Each patient's custodian is a reader, but her guardian and cover are not. She
- * has a running grant that waits for its second part, an erasure request, and a recovery that a suspended doctor
- * disputes.
+ * Adds the state that the kinds of version 4 need. Each patient's custodian is a reader, but the guardian and
+ * cover are not. Each patient has a running grant that waits for its second part, an erasure request, and a
+ * recovery that a suspended doctor disputes.
  */
 export function addVersion4(played: MatrixFixture): MatrixFixture {
   const { chain } = played;

@@ -181,7 +181,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
   return bodies[kind]();
 }
 
-/** What a suspended person may still send, from version 4 on. */
+/** The kinds that a suspended person may still send, from version 4 on. */
 const OBJECTIONS = new Set<TransactionKind>([
   'membership.object',
   'recovery.veto',
@@ -343,7 +343,7 @@ test('each kind gives one consistent answer about a nonexistent subject, and cha
   `);
 });
 
-test('the answers about a nonexistent subject that differ under the newest rules', () => {
+test('lists the answers about a nonexistent subject that differ under the newest rules', () => {
   const first = new Set(answersTowardsNobody(1));
   const changed = answersTowardsNobody(RULES_KNOWN).filter((answer) => !first.has(answer));
   expect(`\n${changed.join('\n')}\n`).toMatchInlineSnapshot(`

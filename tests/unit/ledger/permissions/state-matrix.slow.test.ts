@@ -10,7 +10,7 @@ import { ACTORS, bodyOf, createMatrixFixture, newestScene, type MatrixFixture } 
  * be about somebody who was never active.
  */
 const MARIA = person('maria').id;
-/** Stands in for Maria in the statuses of somebody who was never active. */
+/** Replaces Maria for the statuses of a person who was never active. */
 const PIA = 'pia';
 
 const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
@@ -62,7 +62,7 @@ function aboutAnother(body: unknown, id: Uint8Array): unknown {
 }
 
 function matrixOf(played: MatrixFixture): string {
-  // Veto her open recovery, which would hide who may start one.
+  // Veto Maria's open recovery, which would otherwise hide who may start one.
   played.chain.must('gwen', 'recovery.veto', { person: MARIA });
   const chains = Object.values(STATES).map((enter) => {
     const chain = played.chain.fork();

@@ -164,7 +164,7 @@ describe('keyring', () => {
       ['alice', 'maria', undefined],
       [undefined, 'maria', 'alice'],
     ]);
-    // A second custodian replaces the boxes that the first sealed to others, but never their own.
+    // A second custodian replaces the boxes that the first sealed to others, but never a recipient's own box.
     chain.assign('maria', 'carol', 'north');
     chain.must('carol', 'keyring.update', update([...all, 'carol']));
     expect([...all, 'carol'].map((name) => placesOf(chain, name))).toEqual([

@@ -80,7 +80,7 @@ describe('a team', () => {
     expect(send('care.open', referral(chain, ward))).toBe('not-permitted');
   });
 
-  test('keeps two members, and no member can deposit her root key', () => {
+  test('must keep two members, and no member can deposit a root key', () => {
     expect(chain.send('north-admin-1', 'team.remove', { team: practice, person: person('gp').id })).toBe(
       'team-too-small',
     );
@@ -197,7 +197,7 @@ describe('a referral', () => {
     expect(chain.send('gp', 'care.open', referral(chain, ward, { locked: [] }))).toBe('readers-changed');
   });
 
-  test('cannot outlast the consent by going in a circle, and ends when its source is barred', () => {
+  test('cannot outlast the consent through circular referrals, and ends when its source is barred', () => {
     admit({ untilMs: chain.timeMs + 90 * DAY_MS });
     chain.timeMs += 60 * DAY_MS;
     chain.must('consultant', 'care.open', referral(chain, clinic));
@@ -244,7 +244,7 @@ describe('boxes', () => {
   });
 });
 
-test('the desk starts one generation, and teams a limited number a day', () => {
+test('the desk can start only one generation, and teams a limited number per day', () => {
   const start = (sender) => chain.send(sender, 'keyring.start', teamStart(chain, sender, undefined, []));
   expect([start('desk'), unlock('desk', CARD)]).toEqual(['not-permitted', 'not-in-care']);
   for (let i = 0; i < TEAM_STARTS_MAX; i++) expect(start(i % 2 ? 'gp' : 'practice nurse')).toBe('ok');
@@ -274,7 +274,7 @@ test('two administrators cannot replace a card or close a record without the pat
   expect(readCare(chain.get, patient)).toMatchObject({ card: null, emergency: null });
 });
 
-test('a recovered patient can neither restart her keys while she has a team nor give access', () => {
+test('a recovered patient can neither restart her keys while she has a team, nor grant access', () => {
   const maria = person('maria').id;
   chain.must('maria', 'keyring.start', chain.generation('maria', 'maria'));
   chain.must('maria', 'care.open', referral(chain, ward, { patient: maria }));

@@ -22,7 +22,7 @@ const box = (recipient: string) => ({
   entries: [{ recipient: person(recipient).id, box: link('box') }],
 });
 
-/** Alice on holiday: Bob and Carol stand in for her. */
+/** Alice is on holiday, and Bob and Carol cover for her. */
 function covered(): Consortium {
   const chain = standardConsortium();
   chain.must('alice', 'cover.create', cover(chain, ['bob', 'carol']));
@@ -85,7 +85,7 @@ describe('cover', () => {
     expect(ofMaria.send('carol', 'access.report', report)).toBe('ok');
   });
 
-  test('cannot name further cover', () => {
+  test('does not let a covering doctor name further cover', () => {
     const chain = covered();
     expect(chain.send('bob', 'cover.create', cover(chain, ['alice']))).toBe('not-permitted');
   });
@@ -125,7 +125,7 @@ describe('cover', () => {
     expect(readCovers(chain.get, maria)).toHaveLength(17);
   });
 
-  test('is ended by the patient, by whoever named it, and by the doctor herself', () => {
+  test('can be ended by the patient, by whoever named it, and by the covering doctor', () => {
     const end = { patient: maria, doctor: person('carol').id };
     for (const name of ['maria', 'alice', 'carol']) {
       const chain = covered();

@@ -55,7 +55,7 @@ const request = (chain: Consortium, doctor = 'bob'): Uint8Array =>
   chain.must(doctor, 'emergency.request', chain.emergency('maria'));
 
 describe('a doctor in charge', () => {
-  test('renews a deposit, but neither turns one on nor revives one', () => {
+  test('can renew a deposit, but can neither create one nor revive a withdrawn one', () => {
     expect(renew(world())).toBe('sharing-off');
     const chain = turnedOn();
     expect(renew(chain)).toBe('ok');

@@ -101,7 +101,7 @@ describe('emergency deposits', () => {
     expect(countersign()).toBe('sharing-off');
   });
 
-  test('a new deposit ends what the old one opened', () => {
+  test('a new deposit ends the emergencies that the old one opened', () => {
     const { chain, emergency } = opened();
     expect(isOpen(chain, emergency)).toBe(true);
     chain.must('maria', 'emergency.share', chain.deposit('maria', 2));
@@ -244,7 +244,7 @@ describe('emergencies', () => {
     expect([verdictOf(reviews.slice(0, 2)), verdictOf([])]).toEqual(['justified', null]);
   });
 
-  test('can be reviewed by a guardian too, and some reviews are reserved for the patient’s side', () => {
+  test('can be reviewed by a guardian too, and some review slots are reserved for the patient’s side', () => {
     const { chain, emergency } = opened();
     chain.admit('gwen', 'patient', 'south');
     const guardianship = { patient: maria, guardian: person('gwen').id };

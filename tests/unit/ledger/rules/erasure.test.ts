@@ -61,7 +61,7 @@ describe('erasure', () => {
     expect(chain.send('alice', 'access.report', report)).toBe('ok');
   });
 
-  test('is atomic, and only for the patient’s side and distinct records of that patient', () => {
+  test('is atomic, can be sent only by the patient’s side, and must name distinct records of that patient', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'record.erase', erase('r1'))).toBe('not-permitted');
     expect(chain.send('alice', 'record.erase', erase('r1'))).toBe('role-not-allowed');
@@ -163,7 +163,7 @@ describe('identifiers of patients', () => {
     expect(approve(chain, 'pia in the east', id32('keyed hash'), 'east')).toBe('ok');
   });
 
-  test('only patients have one', () => {
+  test('only patients have an identifier', () => {
     const chain = standardConsortium();
     chain.register('dora', 'doctor', 'north');
     expect(approve(chain, 'dora', id32('keyed hash'))).toBe('identifier-not-allowed');

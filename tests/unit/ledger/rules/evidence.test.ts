@@ -134,7 +134,7 @@ describe('evidence against a proxy', () => {
     return { chain: made.chain, answer };
   };
 
-  test('never frames an honest one', async () => {
+  test('never frames an honest proxy', async () => {
     const { chain, answer } = await world();
     expect(chain.send('bob', 'evidence.proxy', bodyOf(answer))).toBe('evidence-invalid');
     expect(chain.send('bob', 'evidence.proxy', { ...bodyOf(answer), item: 1 })).toBe('evidence-invalid');

@@ -276,7 +276,7 @@ describe('access reports', () => {
     expect(readAudit(chain.get, maria, last)).toMatchObject({ kind: 'access.report', action: 'open' });
   });
 
-  test('are accepted late from anybody who held the patient’s keys, and from nobody else', () => {
+  test('are accepted late only from somebody who held the patient’s keys', () => {
     const chain = addStandardActors(new Consortium({ ...genesisOf(), version: RULES.lateReports }));
     const alice = person('alice').id;
     chain.must('maria', 'keyring.update', {

@@ -51,7 +51,7 @@ describe('guardianship', () => {
     expect(chain.send('north-admin-3', 'guardianship.confirm', pair())).toBe('ok');
   });
 
-  test('lets the guardian act for the patient, and the patient as before', () => {
+  test('lets the guardian act for the patient, and leaves the patient’s own rights unchanged', () => {
     const chain = confirmed();
     chain.must('north-admin-1', 'assignment.create', { patient: maria, doctor: person('carol').id });
     chain.must('gwen', 'assignment.accept', { patient: maria, doctor: person('carol').id });
@@ -85,7 +85,7 @@ describe('guardianship', () => {
     expect(chain.send('north-admin-2', 'guardianship.confirm', pair())).toBe('expiry-wrong');
   });
 
-  test('the patient can object only while it is proposed, and the guardian and the home can always end it', () => {
+  test('the patient can object only while it is proposed, but the guardian and the home institution can always end it', () => {
     const objected = proposed();
     objected.must('maria', 'guardianship.end', pair());
     expect(objected.send('north-admin-2', 'guardianship.confirm', pair())).toBe('wrong-status');
@@ -130,7 +130,7 @@ describe('guardianship', () => {
     }
   });
 
-  test('is bounded for one patient', () => {
+  test('is limited in number for each patient', () => {
     const chain = standardConsortium();
     const past = Array.from({ length: GUARDIANS_MAX }, (_, i) => ({
       guardian: id32(`guardian ${i}`),

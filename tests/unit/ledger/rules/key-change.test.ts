@@ -115,7 +115,7 @@ describe('recovery', () => {
     return chain;
   };
 
-  test('takes two administrators and the whole window of block time', () => {
+  test('requires two administrators and the whole waiting period in block time', () => {
     const chain = started();
     const startedMs = chain.timeMs;
     const finish = (by: string, timeMs: number): string => {
@@ -162,14 +162,14 @@ describe('recovery', () => {
     }
   });
 
-  test('a person who still has her key ends it by rotating keys', () => {
+  test('a person who still has the old key can cancel it by rotating keys', () => {
     const chain = started();
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
     chain.timeMs += RECOVERY_WINDOW_MS;
     expect(chain.send('north-admin-2', 'recovery.finish', { person: maria })).toBe('wrong-status');
   });
 
-  test('is started one at a time, by the home, for a known person who is neither the sender nor refused', () => {
+  test('can be started only by the home institution, one at a time, for a known person who is neither the sender nor refused', () => {
     const chain = started();
     const begin = (by: string, name: string): string => chain.send(by, 'recovery.start', start(chain, name));
     expect(begin('north-admin-2', 'maria')).toBe('recovery-open');

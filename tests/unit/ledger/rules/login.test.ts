@@ -6,7 +6,7 @@ const alice = person('alice').id;
 const login = id32('login');
 const base = addStandardActors(new Consortium(genesisOf('test', RULES.logins)));
 
-test('only an administrator of the home institution undoes a link', () => {
+test('only an administrator of the home institution can remove a link', () => {
   const chain = base.fork();
   chain.must('alice', 'login.link', { login });
   expect(chain.send('alice', 'login.link', { login: id32('another') })).toBe('wrong-status');
@@ -19,7 +19,7 @@ test('only an administrator of the home institution undoes a link', () => {
   expect(chain.send('alice', 'login.link', { login: id32('another') })).toBe('ok');
 });
 
-test('a link outlasts a change of keys', () => {
+test('a link survives a key change', () => {
   const chain = base.fork();
   chain.must('alice', 'login.link', { login });
   chain.must('alice', 'person.rotate-keys', chain.keyChange('alice', 'new keys'));

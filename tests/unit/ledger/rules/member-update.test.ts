@@ -34,7 +34,7 @@ const newKey = (
 ) =>
   signNodeKeyChange(backend, chain.chainId, { ...node(key), id: node(member).id }, { peerId, isLost: true });
 
-/** The first voter proposes. */
+/** Proposes an update as the first voter. */
 function propose(chain: Consortium, member: string, change: MemberChange, [first, ...others]: string[]) {
   const body = {
     proposal: chain.must(first!, 'membership.update', { institution: node(member).id, change }),
@@ -43,7 +43,7 @@ function propose(chain: Consortium, member: string, change: MemberChange, [first
   return body;
 }
 
-/** Proposes, votes, waits, and returns what the ledger says when the first voter finishes. */
+/** Proposes, votes, waits, and returns the ledger's result when the first voter finishes the update. */
 function update(chain: Consortium, member: string, change: MemberChange, voters: string[]): string {
   const body = propose(chain, member, change, voters);
   chain.timeMs += APPOINTMENT_WINDOW_MS;
@@ -54,7 +54,7 @@ const suspend = (chain: Consortium, by: string, name: string) =>
   chain.must(by, 'person.suspend', { person: person(name).id, reason: null });
 
 describe('new administrators', () => {
-  test('replace one of two, and approve a doctor together with the remaining one', () => {
+  test('can replace one of two, and approve a doctor together with the remaining one', () => {
     const chain = newChain();
     chain.register('successor', 'administrator', 'east');
     const change = appointment(['successor'], ['east-admin-2']);
@@ -71,7 +71,7 @@ describe('new administrators', () => {
     expect(statusOf(chain, 'doctor')).toBe('active');
   });
 
-  test('replace both, with every vote of the three other members', () => {
+  test('can replace both, with the votes of all three other members', () => {
     const chain = newChain();
     const change = appointment(['one', 'two'], both('east'));
     const voters = both('north', 'south', 'west');
@@ -81,7 +81,7 @@ describe('new administrators', () => {
     expect(update(chain, 'east', ADDRESSES, ['one', 'two', ...both('north', 'south')])).toBe('ok');
   });
 
-  test('repair two of four members that each have one left', () => {
+  test('can be added to two of four members that each have only one administrator left', () => {
     const chain = newChain();
     const healthy = both('north', 'south');
     expect(update(chain, 'east', appointment(['east 3']), ['west-admin-1', ...healthy])).toBe(
@@ -111,7 +111,7 @@ describe('an update', () => {
   test.each([
     [appointment(['new']), APPOINTMENT_WINDOW_MS],
     [ADDRESSES, NODE_UPDATE_WINDOW_MS],
-  ])('waits for objections, lapses, and is finished once (%#)', (change, windowMs) => {
+  ])('waits for objections, expires, and can be finished only once (%#)', (change, windowMs) => {
     const chain = newChain();
     const body = propose(chain, 'east', change, both('east', 'north', 'south'));
     chain.timeMs += windowMs - 60_000;
@@ -138,7 +138,7 @@ describe('an update', () => {
     expect(chain.send('north-admin-1', 'membership.finish', body)).toBe('proposal-over');
   });
 
-  test('that a suspended administrator disputes needs a majority without her colleague', () => {
+  test('needs a majority without the colleague’s vote if a suspended administrator disputes it', () => {
     const chain = newChain();
     suspend(chain, 'east-admin-1', 'east-admin-2');
     const body = propose(chain, 'east', appointment(['new']), ['east-admin-1', ...both('north', 'south')]);
@@ -179,7 +179,7 @@ describe('an update', () => {
 describe('a new node key', () => {
   const voters = both('south', 'north', 'east');
 
-  test('keeps the id and share index, and votes two blocks later', () => {
+  test('keeps the member’s id and share index, and is used for voting two blocks later', () => {
     const chain = newChain();
     const { id, index } = readInstitution(chain.get, node('south').id)!;
     expect(update(chain, 'south', newKey(chain, 'south'), voters)).toBe('ok');
@@ -192,7 +192,7 @@ describe('a new node key', () => {
     });
   });
 
-  test('needs two administrators of the member itself, as new addresses do', () => {
+  test('needs two of the member’s own administrators, like new addresses', () => {
     const chain = newChain();
     for (const change of [newKey(chain, 'south'), ADDRESSES])
       expect(update(chain, 'south', change, ['south-admin-1', ...both('north', 'east', 'west')])).toBe(
@@ -201,7 +201,7 @@ describe('a new node key', () => {
     expect(update(chain, 'south', newKey(chain, 'south'), voters.toReversed())).toBe('other-institution');
   });
 
-  test('waits until the shares of the last change have moved', () => {
+  test('is delayed until the re-sharing after the previous change has finished', () => {
     const chain = newChain();
     update(chain, 'south', newKey(chain, 'south'), voters);
     expect(update(chain, 'east', newKey(chain, 'east'), voters.toReversed())).toBe('shares-waiting');

@@ -41,8 +41,8 @@ function admitted(fromHeight = 60): { chain: Consortium; proposal: Uint8Array } 
   return { chain, proposal };
 }
 
-describe('an institution joins', () => {
-  test('when more than two thirds of the institutions agree, each through two administrators, and not one vote sooner', () => {
+describe('admitting an institution', () => {
+  test('takes effect exactly when more than two thirds of the institutions agree, each through two administrators', () => {
     const chain = standardConsortium();
     const body = chain.application('fifth', 60);
     const proposal = chain.must('north-admin-1', 'membership.admit', body);
@@ -57,7 +57,7 @@ describe('an institution joins', () => {
     expect(chain.send('south-admin-2', 'membership.vote', { proposal })).toBe('proposal-over');
   });
 
-  test('exactly at the stated height, with fixed validator sets and share indices for every height', () => {
+  test('applies exactly at the stated height, with fixed validator sets and share indices for every height', () => {
     const { chain } = admitted();
     const before = ['east', 'north', 'south', 'west'];
     expect(namesAt(chain, 59)).toEqual(before);
@@ -72,7 +72,7 @@ describe('an institution joins', () => {
     expect(readInstitution(chain.get, node('fifth').id)).toMatchObject({ index: 5, fromHeight: 60 });
   });
 
-  test('at least two blocks after the decision, so that no header contradicts its parent’s next validators', () => {
+  test('applies at least two blocks after the decision, so that no header contradicts its parent’s next validators', () => {
     const chain = standardConsortium();
     const proposal = chain.must(
       'north-admin-1',
@@ -85,7 +85,7 @@ describe('an institution joins', () => {
     expect(namesAt(chain, decidedHeight! + 1)).toHaveLength(4);
   });
 
-  test('its administrators can act, and people can register there, only once it is a member', () => {
+  test('lets its administrators act, and people register there, only once it is a member', () => {
     const { chain } = admitted();
     const register = {
       role: 'patient',
@@ -103,7 +103,7 @@ describe('an institution joins', () => {
     expect(readPerson(chain.get, person('new').id)?.status).toBe('active');
   });
 
-  test('only with its own signature over its keys, addresses and administrators, for this chain', () => {
+  test('requires its own signature over its keys, addresses and administrators, for this chain', () => {
     const chain = standardConsortium();
     const body = chain.application('fifth');
     const other = new Consortium(genesisOf('another'));
@@ -129,14 +129,14 @@ describe('an institution joins', () => {
   test.each([
     [4, 'ok'],
     [5, 'keys-invalid'],
-  ])('with a seal key that nothing can be sealed to gets under rules %i: %s', (rules, outcome) => {
+  ])('with an unusable seal key under rules %i returns %s', (rules, outcome) => {
     const chain = new Consortium(genesisOf('test', rules));
     const unusable = node('fifth').seal.publicKey.map(() => 0xff);
     const body = chain.application('fifth', undefined, undefined, unusable);
     expect(chain.send('north-admin-1', 'membership.admit', body)).toBe(outcome);
   });
 
-  test('never twice with the same keys, even after leaving, and never with an administrator who is already registered', () => {
+  test('never accepts the same keys twice, even after a departure, or an administrator who is already registered', () => {
     const { chain } = admitted(60);
     chain.advance(60);
     expect(chain.send('north-admin-1', 'membership.admit', chain.application('fifth'))).toBe(
@@ -159,14 +159,14 @@ describe('an institution joins', () => {
   });
 });
 
-describe('an institution leaves', () => {
-  test('never below four members, unless the consortium began with fewer', () => {
+describe('removing an institution', () => {
+  test('never leaves fewer than four members, unless the consortium began with fewer', () => {
     const chain = standardConsortium();
     const body = { institution: node('west').id, fromHeight: chain.height + 20 };
     expect(chain.send('north-admin-1', 'membership.remove', body)).toBe('too-few-members');
   });
 
-  test('its staff can no longer act, its patients can, and its signatures stay verifiable', () => {
+  test('stops its staff from acting but not its patients, and keeps its signatures verifiable', () => {
     const { chain } = admitted(60);
     chain.admit('peter', 'patient', 'west');
     const { index } = readInstitution(chain.get, node('west').id)!;
@@ -267,7 +267,7 @@ describe('proposals and votes', () => {
       chain.must(name, 'membership.vote', { proposal: sixth });
     expect(chain.send('east-admin-2', 'membership.vote', { proposal: sixth })).toBe('change-scheduled');
     chain.advance(80);
-    // There are five members now, so three are no longer more than two thirds.
+    // There are now five members, so three votes do not exceed two thirds.
     expect(chain.send('east-admin-2', 'membership.vote', { proposal: sixth })).toBe('ok');
     expect(readProposal(chain.get, sixth)?.status).toBe('open');
     chain.agree(sixth, 'fifth');

@@ -36,7 +36,7 @@ function asked(home: InstitutionName = 'south'): Consortium {
 }
 
 describe('moving to another institution', () => {
-  test('the patient asks, an administrator of the new home receives her, and her data stays as it is', () => {
+  test('the patient requests the move, an administrator of the new home accepts it, and her data is unchanged', () => {
     const chain = asked();
     expect(readCount(chain.get, 'moves-to', node('south').id)).toBe(1);
     expect(homeOf(chain, 'maria')).toBe('north');
@@ -46,7 +46,8 @@ describe('moving to another institution', () => {
     expect(readMove(chain.get, maria)).toBeUndefined();
     const last = readAudit(chain.get, maria, readAuditCount(chain.get, maria) - 1);
     expect(last).toMatchObject({ kind: 'person.receive', actor: person('south-admin-2').id });
-    // Her doctor, records and grant are unaffected. Only the new home can now assign doctors or suspend her.
+    // The patient's doctor, records and grant are unaffected. Only the new home can now assign doctors or
+    // suspend her.
     expect(chain.send('alice', 'record.anchor', chain.anchor('alice', 'maria', { r9: [] }))).toBe('ok');
     const pair = { patient: maria, doctor: person('carol').id };
     expect(chain.send('north-admin-1', 'assignment.create', pair)).toBe('other-institution');
@@ -57,7 +58,7 @@ describe('moving to another institution', () => {
     expect(receive(chain, 'south-admin-1')).toBe('move-unknown');
   });
 
-  test('nobody else can move her, and only the requested institution can receive her', () => {
+  test('nobody else can move the patient, and only the requested institution can receive her', () => {
     const chain = asked();
     for (const [by, code] of [
       ['tom', 'not-permitted'],
@@ -69,7 +70,7 @@ describe('moving to another institution', () => {
     for (const by of ['north-admin-1', 'east-admin-1', 'west-admin-1'])
       expect(receive(chain, by)).toBe('other-institution');
     expect(receive(chain, 'alice')).toBe('role-not-allowed');
-    // The newest request counts, and naming her current home withdraws it.
+    // The newest request counts, and naming the current home withdraws it.
     expect(ask(chain, 'west')).toBe('ok');
     expect(receive(chain, 'south-admin-1')).toBe('other-institution');
     expect(ask(chain, 'north')).toBe('ok');
@@ -77,7 +78,7 @@ describe('moving to another institution', () => {
     expect(ask(chain, 'north')).toBe('move-unknown');
   });
 
-  test('a thief with her key cannot move her before her home can suspend or recover her', () => {
+  test('a thief with the patient’s key cannot move her before her home can suspend or recover her', () => {
     const chain = standardConsortium();
     expect(ask(chain, 'south')).toBe('ok');
     expect(receive(chain, 'south-admin-1')).toBe('window-open');
@@ -100,7 +101,7 @@ describe('moving to another institution', () => {
     expect(ask(recovering, 'west')).toBe('recovery-open');
   });
 
-  test('there is no wait if her home has left the network, and a new member can receive her', () => {
+  test('there is no waiting period if the old home has left the network, and a new member can receive the patient', () => {
     const chain = standardConsortium();
     chain.advance(chain.exchange('fifth', 'north'));
     expect(chain.send('north-admin-1', 'person.suspend', { person: maria, reason: null })).toBe(
@@ -110,7 +111,7 @@ describe('moving to another institution', () => {
     expect(ask(chain, 'fifth')).toBe('ok');
     expect(receive(chain, 'fifth-admin-1')).toBe('ok');
     expect(homeOf(chain, 'maria')).toBe('fifth');
-    // She cannot move to an institution that has left.
+    // A patient cannot move to an institution that has left.
     expect(ask(chain, 'north')).toBe('institution-not-member');
     chain.must('fifth-admin-2', 'recovery.start', {
       person: maria,
@@ -118,7 +119,7 @@ describe('moving to another institution', () => {
     });
   });
 
-  test('her identity tags move with her, and cannot take somebody else’s', () => {
+  test('identity tags move with the patient, and cannot take over somebody else’s', () => {
     const chain = standardConsortium();
     for (const [name, home, tag] of [
       ['pia', 'north', 'pia at north'],
@@ -142,7 +143,7 @@ describe('moving to another institution', () => {
     expect(take(['pia at south'])).toBe('ok');
     expect(readIdentified(chain.get, node('north').id, id32('pia at north'))).toBeUndefined();
     expect(readIdentified(chain.get, node('south').id, id32('pia at south'))).toEqual(id);
-    // An erasure removes the tags at her current home.
+    // An erasure removes the tags at the patient's current home.
     chain.must('pia', 'person.erase', { patient: id });
     expect(readIdentified(chain.get, node('south').id, id32('pia at south'))).toBeUndefined();
   });

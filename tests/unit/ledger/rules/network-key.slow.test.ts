@@ -149,7 +149,7 @@ describe('creating a network key', () => {
     ).toEqual(['reshare-unknown', 'threshold-wrong', 'malformed', 'ok', 'already-decided-by-sender']);
   });
 
-  test('the last member to confirm cannot put in an emergency key of its own', () => {
+  test('the last member to confirm cannot substitute its own emergency key', () => {
     const chain = newChain();
     send(chain, 'west');
     settleNetworkKey(chain, THREE);
@@ -174,15 +174,15 @@ describe('creating a network key', () => {
   });
 });
 
-describe('with a dead member', () => {
-  test('the first key waits for it, and the operators are told', () => {
+describe('the network key with one member down', () => {
+  test('the first key waits for that member, and the operators are told', () => {
     const chain = newChain();
     expect(settleNetworkKey(chain, THREE)).toBeUndefined();
     expect(diagnosis(chain)).toMatch(/^failed: there is no network key.*waiting for west\)/);
     expect(settleNetworkKey(chain).number).toBe(1);
   });
 
-  test('a fifth member replaces it without a wait, and it must be removed before any other', () => {
+  test('a fifth member can replace that member without a wait, and no other member can be removed first', () => {
     const chain = withKey();
     const alive = [...THREE, 'fifth'];
     join(chain, 'fifth', THREE);
@@ -206,7 +206,7 @@ describe('with a dead member', () => {
     expect(keyOf(chain).publicKey).toEqual(keyOf(withKey()).publicKey);
   });
 
-  test('the earlier holders serve when another member of five leaves and the re-sharing stalls', () => {
+  test('the earlier holders keep serving when another of five members leaves and the re-sharing stalls', () => {
     const chain = withKey(FIVE);
     remove(chain, 'fifth', [...THREE, 'fifth']);
     expect(settleNetworkKey(chain, THREE).number).toBe(1);
@@ -217,7 +217,7 @@ describe('with a dead member', () => {
     expectUsable(chain, ['north', 'east', 'sixth']);
   });
 
-  test('a member that is about to leave cannot confirm in its place', () => {
+  test('a member that is about to leave cannot confirm in place of the absent one', () => {
     const chain = newChain(FIVE);
     decideRemoval(chain, 'fifth', INSTITUTIONS);
     expect(settleNetworkKey(chain, [...THREE, 'fifth'])).toBeUndefined();
@@ -228,7 +228,7 @@ describe('with a dead member', () => {
 describe.each([[['fifth']], [['fifth', 'sixth']]])('a dealer who leaves %j without a share', (victims) => {
   const honest = [...THREE, ...victims];
 
-  test('can be removed, before any other member, and the victims then get their shares', () => {
+  test('can be removed, and must be before any other member, after which the victims get their shares', () => {
     const chain = newChain([...INSTITUTIONS, ...victims]);
     const body = dealOf(chain, 'west');
     const boxes = epochAt(chain.get, 1).members.map(({ id }, i) =>
@@ -253,7 +253,7 @@ describe.each([[['fifth']], [['fifth', 'sixth']]])('a dealer who leaves %j witho
 });
 
 describe('former holders', () => {
-  test('three of them know the first key, and have no share of the newest', () => {
+  test('three former holders know the first key, but have no share of the newest', () => {
     const chain = withKey(FIVE);
     const kept = THREE.map((name) => shareOf(chain, node(name)));
     let members = FIVE;

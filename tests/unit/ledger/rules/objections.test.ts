@@ -32,7 +32,7 @@ const pair = { patient, guardian: idOf('gwen') };
 const r1 = { patient, records: [recordId('r1')] };
 const starts = new Map<number, Consortium>();
 
-/** Maria of north, her doctor Alice who is a reader, her doctor Carol who is not, and Gwen of east. */
+/** Sets up Maria at north, her doctor Alice (a reader), her doctor Carol (not a reader), and Gwen at east. */
 function clinic(rules: number = RULES.objections): Consortium {
   if (!starts.has(rules)) {
     const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
@@ -152,13 +152,13 @@ describe('a guardianship', () => {
     expect(chain.send('maria', 'guardianship.accept', held)).toBe('keys-invalid');
   });
 
-  test('waits again when it is proposed again', () => {
+  test('restarts its waiting period when it is proposed again', () => {
     const chain = agreedBy('alice');
     chain.must('gwen', 'guardianship.end', pair);
     expect(guardians(appoint(chain))).toEqual([]);
   });
 
-  test('can be ended by whoever did not agree to it', () => {
+  test('can be ended by the people who did not agree to it', () => {
     const enders = (chain: Consortium): string => whoMay(chain, 'guardianship.end', pair).join(' ');
     expect(enders(appoint())).toBe('maria gwen alice carol north-admin-2');
     expect(enders(unopposed())).toBe('maria gwen alice north-admin-2');
@@ -166,7 +166,7 @@ describe('a guardianship', () => {
     expect(enders(agreedBy('alice'))).toBe('gwen alice north-admin-2');
   });
 
-  test('yields to the objection of a suspended patient or doctor, or of a dismissed doctor', () => {
+  test('is stopped by the objection of a suspended patient or doctor, or of a dismissed doctor', () => {
     expect(suspend(appoint(), 'maria').send('maria', 'guardianship.end', pair)).toBe('ok');
     expect(suspend(unopposed(), 'maria').send('maria', 'guardianship.end', pair)).toBe('ok');
     expect(suspend(appoint(), 'alice').send('alice', 'guardianship.end', pair)).toBe('ok');
@@ -205,7 +205,7 @@ describe('a guardianship', () => {
 });
 
 describe('an erasure', () => {
-  test('by a guardian waits seven days, and covers only what he announced', () => {
+  test('by a guardian waits seven days, and covers only the announced records', () => {
     const chain = agreedBy('maria');
     expect(chain.send('gwen', 'record.erase', r1)).toBe('erasure-not-requested');
     chain.must('gwen', 'erasure.request', r1);
@@ -225,7 +225,7 @@ describe('an erasure', () => {
     expect(appoint(clinic(3)).send('gwen', 'person.erase', { patient })).toBe('ok');
   });
 
-  test('of what a guardian has just written himself does not wait', () => {
+  test('does not wait for records that the guardian has just written', () => {
     const chain = agreedBy('maria');
     chain.must('gwen', 'record.anchor', chain.anchor('gwen', 'maria', { slip: [] }));
     const slip = { patient, records: [recordId('slip', 'gwen')] };
@@ -263,7 +263,7 @@ describe('an erasure', () => {
     expect(chain.send('gwen', 'erasure.request', r1)).toBe('too-many-erasure-requests');
   });
 
-  test('by a recovered account waits too, even after a restart of its keys, and it cannot amend earlier records', () => {
+  test('by a recovered account waits too, even after a key restart, and the account cannot amend earlier records', () => {
     const chain = dismiss(clinic(), 'alice');
     expect(chain.fork().send('maria', 'person.erase', { patient })).toBe('ok');
     expect(chain.fork().send('maria', 'record.anchor', amendment(chain, 'maria'))).toBe('ok');
@@ -292,7 +292,7 @@ describe('an account that restarted its keys after a recovery', () => {
       entries: names.map((name) => ({ recipient: idOf(name), box: link('anew') })),
     });
 
-  /** Administrators hold Maria's account, and suspended Alice so that no reader was left. */
+  /** Administrators control Maria's account, and have suspended Alice so that no reader is left. */
   function restarted(): Consortium {
     const chain = suspend(clinic(), 'alice');
     expect([finish(startRecovery(chain)), sealTo(chain, 'maria')]).toEqual(['ok', 'ok']);
@@ -335,7 +335,7 @@ describe('an account that restarted its keys after a recovery', () => {
     expect(after(DAY_MS, chain).send('north-admin-1', 'assignment.end', ending)).toBe('ok');
   });
 
-  test('neither erases at once nor amends what an earlier device still writes under the earlier keys', () => {
+  test('can neither immediately erase nor amend records that an earlier device still writes under the earlier keys', () => {
     const chain = restarted();
     expect(asRecovered(chain, 'device.enrol', chain.device('maria', 'band'))).toBe('ok');
     const attempts = (device: string): string[] => {
@@ -357,7 +357,7 @@ describe('a recovery', () => {
   const veto = { person: patient };
   const endorsement = { person: patient, key: person('new keys').publicKeys.sign };
 
-  test('that a suspended patient objects to waits for her doctor or another institution', () => {
+  test('waits for a doctor or another institution if a suspended patient objects', () => {
     const chain = startRecovery(suspend(clinic(), 'maria'));
     expect(finish(chain.fork())).toBe('ok');
     expect(whoMay(chain, 'recovery.endorse', endorsement)).toEqual([]);
@@ -366,7 +366,7 @@ describe('a recovery', () => {
     expect(whoMay(chain, 'recovery.endorse', endorsement)).toEqual(['alice', 'east-admin-1']);
     expect(chain.send('alice', 'recovery.endorse', { ...endorsement, key: patient })).toBe('keys-invalid');
     chain.must('alice', 'recovery.endorse', endorsement);
-    // A thief of her key cannot hold it up again.
+    // A thief with the patient's key cannot delay the recovery again.
     expect(chain.send('maria', 'recovery.veto', veto)).toBe('wrong-status');
     expect(finish(chain)).toBe('ok');
     expect(startRecovery(suspend(clinic(3), 'maria')).send('maria', 'recovery.veto', veto)).toBe(
@@ -374,7 +374,7 @@ describe('a recovery', () => {
     );
   });
 
-  test('does not inherit the endorsement of an earlier one', () => {
+  test('does not inherit an earlier recovery’s endorsement', () => {
     const chain = startRecovery(suspend(clinic(), 'maria'));
     chain.must('maria', 'recovery.veto', veto);
     chain.must('alice', 'recovery.endorse', endorsement);
@@ -383,7 +383,7 @@ describe('a recovery', () => {
     expect(finish(chain)).toBe('recovery-disputed');
   });
 
-  test('that a suspended doctor objects to waits for another institution', () => {
+  test('waits for another institution if a suspended doctor objects', () => {
     const chain = startRecovery(suspend(clinic(), 'alice'), 'alice');
     chain.must('alice', 'recovery.veto', { person: idOf('alice') });
     expect(finish(chain, 'alice')).toBe('recovery-disputed');
@@ -392,7 +392,7 @@ describe('a recovery', () => {
     ]);
   });
 
-  test('is held by a doctor whom administrators suspended or dismissed first', () => {
+  test('can be put on hold by a doctor whom administrators suspended or dismissed first', () => {
     for (const chain of [suspend(clinic(), 'alice'), dismiss(clinic(), 'alice')]) {
       startRecovery(chain).must('alice', 'recovery.veto', veto);
       expect(readRecovery(chain.get, patient)?.status).toBe('open');
@@ -401,7 +401,7 @@ describe('a recovery', () => {
     }
   });
 
-  test('is not held by a doctor whom the patient removed, who had no keys, or who left long ago', () => {
+  test('cannot be put on hold by a doctor whom the patient removed, who had no keys, or who left long ago', () => {
     const cases = [
       ['alice', dismiss(clinic(), 'alice', 'maria')],
       ['carol', dismiss(clinic(), 'carol')],

@@ -20,11 +20,11 @@ const [newest, earlier] = [regionUnder(RULES_KNOWN), regionUnder(4)];
 describe.each(Object.entries(CARE_STORIES))('%s', (name, play) => {
   const playIn = ({ chain, teams }) => play(new Story(chain.fork(), teams, name));
 
-  test('under the newest rules', () => {
+  test('holds under the newest rules', () => {
     expect(() => playIn(newest)).not.toThrow();
   });
 
-  test('control: not under version 4', () => {
+  test('control: does not hold under version 4', () => {
     expect(() => playIn(earlier)).toThrow(AssertionError);
   });
 });
@@ -40,7 +40,7 @@ describe('kinds that release 0.3.0 cannot decode', () => {
   );
   const other = phone('surgeon', chain.nonce('surgeon'));
 
-  test('are each shown as a kind that it knows', () => {
+  test('are each presented as a kind that the release knows', () => {
     const sinceOf = (kind) => KINDS[kind].since ?? 1;
     for (const kind of TRANSACTION_KINDS) {
       const { shownAs } = KINDS[kind];

@@ -60,7 +60,7 @@ function recovered(name: string): Consortium {
 }
 
 describe('a reader', () => {
-  test('is in charge and was given the keys', () => {
+  test('is a person in charge who was given the keys', () => {
     expect(inCharge(clinic)).toEqual(['maria', 'alice', 'carol', 'gwen']);
     expect(readers(clinic)).toEqual(['maria', 'alice']);
     expect(needingGifts(clinic)).toEqual(['gwen']);
@@ -90,7 +90,7 @@ describe('a reader', () => {
     expect([inCharge(chain), readers(chain)]).toEqual([inCharge(clinic), ['maria']]);
   });
 
-  test('who is a covering doctor stays one until the cover ends', () => {
+  test('who is a covering doctor remains a reader until the cover ends', () => {
     const chain = clinic.fork();
     chain.must('alice', 'cover.create', { patient, doctors: [idOf('bob')], untilMs: chain.timeMs + DAY_MS });
     expect(readers(chain)).not.toContain('bob');
@@ -102,7 +102,7 @@ describe('a reader', () => {
     expect(inCharge(chain)).not.toContain('bob');
   });
 
-  test('stays one after a rotation, and not after a recovery', () => {
+  test('remains a reader after a key rotation, but not after a recovery', () => {
     const rotated = clinic.fork();
     rotated.must('alice', 'person.rotate-keys', rotated.keyChange('alice', 'new keys'));
     expect(readers(rotated)).toEqual(['maria', 'alice']);
@@ -111,7 +111,7 @@ describe('a reader', () => {
 });
 
 describe('keyring.update', () => {
-  test('is accepted only from readers and for recipients who need no gift, but before version 4 from and for anybody in charge', () => {
+  test('is accepted only from readers and for recipients who need no keyring.give, but before version 4 for anybody in charge', () => {
     const attempts = (chain: Consortium): string[] => [
       chain.fork().send('carol', 'keyring.update', chain.keyring('maria', 'carol')),
       chain.fork().send('gwen', 'keyring.update', chain.keyring('maria', 'gwen')),
@@ -139,7 +139,7 @@ describe('keyring.update', () => {
 });
 
 describe('keyring.give', () => {
-  test('makes a reader of somebody in charge, and only a reader sends it', () => {
+  test('makes a person in charge a reader, and can be sent only by a reader', () => {
     const chain = clinic.fork();
     const give = (by: string, to: string): string => chain.send(by, 'keyring.give', chain.gift('maria', to));
     expect([give('gwen', 'gwen'), give('carol', 'gwen'), give('bob', 'gwen')]).toEqual([
@@ -158,14 +158,14 @@ describe('keyring.give', () => {
     expect(clinic.fork().send('maria', 'keyring.give', { ...gift, kitSerial: 1 })).toBe('kit-serial-wrong');
   });
 
-  test('does not reach keys that were installed after it was signed', () => {
+  test('does not apply to keys that were installed after it was signed', () => {
     const chain = recovered('maria');
     expect(chain.send('alice', 'keyring.give', chain.gift('maria', 'maria'))).toBe('recipient-not-allowed');
     expect(chain.send('alice', 'keyring.give', chain.gift('maria', 'maria', 'new keys'))).toBe('ok');
     expect(readers(chain)).toEqual(['maria', 'alice']);
   });
 
-  test('from a doctor who is assigned again reaches the patient only, and not from a recovered account', () => {
+  test('from a reassigned doctor is accepted only for the patient, and not if the doctor’s account was recovered', () => {
     const chain = clinic.fork();
     chain.must('maria', 'assignment.end', { patient, doctor: idOf('alice') });
     const gift = chain.gift('maria', 'maria');

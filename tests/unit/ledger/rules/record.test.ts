@@ -58,7 +58,7 @@ describe('lanes', () => {
     [1, EARLIER_WRITERS_MAX],
     [4, WRITERS_BEFORE_V5_MAX],
     [5, WRITERS_MAX],
-  ])('under rules %i a patient has at most %i writers, who can go on writing', (rules, max) => {
+  ])('under rules %i a patient has at most %i writers, who can keep writing', (rules, max) => {
     const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
     const [alice, others] = [person('alice').id, Array.from({ length: max }, (_, i) => id32(`writer ${i}`))];
     const withWriters = (ids: Uint8Array[]): Consortium => {
@@ -229,7 +229,7 @@ describe('records', () => {
 });
 
 describe('storage receipts', () => {
-  test('f+1 institutions must hold the batch', () => {
+  test('require f+1 institutions to hold the batch', () => {
     const chain = standardConsortium();
     const body = chain.anchor('alice', 'maria', { r5: [] });
     const stored = storedOf(body.records, 'alice', 'maria');

@@ -35,7 +35,7 @@ test('a person can deposit only for herself, and a new recovery deposit replaces
   expect(chain.send('maria', 'recovery.unshare', {})).toBe('sharing-off');
   chain.must('maria', 'recovery.share', chain.recoveryDeposit('maria'));
   expect(chain.send('maria', 'recovery.share', chain.recoveryDeposit('maria'))).toBe('sharing-exists');
-  // It also cannot have the same id as an emergency deposit.
+  // A recovery deposit also cannot have the same id as an emergency deposit.
   expect(chain.send('maria', 'emergency.share', chain.deposit('maria', 2))).toBe('ok');
   expect(chain.send('maria', 'recovery.share', chain.recoveryDeposit('maria', 2))).toBe('sharing-exists');
   const few = { ...chain.recoveryDeposit('maria', 3), threshold: 1 };
@@ -49,7 +49,7 @@ test('a person can deposit only for herself, and a new recovery deposit replaces
   expect(readRecoverySharing(chain.get, maria)?.endedHeight).toBe(chain.height);
 });
 
-test('it is released when the window has passed and the recovery is finished, to the new keys', () => {
+test('a deposit is released to the new keys once the window has passed and the recovery is finished', () => {
   const open = started();
   expect(isReleasable(open)).toBe(false);
   open.timeMs += 8 * DAY_MS;
@@ -66,7 +66,7 @@ test.each([
     (chain: Consortium) =>
       chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria herself')),
   ],
-])('it is not released after %s', (_what, stop) => {
+])('a deposit is not released after %s', (_what, stop) => {
   const chain = started();
   stop(chain);
   chain.timeMs += 8 * DAY_MS;
@@ -74,7 +74,7 @@ test.each([
   expect(isReleasable(chain)).toBe(false);
 });
 
-test('it is not released to a suspended person, or without a deposit', () => {
+test('nothing is released to a suspended person, or without a deposit', () => {
   const chain = finished();
   expect(isReleasable(chain)).toBe(true);
   const suspended = chain.fork();
@@ -88,7 +88,7 @@ test('it is not released to a suspended person, or without a deposit', () => {
   expect(isReleasable(without)).toBe(false);
 });
 
-test('it is released only to the keys that the recovery installed, not to later ones', () => {
+test('a deposit is released only to the keys that the recovery installed, not to later ones', () => {
   const chain = finished();
   expect(isReleasable(chain)).toBe(true);
   const later = person('maria, later');

@@ -32,7 +32,7 @@ function decided(fromHeight = 40): Release {
 }
 
 describe('new rules of the ledger', () => {
-  test('apply from the stated height once more than two thirds agree, each through two administrators, and not one vote sooner', () => {
+  test('apply from the stated height exactly when more than two thirds agree, each through two administrators', () => {
     const chain = new Release();
     expect(readRuleChange(chain.get)).toEqual({ version: 1, fromHeight: 1, before: 1 });
     const proposal = chain.must('north-admin-1', 'rules.propose', { version: 2, fromHeight: 40 });
@@ -77,7 +77,7 @@ describe('new rules of the ledger', () => {
     expect(readRuleChange(chain.get)).toEqual({ version: 3, fromHeight: 70, before: 2 });
   });
 
-  test('are void after thirty days, and nobody but an administrator of a member proposes them', () => {
+  test('lapse as a proposal after thirty days, and can be proposed only by a member’s administrator', () => {
     const chain = new Release();
     chain.admit('alice', 'doctor', 'north');
     expect(chain.propose(2, 50, 'alice')).toBe('role-not-allowed');

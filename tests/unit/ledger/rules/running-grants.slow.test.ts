@@ -23,7 +23,7 @@ const idOfGrant = (issuer: string, nonce = NONCE): Uint8Array =>
   grantIdOf(person(issuer).id, patient, new Uint8Array(16).fill(nonce));
 const grant = idOfGrant('alice');
 
-/** Maria, her doctor Alice who is a reader, and her doctor Carol who is not. */
+/** Sets up Maria, her doctor Alice (a reader) and her doctor Carol (not a reader). */
 function clinicUnder(rules: number): Consortium {
   const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
   chain.must('maria', 'keyring.update', chain.keyring('maria', 'maria', 'alice'));
@@ -124,7 +124,7 @@ describe('a running grant', () => {
 });
 
 describe('an extension', () => {
-  test('is sent by any reader and by nobody else', () => {
+  test('can be sent only by a reader', () => {
     const senders = ['maria', 'alice', 'carol', 'bob', 'tom', 'north-admin-1'];
     const chain = due();
     expect(senders.map((name) => extend(chain.fork(), {}, name))).toEqual([
@@ -178,7 +178,7 @@ describe('an extension', () => {
     expect([extend(dismissed), extend(recovered)]).toEqual(['not-permitted', 'not-permitted']);
   });
 
-  test('reaches neither a suspended delegate nor keys that administrators installed', () => {
+  test('is refused for a suspended delegate, and for keys that administrators installed', () => {
     const [suspended, recovered] = [due(), due()];
     suspended.must('east-admin-1', 'person.suspend', { person: person('bob').id, reason: null });
     recovered.recover('bob', 'new keys', 'east');

@@ -34,7 +34,7 @@ test('no driver starts after a failed change', async () => {
   expect(steps).toEqual(['listen 1', 'stop 1']);
 });
 
-test('no driver starts after one that stopped for safety', async () => {
+test('no driver starts after the previous one stopped for safety', async () => {
   const { driver, steps, work } = world({ isFailing: true });
   await driver.pauseWhile(work);
   expect([steps, await driver.failure]).toEqual([['listen 1', 'stop 1'], 'disk']);

@@ -63,7 +63,7 @@ test('an empty slot matches nothing, and a used slot does not match if any byte 
   }
 });
 
-test('a signature made with the own key is not verified, and is not accepted for another key', () => {
+test('a signature made with the node’s own key is not verified, and is not accepted for another key', () => {
   let checks = 0;
   const verify: typeof backend.signatures.verify = (...args) => {
     checks += 1;

@@ -3,7 +3,7 @@ import { readNetworkRestarts, RULES_KNOWN, type Bodies } from '#consensus/ledger
 import { id32, INSTITUTIONS } from '../../ledger/consortium.ts';
 import { TestChain } from '../test-chain.ts';
 
-/** A ledger under the newest rules. */
+/** Creates a ledger under the newest rules. */
 async function stopped(): Promise<TestChain> {
   const chain = new TestChain();
   chain.restart(RULES_KNOWN);
@@ -22,7 +22,7 @@ function approve(chain: TestChain, sender: string, change: Partial<Bodies['netwo
 const restartsOf = ({ application: { state } }: TestChain) => readNetworkRestarts((key) => state.get(key));
 
 describe('approvals of a restart', () => {
-  test('agree only when more than two thirds of the members name the same term and the current head', async () => {
+  test('reach agreement only when more than two thirds of the members name the same term and the current head', async () => {
     const chain = await stopped();
     approve(chain, 'north-admin-1');
     approve(chain, 'north-admin-2');

@@ -9,7 +9,7 @@ import { Consortium, INSTITUTIONS, node, person } from '../../ledger/consortium.
 import { TestChain } from '../test-chain.ts';
 
 describe('a proposal of newer rules', () => {
-  test('is refused under version 1 until every node supports them, and names the nodes that do not', async () => {
+  test('is refused under version 1 until every node supports the rules, and names the nodes that do not', async () => {
     const chain = new TestChain();
     await chain.commit();
     chain.say(2, 'north', 'east', 'south');

@@ -206,7 +206,7 @@ it.each([
   [3, 1],
   [6, 6],
 ])(
-  'a start after block %i leaves the pages at block %i, writing none for changes that a running node holds in memory',
+  'a start after block %i leaves the pages at block %i, without writing changes that a running node would hold in memory',
   (last, saved) => {
     using kept = large(1e8, BLOCK_BYTES);
     for (let height = 2; height <= last; height++) commit(kept.store, height);

@@ -200,7 +200,7 @@ describe('forwarding to the next proposer', () => {
     expect([from.mempool.hasReady, to.mempool.hasReady, from.gossiped.length]).toEqual([false, false, 0]);
   });
 
-  test('junk is dropped, and so is a message from its first forged transaction on', () => {
+  test('junk is dropped, as is the rest of a message from its first forged transaction', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     const forged = report(chain, 'tom', { sender: person('maria').id, nonce: chain.nonce('maria') });

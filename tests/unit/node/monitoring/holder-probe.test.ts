@@ -23,7 +23,7 @@ function setUp(error?: Error) {
 }
 
 it.each(['disk-full', 'write-failed'])(
-  'finds a member that answers %s, until it stores again',
+  'reports a member that answers %s, until it can store again',
   async (code) => {
     const { member, holders, probed } = setUp(remote(code));
     expect(await probed()).toBe(code);
@@ -49,7 +49,7 @@ it("does not blame a member for a user's invalid request", () => {
   expect(holders.refusalOf(east)).toBeUndefined();
 });
 
-it('keeps a real refusal for a while against probes, but not against a real success', async () => {
+it('keeps a real refusal despite successful probes for a while, but clears it on a real success', async () => {
   const { holders, probed } = setUp();
   holders.observe(east, remote('write-failed'));
   expect(await probed(6)).toBe('write-failed');

@@ -10,7 +10,7 @@ function setUp() {
   const dataDir = mkdtempSync(join(tmpdir(), 'phr-older-programs-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const clock = { nowMs: 100 * DAY_MS, now: () => clock.nowMs };
-  // A new instance each time, as after a restart.
+  // Uses a new instance each time, as after a restart.
   const signIn = (rules: number, id: number, role: string, address: string): void =>
     new OlderPrograms(dataDir, clock).signedIn({
       rules,
@@ -35,7 +35,7 @@ it('lists older programs by account, with the addresses of staff only', () => {
   ]);
 });
 
-it('bounds what one account can add, and deletes the list when it has expired', () => {
+it('limits the entries that one account can add, and deletes the list when it has expired', () => {
   const { dataDir, signIn, list, clock } = setUp();
   for (let i = 0; i < 12; i++) signIn(3, 1, 'doctor', `192.0.2.${i}`);
   expect(list()).toHaveLength(8);

@@ -45,11 +45,14 @@ it('leaves nothing behind in a healthy store', async () => {
   expect(() => probe.requireWritable()).not.toThrow();
 });
 
-it.each(['blocks', 'blocks/packs', '.'])('notices without any traffic that %s has vanished', async (path) => {
-  rmSync(join(dataDir, path), { recursive: true });
-  expect(await probed()).toEqual({ part: 'blocks', code: 'ENOENT' });
-  expect(() => probe.requireWritable()).toThrow(expect.objectContaining({ code: 'write-failed' }));
-});
+it.each(['blocks', 'blocks/packs', '.'])(
+  'detects that %s has vanished, even without traffic',
+  async (path) => {
+    rmSync(join(dataDir, path), { recursive: true });
+    expect(await probed()).toEqual({ part: 'blocks', code: 'ENOENT' });
+    expect(() => probe.requireWritable()).toThrow(expect.objectContaining({ code: 'write-failed' }));
+  },
+);
 
 it.each(['ledger/ledger.sqlite', 'journal/journal.log', 'accounts/accounts.sqlite'])(
   'notices that %s has vanished, although writes to it still succeed',

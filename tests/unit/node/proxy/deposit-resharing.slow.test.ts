@@ -228,7 +228,7 @@ describe('the holders re-share a deposit without the patient', () => {
     expect(() => joinReleases(releases.slice(1))).toThrow('exactly t releases');
   });
 
-  test('a release that a re-sharing overtakes is refused, and succeeds on a retry', async () => {
+  test('a release that races with a re-sharing is refused, and succeeds on a retry', async () => {
     grow();
     let done: Promise<void> | undefined;
     scene.world.onFetch = () => (done ??= scene.settle(...FIVE));
@@ -247,7 +247,7 @@ describe('the holders re-share a deposit without the patient', () => {
   });
 });
 
-describe('the ledger refuses', () => {
+describe('the ledger', () => {
   /** A node's deal of the given shares to the current members. It is valid in every other respect. */
   function deal(name: string, owner: Uint8Array, shares: readonly Uint8Array[]) {
     const { chain } = scene.world;
@@ -265,7 +265,7 @@ describe('the ledger refuses', () => {
     return { owner, epoch: last.number, commitments, boxes: links };
   }
 
-  test("a deal of anything other than the dealer's share of this deposit", () => {
+  test("refuses a deal of anything other than the dealer's share of this deposit", () => {
     grow();
     const [mine, recovery] = [held('emergency'), held('recovery')];
     const scalars = [1, 2].map((k) => new Uint8Array(32).fill(k, 0, 31));
@@ -278,7 +278,7 @@ describe('the ledger refuses', () => {
     expect(send({ ...deal('north', mine.id, scalars), owner: emergency })).toBe('reshare-not-due');
   });
 
-  test('to continue with a deposit that was withdrawn or replaced, or whose owner was erased', async () => {
+  test('refuses to continue with a deposit that was withdrawn or replaced, or whose owner was erased', async () => {
     const { chain } = scene.world;
     grow();
     await scene.turn('north', 'east', 'south');
@@ -298,7 +298,7 @@ describe('the ledger refuses', () => {
     expect(confirm()).toBe('ok');
   });
 
-  test('no valid step: the deals of a replaced deposit stay on its own list', async () => {
+  test('keeps the deals of a replaced deposit on that deposit’s own list', async () => {
     const { chain } = scene.world;
     grow();
     await scene.settle(...FIVE);

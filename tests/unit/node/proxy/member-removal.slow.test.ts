@@ -20,7 +20,7 @@ async function grown(): Promise<ResharingFixture> {
   return scene;
 }
 
-describe('no member leaves before its shares have moved', () => {
+describe('a member’s removal waits for its shares to be re-shared', () => {
   test('the deciding vote is refused until a quorum has finished re-sharing, and the grant keeps working', async () => {
     const scene = await grown();
     expect(() => scene.leave('north', 'east', 'south', 'west', 'fifth')).toThrow('shares-waiting');

@@ -18,8 +18,8 @@ import { VerifiedHeaderCache } from '../../../../node/proxy/anchored-header.ts';
 import { backend, DAY_MS, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 
-describe('a proxy converts', () => {
-  test('what a committed access request names: three answers open the record, each proven and signed', async () => {
+describe('a proxy', () => {
+  test('converts the records in a committed access request, and three proven, signed answers open a record', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     const grant = readGrant(world.chain.get, world.grantId)!;
@@ -63,8 +63,8 @@ describe('a proxy converts', () => {
   });
 });
 
-describe('a proxy refuses', () => {
-  test('an access request that is not committed, so that every conversion is audited', async () => {
+describe('a proxy’s checks', () => {
+  test('refuse an access request that is not committed, so that every conversion is audited', async () => {
     const world = await ProxyFixture.create();
     for (const name of INSTITUTIONS) {
       expect(await world.ask(name, new Uint8Array(32).fill(7))).toBe('access-unknown');
@@ -72,7 +72,7 @@ describe('a proxy refuses', () => {
     expect(world.fetched).toEqual([]);
   });
 
-  test('a request that was committed before its grant was revoked', async () => {
+  test('refuse a request that was committed before its grant was revoked', async () => {
     const world = await ProxyFixture.create();
     const banked = world.access(['vital']);
     const unsent = world.requestFor(['vital']);
@@ -82,7 +82,7 @@ describe('a proxy refuses', () => {
     expect(world.chain.apply(unsent)).toBe('grant-revoked');
   });
 
-  test('a request whose grant is revoked while it converts', async () => {
+  test('refuse a request whose grant is revoked during the conversion', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     let revoked = false;
@@ -93,7 +93,7 @@ describe('a proxy refuses', () => {
     expect(await world.ask('north', access)).toBe('grant-revoked');
   });
 
-  test('a delegate of an institution that was removed, from its last block on', async () => {
+  test('refuse a delegate of a removed institution, from that institution’s last block on', async () => {
     const world = await ProxyFixture.create();
     const end = world.chain.exchange('fifth', 'east');
     const access = world.access(['vital']);
@@ -103,7 +103,7 @@ describe('a proxy refuses', () => {
     expect(await world.ask('north', access)).toBe('delegate-not-active');
   });
 
-  test('an old access request, an expired grant, a suspended delegate', async () => {
+  test('refuse an old access request, an expired grant and a suspended delegate', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     world.chain.height += world.chain.genesis.parameters.accessWindowHeights;
@@ -118,14 +118,14 @@ describe('a proxy refuses', () => {
     expect(await world.ask('east', access)).toBe('delegate-not-active');
   });
 
-  test('while its view is not confirmed by a quorum', async () => {
+  test('refuse requests while the node’s view is not confirmed by a quorum', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     world.fresh = false;
     expect(await world.ask('south', access)).toBe('stale-view');
   });
 
-  test('everything, once two blocks were certified at one height', async () => {
+  test('refuse all requests once two blocks were certified at one height', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     expect(typeof (await world.ask('east', access))).toBe('object');
@@ -133,17 +133,17 @@ describe('a proxy refuses', () => {
     expect(await world.ask('east', access)).toBe('ledger-forked');
   });
 
-  test('an unknown slot', async () => {
+  test('refuse an unknown slot', async () => {
     const world = await ProxyFixture.create();
     expect(await world.ask('south', world.access(['vital'], { slot: 5 }))).toBe('slot-unknown');
   });
 
-  test('a record of another patient, for which the ledger already refuses the request', async () => {
+  test('refuse another patient’s record, for which the ledger already refuses the request', async () => {
     const world = await ProxyFixture.create();
     expect(world.chain.apply(world.requestFor(['toms']))).toBe('other-patient');
   });
 
-  test("junk anchored around another record's capsule, and a header re-anchored under another name", async () => {
+  test("refuse junk anchored around another record's capsule, and a header re-anchored under another name", async () => {
     const world = await ProxyFixture.create();
     const target = readRecord(world.chain.get, world.recordId('vital'))!;
     const stolen = decodeRecordHeader(world.blocks.get(target.header.toString())!).slots[0]!;
@@ -159,7 +159,7 @@ describe('a proxy refuses', () => {
     expect(await world.ask('north', world.access(['renamed']))).toBe('header-mismatch');
   });
 
-  test('a validly signed header that its writer made for another chain, record, patient or writer', async () => {
+  test('refuse a validly signed header that its writer made for another chain, record, patient or writer', async () => {
     const world = await ProxyFixture.create();
     const alice = person('alice');
     const own = {
@@ -184,7 +184,7 @@ describe('a proxy refuses', () => {
     }
   });
 
-  test('an erased record, even though its header was verified only once and cached', async () => {
+  test('refuse an erased record, even though its header was verified only once and cached', async () => {
     const world = await ProxyFixture.create();
     let verified = 0;
     const verify: Backend['signatures']['verify'] = (signature, message, publicKey) => {
@@ -213,7 +213,7 @@ describe('a proxy refuses', () => {
     expect(reply).toEqual({ refused: 'record-unknown' });
   });
 
-  test('to cache a failed verification, or more headers than its limit', () => {
+  test('cache neither a failed verification nor more headers than the limit', () => {
     const known = new VerifiedHeaderCache(2);
     let asked = 0;
     const check = (name: string, holds = true): boolean =>
@@ -229,7 +229,7 @@ describe('a proxy refuses', () => {
     expect(asked).toBe(6);
   });
 
-  test('malformed requests of every kind, in one uniform way', async () => {
+  test('refuse malformed requests of every kind in the same way', async () => {
     const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
     const signal = new AbortController().signal;

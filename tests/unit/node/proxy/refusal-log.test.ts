@@ -80,7 +80,7 @@ describe("a proxy's refusal log", () => {
       log.record({ access: id(i), code: 'access-unknown', about: null }, i);
     log.record({ access: id(4), code: 'emergency-over', about }, 10);
     log.record({ access: id(4), code: 'emergency-over', about }, 12);
-    // They share one timer, and nothing is written to disk before it fires.
+    // The refusals share one timer, and nothing is written to disk before it fires.
     expect([timers.length, [...store.list('refusals')].length]).toEqual([1, 0]);
     timers[0]!();
     log.record({ access: id(5), code: 'grant-revoked', about }, 11);

@@ -25,7 +25,7 @@ async function grown(): Promise<ResharingFixture> {
 }
 
 describe('after a fifth institution has joined', () => {
-  test('it serves an earlier grant under the new threshold, and the constant commitments are unchanged', async () => {
+  test('the new member serves an earlier grant under the new threshold, and the constant commitments are unchanged', async () => {
     const scene = await grown();
     const before = scene.grant;
     expect(await scene.open('north', 'east', 'south')).toBe(OPENED);
@@ -95,7 +95,8 @@ describe('after a fifth institution has joined', () => {
     const before = await answerOf('north');
     expect(report(before)).toBe('evidence-invalid');
     await scene.settle(...FIVE);
-    // Its proof fails against the new commitments, which says nothing about the node that gave it.
+    // The earlier answer's proof fails against the new commitments, which says nothing about the node that
+    // gave it.
     expect(report(before)).toBe('evidence-invalid');
     const { access, node: id, index, height, items } = await answerOf('east');
     const wrong = items.map(({ item, E, point, proof }) => ({ item, E, point, proof: proof.toReversed() }));
@@ -162,8 +163,8 @@ describe('after a fifth institution has joined', () => {
   });
 });
 
-describe('the ledger refuses', () => {
-  test('a deal of the wrong shares, a second deal, and a deal by a non-holder, for another epoch or without a change', async () => {
+describe('the ledger', () => {
+  test('refuses a deal of the wrong shares, a second deal, and a deal by a non-holder, for another epoch or without a change', async () => {
     const still = await ResharingFixture.create();
     const early = {
       owner: still.grant.id,
@@ -193,7 +194,7 @@ describe('the ledger refuses', () => {
     expect(scene.send('east', 'reshare.deal', scene.deal('east', others))).toBe('reshare-not-due');
   });
 
-  test('a confirmation with the wrong number of deals, unknown or unordered deals, or repeated within the window', async () => {
+  test('refuses a confirmation with the wrong number of deals, unknown or unordered deals, or repeated within the window', async () => {
     const scene = await grown();
     const grant = scene.grant.id;
     const say = (deals: Uint8Array[]): string =>
@@ -213,7 +214,7 @@ describe('the ledger refuses', () => {
     expect(readResharing(scene.world.chain.get, grant)!.confirmations).toHaveLength(1);
   });
 
-  test("a person posing as a node, and a person's transaction in a node's name", async () => {
+  test("refuses a person posing as a node, and a person's transaction in a node's name", async () => {
     const scene = await grown();
     const { chain } = scene.world;
     const body = { owner: scene.grant.id, epoch: 1, deals: [scene.grant.id] };
@@ -246,7 +247,7 @@ describe('after an institution has left', () => {
     expect(readInstitution(scene.world.chain.get, node('north').id)?.untilHeight).not.toBeNull();
   });
 
-  test('with its disk lost, its replacement serves the same grants', async () => {
+  test('its replacement serves the same grants, even if the leaver’s disk is lost', async () => {
     const scene = await ResharingFixture.create();
     scene.join('fifth', 'west', 'south', 'east');
     scene.leave('north', 'west', 'south', 'east', 'fifth');
@@ -257,7 +258,7 @@ describe('after an institution has left', () => {
     expect(await scene.open('fifth', 'east', 'west')).toBe(OPENED);
   });
 
-  test('during a re-sharing, the deals of the old epoch are not valid in the next', async () => {
+  test('the deals of an interrupted re-sharing are not valid in the next epoch', async () => {
     const scene = await grown();
     await scene.turn('north', 'east', 'south');
     const early = readResharing(scene.world.chain.get, scene.grant.id)!;

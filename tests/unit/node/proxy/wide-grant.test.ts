@@ -103,7 +103,7 @@ describe('a grant wider than its grantor’s own right', () => {
       changed: { rekeys, shares },
     });
     expect(await read('vital', { ...copied, rekey: world.rekey }, world.vitals)).toBe('share-invalid');
-    // The same holds for copied points with shares of her own.
+    // The same holds for copied points with Carol's own shares.
     const points = world.grantOf('carol', own, { nonce: new Uint8Array(16).fill(41), changed: { rekeys } });
     expect(await read('vital', { ...points, rekey: world.rekey }, world.vitals)).toBe('share-invalid');
   });

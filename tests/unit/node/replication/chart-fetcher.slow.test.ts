@@ -3,7 +3,7 @@ import { ChartFetcher, type ChartFetcherInit } from '../../../../node/replicatio
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { WAIT_MS } from '../../../tier.ts';
 
-/** Fetches `count` records, of which the second is erased while its header is on the way. */
+/** Fetches `count` records, of which the second is erased while its header is in transit. */
 async function fetchChart(count: number, hasBatches: boolean) {
   const { network, maria } = await openClinic();
   const patient = maria.keys.id;
@@ -57,7 +57,7 @@ async function fetchChart(count: number, hasBatches: boolean) {
   return { blocks: disk.size, hasFirst: disk.has(kept!), warnings: warn.mock.calls.length, requests };
 }
 
-it('fetches a record again after a failure, and keeps nothing of one that is erased on its way', async () => {
+it('fetches a record again after a failure, and keeps nothing of a record that is erased in transit', async () => {
   expect(await fetchChart(2, false)).toMatchObject({ blocks: 2, hasFirst: true, warnings: 2 });
 });
 

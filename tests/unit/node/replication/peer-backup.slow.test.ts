@@ -129,7 +129,7 @@ const doors = [{ lookup: sha256(utf8('door')), box: utf8('behind the door') }];
 const labels = (wraps: WrapStore): string[] =>
   wraps.list(maria).map(({ box }) => new TextDecoder().decode(box));
 
-it('credentials come back after the disk was lost, and removed ones do not', async () => {
+it('credentials are restored after a disk loss, except those that were removed', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   world.wraps.put(maria, wrapOf('one'), world.clock.now(), doors);
@@ -166,7 +166,7 @@ it('a wrap with a flipped bit is restored from the others, even if its page is c
   await world.close();
 });
 
-it('e-mail addresses come back after the disk was lost, and removed ones do not', async () => {
+it('e-mail addresses are restored after a disk loss, except those that were removed', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   const [bob, wish] = [

@@ -28,7 +28,7 @@ describe('copies of records', () => {
     }
   });
 
-  it('are reported as short while they cannot be replaced', async () => {
+  it('are reported as too few while they cannot be replaced', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [first, second] = world.disks as [Disk, Disk];

@@ -50,11 +50,11 @@ export interface Disk {
   rows: Map<string, Uint8Array>;
   repair: ReplicaRepair;
   isUp: boolean;
-  /** Claims to hold everything, and fails every proof. */
+  /** Whether the node claims to hold everything, and fails every proof. */
   lies: boolean;
-  /** Refuses copies. */
+  /** Whether the node refuses copies. */
   isFull: boolean;
-  /** Runs a release without the repair protocol. */
+  /** Whether the node runs a release without the repair protocol. */
   isOld: boolean;
   /** Number of times that a record was looked up on this disk. */
   looks: number;

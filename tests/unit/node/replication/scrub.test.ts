@@ -75,7 +75,7 @@ it('fetches every keyring and key share again when the blocks are gone and the l
   expect(node.attachments.missing()).toBe(0);
 });
 
-it('is not held up by attachments that nobody has any more', async () => {
+it('is not blocked by attachments that no member has any more', async () => {
   const node = openKeeper(300);
   node.here.clear();
   for (const cid of node.cids.slice(0, 100)) node.elsewhere.delete(cid.toString());

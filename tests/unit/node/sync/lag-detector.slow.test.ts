@@ -189,7 +189,7 @@ describe('a member after a long outage', () => {
     ['the disk is full', { requireDisk: () => Promise.reject(new Error('full')) }],
     ['the pieces come too slowly', { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) }],
     [
-      'it is shown other blocks than it missed',
+      'a peer serves other blocks than the missed ones',
       { tellPast: () => serveBackfill(source.application, encode(2)) },
     ],
   ])('replays block by block when %s', async (_name, init) => {
@@ -298,7 +298,7 @@ describe('a member that missed an institution joining and leaving', () => {
     chain.store.close();
   });
 
-  test('does not store a forged certificate that comes with the block of a change', async () => {
+  test('does not store a forged certificate that arrives with a membership change’s block', async () => {
     const chain = new TestChain();
     const tellPast = (_peer: Uint8Array, bytes: Uint8Array): Uint8Array => {
       const said = decodePeerMessage(bytes);

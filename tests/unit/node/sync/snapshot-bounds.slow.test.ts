@@ -14,7 +14,7 @@ const NONE = new Uint8Array(0);
 const stateOf = (length: number): LedgerState =>
   restoreState(Array.from({ length }, (_, i) => [sha256(uint32(i)), uint32(i)]));
 
-/** Serves a state with each row as a piece of its own, so that a small state has the pieces of a huge one. */
+/** Serves a state with one piece per row, so that a small state has as many pieces as a huge one. */
 function serve(state: LedgerState) {
   const time = { nowMs: 0, timer: (): void => undefined };
   const clock = {
@@ -61,7 +61,7 @@ test('a state with any number of pieces is transferred in small messages', async
   expect(answer() === null).toBe(pieces > FLAT_PIECES_MAX);
 });
 
-test('a peer gains no time by sending tiny pieces', async () => {
+test('a peer cannot extend its deadline by sending tiny pieces', async () => {
   const { time, download } = serve(stateOf(1_000));
   await expect(download(() => (time.nowMs += 1_000))).rejects.toMatchObject({ name: 'TimeoutError' });
   expect(time.nowMs).toBeLessThan(70_000);

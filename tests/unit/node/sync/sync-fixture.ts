@@ -106,7 +106,10 @@ export class SourceChain extends TestChain {
   };
 }
 
-/** Restarts the node from its disk as it was at each pause of a run, after the installation, and between its two steps. */
+/**
+ * Restarts the node from copies of its disk taken at each pause of a run, after the installation, and between
+ * the installation's two steps.
+ */
 export async function restartsAfterEachCrashPoint(
   source: SourceChain,
   chain: TestChain,
