@@ -11,7 +11,8 @@ const idOf = (name: string): Uint8Array => person(name).id;
 const step = fc.record({
   by: fc.constantFrom('gateway', 'gateway', 'gateway', 'alice'),
   count: fc.integer({ min: 1, max: 3 }),
-  /** The other values replace all provisional records, omit one, name a permanent one instead, or name one twice. */
+  // `replaces` names all provisional records, `less` omits one, `other` names a permanent one instead,
+  // and `twice` names one twice.
   how: fc.constantFrom(
     'provisional',
     'provisional',
