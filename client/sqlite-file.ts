@@ -67,7 +67,7 @@ export class SqliteFile {
     return this.statement(sql).all(...values) as Row[];
   }
 
-  /** Prepares each text once. */
+  /** Returns a prepared statement, which is cached by its SQL text. */
   statement(sql: string): StatementSync {
     const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
     this.#statements.set(sql, statement);

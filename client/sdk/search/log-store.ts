@@ -1,6 +1,7 @@
 /**
- * Keeps long verified logs in the device's sealed cache, so that a lock or a new session does not fetch and verify them again.
- * A log holds only what the ledger shows. A stored one is merely behind, and the next count brings it up to date.
+ * Keeps long verified logs in the device's encrypted cache, so that they are not fetched and verified again
+ * after a lock or in a new session. A log holds only data from the ledger. A stored log can only be outdated,
+ * and the next count updates it.
  */
 import { concatBytes, decode, DRAFT_BYTES_MAX, encode, equalBytes, sha256, toHex } from '#crypto';
 import type { Connection } from '../connection.ts';
@@ -37,7 +38,8 @@ export class LogStore {
     const cache = await keptKeyrings?.();
     const stored = cache && (await load(cache, this.#nameOf(log)));
     if (stored !== undefined) {
-      // Only a verified head shows whether the network has restarted, and so abandoned blocks that the log came from.
+      // Verify a head first: only that shows whether a network restart has abandoned the blocks that the log
+      // came from.
       if (state.certificateAt(state.newestHeight) === undefined) await state.fetchHead(options);
       if (stored.term === state.term && stored.log.height <= state.newestHeight) log.restore(stored.log);
       for (const id of log.erased) erased.add(toHex(id));
@@ -65,7 +67,7 @@ export class LogStore {
   }
 }
 
-/** The cache authenticates its entries, so `save` wrote them. */
+/** Loads a stored log. The cache authenticates its entries, so they can be trusted to come from `save`. */
 async function load(cache: KeyringCache, name: string): Promise<{ term: number; log: SavedLog } | undefined> {
   const manifest = await cache.get(name);
   if (manifest === undefined) return undefined;

@@ -24,7 +24,7 @@ export class PatientLog {
   readonly devices: Uint8Array[] = [];
   /** Devices whose lanes are too long to be fetched. */
   streams: readonly Uint8Array[] = [];
-  /** The records that the fetched erasures name. */
+  /** The ids of the records named by the fetched erasures. */
   readonly erased: Uint8Array[] = [];
   readonly erasures = new ErasureTracker();
   /** The lanes were counted at this height. */
@@ -118,7 +118,10 @@ class ErasureTracker {
     return this.#from < this.#to ? [{ writer: ERASURE_LANE, from: this.#from, to: this.#to }] : [];
   }
 
-  /** Takes the positions in an answer, which start from the end. An empty answer means that there are no more. */
+  /**
+   * Records the positions in a response, which are listed from the end. An empty response means that there
+   * are no more.
+   */
   take(positions: readonly number[]): void {
     if (positions.length === 0) this.#from = this.#end;
     else {

@@ -23,7 +23,7 @@ interface LogCacheEntry {
   readonly log: PatientLog;
   /** Lanes are counted one call at a time, because an older count would overwrite a newer one. */
   readonly counts: SerialQueue;
-  /** The count that has not begun yet, and the earliest time that one of its callers wants. */
+  /** The next count, which has not started yet, and the earliest time that any of its callers needs. */
   next: { sinceMs: number; readonly done: Promise<void> } | undefined;
   /** The request for anchors that is in flight. */
   answer: Promise<void> | undefined;
@@ -90,7 +90,8 @@ export class PatientLogCache {
       await this.#store.restore(log, options);
       await this.#counter.count(log, fromMs, options);
     };
-    // A count that has begun may predate a write that the caller knows of, and so may one from a caller's cached values.
+    // Join only a count that has not started. A running one, or one from cached values, may predate a write
+    // that the caller knows of.
     const join = (): Promise<void> => {
       if (options.known !== undefined) return counts.run(() => countFrom(sinceMs));
       if (reading.next !== undefined) {
@@ -149,7 +150,7 @@ export class PatientLogCache {
     return reading;
   }
 
-  /** Waits for the request in flight, or else requests what these lanes lack. */
+  /** Waits for the request in flight, or else requests the anchors that these lanes lack. */
   async #fetch(
     reading: LogCacheEntry,
     lanes: readonly LaneLog[],

@@ -1,4 +1,4 @@
-/** Finds, by asking the node, the compartments in which each writer has written. */
+/** Queries the node for the compartments in which each writer has written. */
 import {
   concatBytes,
   fromBase64Url,
@@ -57,7 +57,7 @@ interface LaneQuery {
   readonly seeds: readonly SearchSeed[];
 }
 
-/** The result for each patient and set of seeds, with the lengths of her lanes at that time. */
+/** Cached results for each patient and set of seeds, with the lane lengths at that time. */
 type CachedLanes = Map<string, { readonly lengths: string; readonly result: WrittenLanesResult }>;
 const laneCaches = new WeakMap<Connection, CachedLanes>();
 

@@ -41,7 +41,7 @@ interface Lane {
   /** Position of the term that the keyword belongs to; a range is one term of several keywords. */
   readonly keyword: number;
   readonly key: Uint8Array;
-  /** Looked up in anchors alone, never in the node's index. */
+  /** If true, the keyword is looked up only in anchors, never in the node's index. */
   readonly isHidden: boolean;
   next: number;
   ended: boolean;
@@ -295,7 +295,7 @@ async function hitsOf(
   );
   return found.flatMap(({ recordId, lane }) => {
     const record = readRecord(proven.get, recordId);
-    // Its device replaced it after the index was read. The next search finds the replacement.
+    // The device replaced this record after the index was read. The next search finds the replacement.
     if (!record) return [];
     if (!equalBytes(record.patient, patient) || !equalBytes(record.writer, lane.writer)) {
       throw new ClientError('proof-invalid', { what: 'an index entry without its record' });

@@ -32,6 +32,6 @@ export async function isWrittenSince(
   );
   const newest = writers.flatMap((writer) => readLane(lanes.get, patient, writer)?.lastRecord ?? []);
   const { get } = await state.read(newest.map(stateKeys.record), options);
-  // A record that is gone was replaced by a newer one just now.
+  // A missing record has just been replaced by a newer one.
   return newest.some((id) => (readRecord(get, id)?.height ?? height) >= height);
 }

@@ -34,7 +34,10 @@ export interface Hit {
   readonly upheld?:
     | { readonly recordId: Uint8Array; readonly header: CID; readonly isErased: boolean }
     | undefined;
-  /** Set on the patient's or a guardian's newest version of a clinician's record: the record that it stands beside. */
+  /**
+   * Set on the patient's or a guardian's newest version of a clinician's record: the id of the record that it
+   * corrects.
+   */
   readonly corrects?: Uint8Array | undefined;
   readonly height: number;
   readonly timeMs: number;
@@ -49,7 +52,7 @@ export interface SearchResult {
   readonly height: number;
   /** True if no match can be missing. It is also false when `limit` was reached. */
   readonly complete: boolean;
-  /** Why it is not `complete`, when searching again would not help. */
+  /** The reason why the result is not `complete`, if searching again would not help. */
   readonly gap?: SearchGap;
   /** The number of (compartment, writer) lanes that were searched to their end. */
   readonly lanes: number;
@@ -83,7 +86,7 @@ export interface SearchInit {
    * incomplete.
    */
   readonly held?: readonly SearchSeed[];
-  /** Records from before this block may be out of reach without making the search incomplete. */
+  /** Inaccessible records from before this block do not make the search incomplete. */
   readonly completeFromHeight?: number;
   /** For a delegate: whether a record of the log may lie in a compartment that the grant should have and lacks. */
   readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
@@ -102,7 +105,9 @@ export interface SearchInit {
   readonly limit?: number;
   /** Only records anchored at or after this time, so that little of a long log has to be fetched. */
   readonly sinceMs?: number;
-  /** With `sinceMs`: only what is filed under `all`, or under the month of its anchor or one beside it. */
+  /**
+   * With `sinceMs`: finds only records filed under `all`, the month of their anchor, or an adjacent month.
+   */
   readonly isFiledNow?: boolean;
   /**
    * Does not wait for the whole log, whose newest part is fetched first. It searches the fetched part, and is
@@ -131,7 +136,7 @@ export interface SearchTask extends Pick<
   /** A term matches if any of its keywords does. */
   readonly terms: readonly (readonly string[])[];
   readonly limit: number;
-  /** No request may depend on a keyword, so that a node gains nothing by withholding the log. */
+  /** If true, no request may depend on a keyword, so a node learns nothing by withholding the log. */
   readonly hidesWords?: boolean;
 }
 

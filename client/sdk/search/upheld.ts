@@ -1,8 +1,8 @@
 /**
- * Marks the clinicians' records that a patient or guardian has corrected. The ledger links such a correction like any
- * other new version, but the clinician's record stays current, and the correction stands beside it.
- *
- * Every search passes through here, so the rule is the same for every reader and for whichever program wrote the records.
+ * Marks the clinicians' records that a patient or guardian has corrected. The ledger links such a correction
+ * like any other new version, but the clinician's record stays current, and the correction is shown alongside
+ * it. Every search goes through this module, so the rule is the same for every reader, whichever program
+ * wrote the records.
  */
 import { equalBytes, toHex } from '#crypto';
 import { readPerson, readRecord, stateKeys, type Person, type RecordEntry } from '#consensus/ledger';
@@ -12,7 +12,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Hit } from './search.ts';
 
-/** What the ledger says about one version. */
+/** The ledger's data for one version. */
 export type VersionLink = Pick<RecordEntry, 'id' | 'header' | 'writer' | 'previous' | 'amendedBy'>;
 
 export interface VersionLookup {
@@ -30,7 +30,7 @@ export interface VersionLookup {
  */
 export const replacesKeyword = (recordId: Uint8Array): string => `replaces:${toHex(recordId)}`;
 
-/** An appointment is an arrangement, which the patient can change or cancel whoever booked it. */
+/** Appointments are exempt: the patient can change or cancel one, whoever booked it. */
 export const APPOINTMENT_KEYWORD = 'type:appointment';
 
 /** Returns the roles of these people by hex id. A role never changes, so each is read once. */
@@ -81,7 +81,7 @@ class VersionWalker {
   readonly #lookup: VersionLookup;
   readonly #options: CallOptions;
   readonly #isClinician = new Map<string, Promise<boolean>>();
-  /** The records that are wanted from the ledger in this turn of the event loop, which share one request. */
+  /** The records requested in this turn of the event loop, which share one ledger request. */
   #batch: { readonly ids: Uint8Array[]; readonly read: ReturnType<Connection['state']['read']> } | undefined;
 
   constructor(connection: Connection, hits: readonly Hit[], lookup: VersionLookup, options: CallOptions) {

@@ -1,6 +1,7 @@
 /**
- * Whether a share has the whole allergy, medication or problem list. A delegate cannot see what the other months hold, so
- * the issuer notes in the terms which lists had all their current entries in the share, and in which month she checked.
+ * Whether a share has the whole allergy, medication or problem list. A delegate cannot see the other months,
+ * so the issuer notes in the terms which lists had all their current entries in the share, and the month of
+ * that check.
  */
 import { LIST_CATEGORIES, monthAt } from '#client/clinical';
 import type { ReceivedShare } from './received-shares.ts';
@@ -16,7 +17,7 @@ export function incompleteLists({ terms, parts, letter }: ReceivedShare, nowMs: 
   const shared = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
   const lists = LIST_CATEGORIES.filter((name) => shared.some(({ category }) => category === name));
   const [, checked, noted = ''] = terms?.keywords.map((keyword) => NOTE.exec(keyword)).find(Boolean) ?? [];
-  // The note is about all parts together.
+  // The note applies only to all parts of the share together.
   const isWhole = letter.partOf === '' && parts.every(({ revokedHeight }) => revokedHeight === null);
   if (checked === undefined || !isWhole) return lists;
   // New entries are filed under the month of entry.

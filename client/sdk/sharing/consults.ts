@@ -140,7 +140,7 @@ export class Consults {
   }
 }
 
-/** A malformed box is as unreadable as an empty one. */
+/** A malformed box is treated as empty, and so as unreadable. */
 function decodeBox(text: string): Uint8Array {
   try {
     return fromBase64Url(text);

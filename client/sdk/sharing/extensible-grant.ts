@@ -1,4 +1,4 @@
-/** Whether the ledger would let a reader extend a running grant. */
+/** A running grant that the ledger would let a reader extend. */
 import { equalBytes } from '#crypto';
 import {
   hasRoomForExtension,

@@ -1,4 +1,4 @@
-/** The shares of a patient's record, as she and the others who hold her keys see them. */
+/** The shares of a patient's record, as seen by the patient and the other key holders. */
 import { equalBytes, toHex, type GrantCondition } from '#crypto';
 import { isForFormerKeys, readRunningGrant, stateKeys, type Grant } from '#consensus/ledger';
 import { CONSENT_CATEGORY, monthAt, PERIOD_ALL, readConsent, type RecordedConsent } from '#client/clinical';
@@ -20,7 +20,7 @@ import { expandScope, scopeOf } from './scope.ts';
  */
 export type ShareState = 'running' | 'over' | 'revoked' | 'keys-changed';
 
-/** What a share covers and why, as its issuer recorded it. */
+/** A share's scope and purpose, as its issuer recorded them. */
 export interface ShareTerms {
   readonly categories: readonly string[];
   /** The months of each category, as `YYYY-MM` and `all`. Categories with the same months are listed together. */
@@ -38,7 +38,7 @@ export interface GivenShare extends Pick<
 > {
   /** The id of its first grant, which names the share. */
   readonly grant: Uint8Array;
-  /** Its grants: several if it was too large for one. */
+  /** The share's grants. There are several if it was too large for one. */
   readonly parts: readonly Grant[];
   readonly state: ShareState;
   /** Whether it covers the months until it ends, and follows the patient's keys. */
@@ -51,7 +51,10 @@ interface KnownTerms extends PatientCopy {
   readonly isExact: boolean;
 }
 
-/** Reads what decides the state of these grants, and returns a function that gives it for each. */
+/**
+ * Reads the ledger entries that determine these grants' states, and returns a function that gives the state
+ * of each.
+ */
 export async function readShareStates(
   state: StateReader,
   grants: readonly Grant[],
@@ -94,7 +97,7 @@ export class GivenShares {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #records: Records;
-  /** By the grant's hex id. Terms never change. */
+  /** Cached terms by the grant's hex id. Terms never change. */
   readonly #terms = new Map<string, KnownTerms>();
 
   constructor(connection: Connection, keyrings: Keyrings, records: Records) {
@@ -103,7 +106,7 @@ export class GivenShares {
     this.#records = records;
   }
 
-  /** Groups a patient's grants into shares, newest first. `running` are those that follow her keys. */
+  /** Groups a patient's grants into shares, newest first. `running` lists the grants that follow her keys. */
   async list(
     patient: Uint8Array,
     grants: readonly Grant[],

@@ -1,4 +1,4 @@
-/** Which compartments a grant needs for a condition. */
+/** Determines the compartments that a grant needs for a condition. */
 import { GRANT_REKEYS_MAX, type CompartmentName, type GrantCondition } from '#crypto';
 import { readFallbackSeeds } from '../keyring/device-fallback.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
@@ -25,7 +25,7 @@ export interface GrantCompartments {
   readonly fallback: readonly CompartmentName[];
 }
 
-/** Keyword of a grant or an extension that omits records because somebody who made it lacked their keys. */
+/** Keyword of a grant or an extension that omits records because its author lacked their keys. */
 export const LACKS_KEYS = 'keys:partial';
 
 /**
@@ -115,8 +115,9 @@ export function parseGrantCoverage(keywords: readonly string[]): GrantCoverage {
 }
 
 /**
- * Keyword with the number of compartments in a grant's first round. A reader who finishes an interrupted round lists them
- * again. If one has become empty meanwhile, her parts skip another, which the delegate notices by this number.
+ * Keyword with the number of compartments in a grant's first round. A reader who finishes an interrupted
+ * round lists them again. If one has become empty meanwhile, the remaining parts skip a compartment, which
+ * the delegate detects by this number.
  */
 export const encodeRoundSize = (count: number): string => `keys:count:${count}`;
 

@@ -1,4 +1,4 @@
-/** Makes grants, and extends running ones to later key generations (SCHEME 5). */
+/** Issues grants, and extends running ones to later key generations (SCHEME 5). */
 import { HOUR_MS } from '#base';
 import {
   createGrant,
@@ -55,9 +55,12 @@ import { followState } from '../ledger/follow-state.ts';
 
 /** The purpose whose grants follow new generations unless the issuer says otherwise. */
 export const TREATMENT = 'TREAT';
-/** The most compartments in one running part of a share. A sealed condition has room to name that many months. */
+/**
+ * Maximum number of compartments in one running part of a share. A sealed condition has room for that many
+ * months.
+ */
 const RUNNING_PART_SIZE_MAX = 1536;
-/** A date begins this much earlier in the easternmost time zone. */
+/** The furthest that any time zone is ahead of UTC. */
 const ZONE_AHEAD_MS = 14 * HOUR_MS;
 
 type Granted = Submitted & { grant: Uint8Array };
@@ -89,7 +92,7 @@ export class GrantIssuer {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #records: Records;
-  /** The parts of shares that were interrupted, by their terms, so that another attempt does not give them twice. */
+  /** The completed parts of interrupted shares, by their terms, so that a retry does not issue them twice. */
   readonly #unfinished = new Map<string, Granted[]>();
   /** The state keys that the last grant's check needed. An extension in parts checks it before each part. */
   #hints = { id: '', keys: new Set<string>() };
@@ -125,7 +128,7 @@ export class GrantIssuer {
     ));
     const { request: _, ...later } = { ...init, letter: { partOf: toHex(head.grant) } };
     for (const condition of rest.slice(done.length - 1)) {
-      // Only the last part says that lists are complete, so an interrupted share does not.
+      // Only the last part marks lists as complete, so an interrupted share never does.
       const part = condition === rest.at(-1) ? later : { ...later, completeLists: [] };
       done.push(await this.#issue(part, { ...plan, condition }, options));
     }
@@ -163,7 +166,7 @@ export class GrantIssuer {
       });
     // Release 0.3.0 ignores `LACKS_KEYS`. With the height 0 it reports a gap for any record of an earlier generation.
     keywords.push(encodeGrantCoverage(serial, lacksKeys ? 0 : emptyAtHeight));
-    // Only the longest letter, in a later part of a share, leaves no room.
+    // The keywords are full only with the longest letter, in a later part of a share.
     if (parts > 1 && keywords.length < GRANT_KEYWORDS_MAX) keywords.push(encodeRoundSize(names.length));
     const nonce = backend.random(GRANT_NONCE_BYTES);
     const grant = grantIdOf(keys.id, patient, nonce);
@@ -192,7 +195,8 @@ export class GrantIssuer {
       categories: [...(condition[0]?.categories ?? [])],
       months: [...(condition[0]?.months ?? [])],
     });
-    // The grant stands. If its other parts fail, the next writer adds them, and until then the delegate's searches say so.
+    // The grant is already valid. If its other parts fail, the next writer adds them; until then the
+    // delegate's searches report a gap.
     if (parts > 1) await this.#extend(grant, options, new Map([[serial, names]])).catch(ignoreClientError);
     return { ...submitted, grant };
   }
@@ -235,7 +239,7 @@ export class GrantIssuer {
     const { genesis, keys, state } = this.#connection;
     const { patient, categories, includeNew, further = [] } = init;
     const ownKeyring = await this.#keyrings.loadToSeal(patient, options);
-    // A category that gets its first record later needs its seed now.
+    // A category needs its seed now, even if it gets its first record later.
     if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
     if (!ownKeyring.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
     if (!(includeNew ?? init.purpose === TREATMENT))
@@ -244,7 +248,7 @@ export class GrantIssuer {
       [stateKeys.rules(), stateKeys.runningGrants(patient)],
       options,
     );
-    // Block time stands still in a quiet network.
+    // Block time does not advance in an idle network, so use the clock if that is later.
     const nowMs = Math.max(header?.time ?? genesis.timeMs, this.#connection.clock.now());
     const ahead = includeNew === true ? monthsUntil(nowMs, init.expiresAtMs) : [];
     const condition = [{ categories, months: [...new Set([...init.months, ...ahead])] }, ...further];
@@ -267,7 +271,10 @@ export class GrantIssuer {
     return readRunningGrants(get, patient, header?.time ?? genesis.timeMs);
   }
 
-  /** Extends every running grant of a patient that lacks a generation. One that cannot be extended holds up no other. */
+  /**
+   * Extends every running grant of a patient that lacks a generation. A failure for one grant does not block
+   * the others.
+   */
   async extendAll(patient: Uint8Array, options: CallOptions): Promise<void> {
     for (const { grant, nextSerial } of await this.#listed(patient, options)) {
       if (nextSerial <= this.#keyrings.kitSerial(patient))
@@ -292,14 +299,15 @@ export class GrantIssuer {
       rounds.set(serial, round);
       if (round.length === 0) return;
       const size = grant.rekeys.length;
-      // The first round has more compartments than the issuer made room for if she lacked some keys.
+      // If the issuer lacked some keys, the first round has more compartments than its parts have room for.
       const keywords = round.length > size * running.parts ? [LACKS_KEYS] : [];
       const names = round.slice(part * size, (part + 1) * size);
       const sealed = await this.#seal(
         {
           patient,
           delegate,
-          // A part with nothing to add repeats a compartment, so that nodes see the same in every round.
+          // A part with nothing to add repeats a compartment, so that every round looks the same to the
+          // nodes.
           names: names.length > 0 ? names : round.slice(0, 1),
           padTo: size,
           threshold: (_, members) => reshareThreshold(this.#connection.genesis, grant, members),
@@ -344,10 +352,10 @@ export class GrantIssuer {
     const wanted = { patient, condition, serial };
     const names = serial === running.serial ? [] : compartmentsOfGeneration(this.#keyrings, wanted);
     if (names.length > 0) return names;
-    // A round cannot be made again, so it waits for a box that is only unavailable.
+    // A round cannot be redone, so wait if a box is only temporarily unavailable.
     const isOutage = this.#keyrings.status(patient).outage !== undefined;
     if (serial !== running.serial && isOutage) return [];
-    // The delegate cannot see what the first round omits. Only the issuer has noted her own gaps in the terms.
+    // The delegate cannot see what the first round omits, and the terms record only the issuer's own gaps.
     const isNoted = equalBytes(grant.issuer, this.#connection.keys.id) && !isOutage;
     if (
       serial === running.serial &&
@@ -355,7 +363,8 @@ export class GrantIssuer {
       (await this.#lacksKeys({ patient, categories: CATEGORIES }, options))
     )
       return [];
-    // A generation that nobody gave this client must not hold up later ones. The delegate sees that it is missing.
+    // A generation that this client was not given must not block later ones. The delegate can see that it is
+    // missing.
     const all = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
     return [...all.names, ...all.fallback];
   }

@@ -31,7 +31,7 @@ import type { Submitted } from '../ledger/submission.ts';
 import { chunks, memoize } from '../collections.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 
-/** Access requests of one `openShared` that are in flight together. */
+/** Maximum concurrent access requests in one `openShared` call. */
 const ACCESSES_CONCURRENT = 3;
 
 /** A node that signed a conversion whose proof is invalid. */
@@ -96,9 +96,10 @@ export async function openSharedHits(
     return { converted: batch.converted, opened };
   };
   const requests = accessRequests(init);
-  // The first goes alone, so that proxies that are down or refuse cost the patient's audit list only one line.
+  // Send the first request alone, so that if the proxies are down or refuse, only one line is added to the
+  // audit log.
   for (const group of [requests.slice(0, 1), ...chunks(requests.slice(1), ACCESSES_CONCURRENT)]) {
-    // All settle first: no access is committed after the call has failed.
+    // Wait for all requests to settle, so that no access is committed after the call has failed.
     for (const outcome of await Promise.allSettled(group.map(open))) {
       if (outcome.status === 'rejected') throw outcome.reason;
       if (outcome.value === undefined) continue;
@@ -117,7 +118,10 @@ export async function openSharedHits(
   };
 }
 
-/** The same, one record after the other, for records too large to be held together. An access is requested only when its first record is. */
+/**
+ * Like `openSharedHits`, but yields one record at a time, for results that do not fit in memory. Each access
+ * is requested only when its first record is needed.
+ */
 export async function* openSharedEach(
   connection: Connection,
   init: SharedInit,

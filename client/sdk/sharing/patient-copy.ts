@@ -1,8 +1,7 @@
 /**
- * The patient's copy of a grant's terms (SCHEME 5): its condition, sealed at a fixed size for whoever holds her keys.
- *
- * A running grant links the copy on the ledger. Other grants have no field for it, so their issuer stores it in a record
- * before she signs the grant.
+ * The patient's copy of a grant's terms (SCHEME 5): its condition, sealed at a fixed size for the holders of
+ * her keys. A running grant links the copy on the ledger. Other grants have no field for it, so their issuer
+ * stores it in a record before signing the grant.
  */
 import { openCondition, sealCondition, type Backend, type GrantCondition } from '#crypto';
 import type { VaultKeyring } from '../account/vault.ts';
@@ -25,7 +24,10 @@ export interface PatientCopy {
 export const conditionSeed = ({ seeds }: VaultKeyring): Uint8Array | undefined =>
   newestSeed(seeds, CONDITION_CATEGORY)?.seed;
 
-/** The notes form a selection without months, which selects nothing for a client that does not know them. */
+/**
+ * The notes are encoded as a selection without months, so they select nothing for a client that does not know
+ * them.
+ */
 export function sealPatientCopy(
   backend: Backend,
   key: { readonly seed: Uint8Array; readonly grantId: Uint8Array },

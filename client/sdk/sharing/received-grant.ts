@@ -1,4 +1,4 @@
-/** A grant as its delegate sees it: opened with its extensions, and with what it does not reach. */
+/** Opens a grant and its extensions for the delegate, and detects records that they do not cover. */
 import { checkRekey, equalBytes, openTerms, toHex, type CompartmentName, type GrantTerms } from '#crypto';
 import {
   nextExtensionOf,
@@ -50,7 +50,7 @@ export class ReceivedGrants {
     return (await this.#open(id, options)).received;
   }
 
-  /** As `open`, and whether records may exist in its categories and months that it does not open. */
+  /** Like `open`, and also checks whether its categories and months may have records that it cannot open. */
   async openToSearch(
     id: Uint8Array,
     options: CallOptions,
@@ -60,7 +60,7 @@ export class ReceivedGrants {
       const lacksKeys = received.parts.some(({ terms }) => terms.keywords.includes(LACKS_KEYS));
       if (!isWhole || lacksKeys || (await this.#mayMissDevice(received, options))) return true;
       const next = running === undefined ? undefined : nextExtensionOf(running).serial;
-      // The first round holds the past as well.
+      // The first round is unfinished, and it also covers all earlier generations.
       if (running !== undefined && next === running.serial) return true;
       const since = await this.#uncoveredSince(received, next, options);
       return (
@@ -173,7 +173,7 @@ function areRoundsWhole(parts: readonly (GrantPart | undefined)[], partsPerRound
   return !parts.slice(0, partsPerRound).includes(undefined);
 }
 
-/** Fetches, opens and checks the terms of a grant to us, see `Sharing.open`. */
+/** Fetches, decrypts and verifies the terms of a grant to the caller; see `Sharing.open`. */
 async function openGrantTerms(
   connection: Connection,
   grant: Grant,

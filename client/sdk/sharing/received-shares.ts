@@ -12,7 +12,7 @@ export interface ReceivedShare {
   readonly grant: Grant;
   readonly parts: readonly Grant[];
   readonly state: ShareState;
-  /** With the compartments and keywords of all parts. Undefined when the terms do not open. */
+  /** The terms, with the compartments and keywords of all parts. Undefined if they cannot be decrypted. */
   readonly terms: GrantTerms | undefined;
   readonly letter: CoveringLetter;
 }

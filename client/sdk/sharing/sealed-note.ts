@@ -80,7 +80,7 @@ export function findBox(block: Uint8Array, reader: Uint8Array): Uint8Array | und
   return boxes.find(({ to }) => equalBytes(to, reader))?.box;
 }
 
-/** The blocks in which a note can have been written. A bound that is not known is left out. */
+/** The range of blocks in which a note may have been written. An unknown bound is omitted. */
 export interface NoteTime {
   readonly fromHeight?: number;
   readonly toHeight?: number;
@@ -92,7 +92,10 @@ export interface NoteSender {
   readonly signKeys: readonly Uint8Array[];
 }
 
-/** `sealed`: the reader's keys have changed, and none that she has opens it. `invalid`: it is damaged, or not the sender's. */
+/**
+ * `sealed`: the reader's keys have changed, and no available key opens the note. `invalid`: it is damaged, or
+ * not from the sender.
+ */
 export type OpenedNote<T> =
   | { readonly kind: 'opened'; readonly value: T }
   | { readonly kind: 'sealed' | 'invalid' };
@@ -129,8 +132,8 @@ export function readNoteSender(
 }
 
 /**
- * Opens a note to the signed-in person, with her present keys or her former ones. It never throws for a bad note, so that one
- * note cannot fail a list.
+ * Opens a note to the signed-in person, with the current or former keys. It never throws for a bad note, so
+ * that one note cannot fail a list.
  * @param parse throws if the plaintext is malformed
  */
 export function openNote<T>(
@@ -193,7 +196,10 @@ export async function openSealedNote(
   return undefined;
 }
 
-/** Fetches the block of a note. Undefined if no node has it, because a sender can link a block that she never stored. */
+/**
+ * Fetches the block of a note. Returns undefined if no node has it, because a sender can link a block that
+ * was never stored.
+ */
 export async function fetchNoteBlock(
   { blocks }: Connection,
   link: CID,

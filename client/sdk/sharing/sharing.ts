@@ -57,7 +57,7 @@ export interface GrantInit extends RecordSelection {
   readonly includeNew?: boolean;
   /** The number of proxies needed to open a record. Default: the network's minimum, normally its quorum. */
   readonly threshold?: number;
-  /** The request that this answers. */
+  /** The id of the request that this grant answers. */
   readonly request?: Uint8Array;
   /** Additional categories and months to share, such as allergies that were recorded long ago. */
   readonly further?: readonly Omit<RecordSelection, 'patient'>[];
@@ -92,9 +92,9 @@ export class Sharing {
   }
 
   /**
-   * Asks the patient, a guardian or one of her doctors (`to`) for access. Only that person can read the message. To agree,
-   * she passes the returned `request` to `grant`. A request to a patient who has no keys also goes to her home team's
-   * doctors, who can read and answer it (rules version 5).
+   * Asks the patient, a guardian or one of her doctors (`to`) for access. Only that person can read the
+   * message, and agrees by passing the returned `request` to `grant`. A request to a patient who has no keys
+   * also goes to her home team's doctors, who can read and answer it (rules version 5).
    */
   async requestAccess(
     init: { patient: Uint8Array; to: Uint8Array; message?: string },
@@ -145,8 +145,9 @@ export class Sharing {
   }
 
   /**
-   * Lists the newest requests that the caller received or sent, including answered ones. A guardian passes `person` for her
-   * ward's. A home team's doctor also receives the requests to the team's patients who have no keys.
+   * Lists the newest requests that the caller received or sent, including answered ones. A guardian passes
+   * `person` to list a ward's requests. A home team's doctor also receives the requests to the team's
+   * patients who have no keys.
    */
   async newestRequests(
     direction: RequestDirection,
@@ -174,7 +175,10 @@ export class Sharing {
     return { entries: await this.#connection.state.entries(STATE.request, ids, options), older };
   }
 
-  /** The requests in the lists of the caller's teams that she may answer. Undefined if she was never in a team. */
+  /**
+   * The requests to the caller's teams that the caller may answer. Undefined if the caller was never in a
+   * team.
+   */
   async #requestsToTeams(options: NewestOptions): Promise<NewestItems<GrantRequest> | undefined> {
     const { keys, state } = this.#connection;
     const teams = uniqueIds(await readCountedList(this.#connection, 'teams-of', keys.id, options));
@@ -257,8 +261,9 @@ export class Sharing {
   }
 
   /**
-   * The step of `chart.share` that signs: like `grant`, but with as many grants as the scope needs. `completeLists` tells the
-   * delegate of which list categories the scope holds every current entry, so pass only what you have checked.
+   * The signing step of `chart.share`: like `grant`, but with as many grants as the scope needs.
+   * `completeLists` tells the delegate which list categories have all their current entries in the scope, so
+   * pass only categories that you have checked.
    */
   async grantInParts(
     init: GrantInit & { readonly completeLists?: readonly string[] },
@@ -318,7 +323,7 @@ export class Sharing {
     if (!found) throw new ClientError('not-found', { what: 'grant', id: toHex(grantId) });
     for (const grant of options.others ?? []) await submission.submit('grant.revoke', { grant }, options);
     const revoked = await submission.submit('grant.revoke', { grant: grantId }, options);
-    // Preparing a write starts the generation that shuts the delegate out.
+    // Preparing a write starts a new generation, which excludes the delegate.
     const prefetcher = new WritePrefetcher(this.#connection, this.#keyrings);
     return await prefetcher
       .run(found.patient, options, async () => revoked)
@@ -384,14 +389,16 @@ export class Sharing {
         ...wanted,
         patient: grant.patient,
         compartments,
-        // A writer who was slow to learn of a new generation may have filled a compartment that was left out as empty.
+        // A writer that had not yet seen a new generation may have filled a compartment that was omitted as
+        // empty.
         isOutOfReach: ({ height, kitSerial }) => height > emptyAtHeight && kitSerial < serial,
       },
       options,
     );
-    // After the search, so that a generation that began meanwhile is seen.
+    // Check after the search, to catch a generation that began in the meantime.
     if (await mayMissRecords()) return withGap(found, 'share-outdated');
-    // Only an otherwise complete search says `not-shared`, so that a caller who expects that can ignore it.
+    // Report `not-shared` only for an otherwise complete search, so that a caller who expects that gap can
+    // ignore it.
     return !found.complete ||
       isAllShared(
         compartments.map(({ name }) => name),
@@ -442,7 +449,9 @@ export class Sharing {
   }
 }
 
-/** The part that opens each hit; the grant itself where none does, which then refuses it. */
+/**
+ * Finds the part that opens each hit. If none does, it returns the grant itself, which then rejects the hit.
+ */
 function partFinder({ parts, grant, terms }: ReceivedGrant): (hit: Hit) => GrantPart {
   const byCompartment = new Map(
     parts

@@ -95,7 +95,7 @@ export class ArrivalNotes {
     }));
   }
 
-  /** A note is sealed like a roster entry, with its writer in the place of the patient. */
+  /** A note is encrypted like a roster entry, with its writer's id in place of the patient's. */
   async #post(kind: ArrivalNoteKind, team: Uint8Array, content: object, options: CallOptions): Promise<void> {
     const { api, backend, chainId, keys } = this.#connection;
     const { number, key } = await this.#roster.writingKey(team, options);
@@ -110,7 +110,7 @@ export class ArrivalNotes {
     await api.bytes({ method: 'POST', path: '/arrivals', json }, 1024, options);
   }
 
-  /** Leaves out the notes that do not open. */
+  /** Skips notes that cannot be decrypted. */
   async #read<T>(
     kind: ArrivalNoteKind,
     teams: readonly Uint8Array[],

@@ -3,9 +3,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { ArrivalNotes } from './arrival-notes.ts';
 import type { RosterEntries } from './roster-entries.ts';
 
-/** Somebody whom the hospital's systems have put on a team's ward, and who is not in its care under that number. */
+/**
+ * A person whom the hospital's systems have put on a team's ward, and who is not in the team's care under
+ * that number.
+ */
 export interface Arrival {
-  /** Chosen by the server that lists her. */
+  /** An id chosen by the server that lists the arrival. */
   readonly id: string;
   readonly family: string;
   readonly given: string;
@@ -13,12 +16,13 @@ export interface Arrival {
   readonly birthDate: string;
   readonly sex: 'female' | 'male' | 'other' | 'unknown';
   readonly number: string;
-  /** Her ward, room and bed. */
+  /** The ward, room and bed. */
   readonly place: string;
   readonly sinceMs: number;
   /**
-   * `new`: the server knows no record with her number. `has-record`: another of its teams cares for her. `mismatch`: the
-   * record with her number, or the one that was confirmed, has other details or another number.
+   * `new`: the server knows no record with this number. `has-record`: another of its teams cares for the
+   * patient. `mismatch`: the record with this number, or the one that was confirmed, has different details or
+   * a different number.
    */
   readonly status: 'new' | 'has-record' | 'mismatch';
   /** The hex id of the patient who was confirmed and did not match, or else empty. */
@@ -31,24 +35,28 @@ export interface ArrivalList {
   readonly arrivals: Arrival[];
   /** Older arrivals for whom the list has no room. */
   readonly omitted: number;
-  /** When the server posted the list, by its clock. Null if no list is there, which does not mean that nobody has arrived. */
+  /**
+   * When the server posted the list, by the server's clock. Null if there is no list, which does not mean
+   * that nobody has arrived.
+   */
   readonly postedMs: number | null;
 }
 
-/** A member of staff says that an arrival is the patient whose card she has scanned. */
+/** A staff member's confirmation that an arrival is the patient whose card was scanned. */
 export interface ArrivalConfirmation {
   readonly team: Uint8Array;
   readonly arrival: string;
   readonly patient: Uint8Array;
   readonly by: Uint8Array;
-  /** By her clock. */
+  /** The time of the confirmation, by the staff member's clock. */
   readonly atMs: number;
 }
 
 /**
- * A team's list of arrivals, which `phr fhir --hl7-ward` fills from ADT messages. The list is sealed under the team's roster
- * key and passes through the memory of one node, so the server and the desk must use the same node. An arrival opens nothing:
- * the desk enrols her with `cards.enrol`, or admits her with `carePeriods.admit` and then calls `confirm`.
+ * A team's list of arrivals, which `phr fhir --hl7-ward` fills from ADT messages. The list is sealed under
+ * the team's roster key and passes through the memory of one node, so the server and the desk must use the
+ * same node. An arrival gives no access: the desk enrols the patient with `cards.enrol`, or admits her with
+ * `carePeriods.admit` and then calls `confirm`.
  */
 export class Arrivals {
   /** Only staff need this code, so a patient's browser does not load it. */
@@ -69,8 +77,9 @@ export class Arrivals {
   }
 
   /**
-   * Tells the server that an arrival is this patient in the team's care. If the details agree, the server adds the number to
-   * her record, and she leaves the list. Wait for that before the next call, which replaces this one.
+   * Tells the server that an arrival is this patient in the team's care. If the details match, the server
+   * adds the number to the patient's record and removes the arrival from the list. Wait for that before the
+   * next call, which replaces this one.
    * @throws ClientError `no-access` outside the team, and while its key is due for renewal
    */
   async confirm(

@@ -1,4 +1,4 @@
-/** The parts of a bar that the ledger's rule cannot do by itself. */
+/** The steps of barring a team that the ledger's rule cannot perform itself. */
 import { equalBytes } from '#crypto';
 import {
   hasBoxSince,
@@ -46,7 +46,8 @@ export async function finishBar(connection: Connection, bar: Bar, options: CallO
     },
     options,
   );
-  // A restart does not repeat a bar that the patient has lifted since, but what the bar ended must stay ended.
+  // Journal the bar's effects separately. A restart does not repeat a bar that was lifted since, but its
+  // revocations must persist.
   for (const grant of revoked)
     await submission.acknowledgeEffect(submitted, grant, 'grant.revoke', { grant });
   for (const id of unreferred)
@@ -60,7 +61,10 @@ export async function finishBar(connection: Connection, bar: Bar, options: CallO
 const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
   ids.some((one) => equalBytes(one, id));
 
-/** Live shares that present or former members of these teams gave before the ledger recorded on whose care a share rests. */
+/**
+ * Finds active shares that current or former members of these teams gave before the ledger recorded which
+ * team's care a share depends on.
+ */
 async function findUnrecordedShares(
   connection: Connection,
   patient: Uint8Array,

@@ -1,6 +1,6 @@
 /**
- * Opens boxes with two locks. Each opening is a `key.request` on the ledger, and so a line in the patient's audit list.
- * Openings that are asked for together share one request, which is how a ward list opens in one block.
+ * Opens boxes with two locks. Each opening is a `key.request` on the ledger, and so a line in the patient's
+ * audit log. Concurrent openings share one request, so a ward list opens in one block.
  */
 import {
   equalBytes,
@@ -67,8 +67,9 @@ export class BoxUnlocker {
   }
 
   /**
-   * The secret in the box at `position` of a generation's locked boxes. Undefined if the box is false, or is for a card
-   * that is not here. An error if a box that it needs is unavailable, or this member lacks the team's key.
+   * Returns the secret in the box at `position` of a generation's locked boxes. Returns undefined if the box
+   * is invalid, or is for a card that was not presented. Returns an error if a required box is unavailable,
+   * or this member lacks the team's key.
    * @throws ClientError when the ledger refuses, or too few nodes answer
    */
   async open(
@@ -165,7 +166,10 @@ export class BoxUnlocker {
     return new Map<Opening, Outcome>([...asked.map((one, i) => [one, secrets[i]] as const), ...outages]);
   }
 
-  /** This person's key of that number, see `personalLockOf`. She may have replaced it since her reinstatement. */
+  /**
+   * This person's key with that number; see `personalLockOf`. It may have been replaced since the person's
+   * reinstatement.
+   */
   async #ownKey(keyNumber: number, options: CallOptions): Promise<SealKeyPair | undefined> {
     const { id, seal } = this.#connection.keys;
     const { get } = await this.#connection.state.read([stateKeys.keyHistory(id)], options);

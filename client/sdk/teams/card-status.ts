@@ -1,4 +1,4 @@
-/** Whether a patient's card works, and what waits for its consent. Use these readers with `followState`. */
+/** Reads a card's status and the actions that await its consent. Use these readers with `followState`. */
 import {
   coversBox,
   isSameId,
@@ -14,8 +14,9 @@ import {
 
 export interface CardStatus {
   /**
-   * `none`: she has no card, or it is blocked. `unsealed`: it is approved, but nobody has sealed her keys to it yet, see
-   * `cards.activate`. `held`: an administrator has handled it, so it admits nobody before `heldUntilMs`.
+   * `none`: the patient has no card, or it is blocked. `unsealed`: it is approved, but the patient's keys are
+   * not sealed to it yet; see `cards.activate`. `held`: an administrator has handled it, so it cannot be used
+   * for admission before `heldUntilMs`.
    */
   readonly state: 'none' | 'unsealed' | 'held' | 'active';
   /** The end of a running hold, also while the card is unsealed. */

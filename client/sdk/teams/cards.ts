@@ -37,14 +37,14 @@ import { readProfileReaders } from '../consortium/roster.ts';
 
 export interface EnrolInit {
   readonly profile: ProfileInit;
-  /** A team of the sender's institution. It becomes her home team, unless `stay` is set. */
+  /** A team of the sender's institution. It becomes the patient's home team, unless `stay` is set. */
   readonly team: Uint8Array;
   /**
-   * Enrols her for one stay, which ends with her discharge, at `untilMs` or after 92 days. The team then reads nothing new
-   * without her card or a referral, see `cards.stay`. Needs rules version 5.
+   * Enrols the patient for one stay, which ends at discharge, at `untilMs` or after 92 days. The team then
+   * reads nothing new without the card or a referral; see `cards.stay`. Needs rules version 5.
    */
   readonly stay?: boolean | { readonly untilMs: number };
-  /** Whether she agrees to emergency access, see `emergencies.allow`. */
+  /** Whether the patient agrees to emergency access; see `emergencies.allow`. */
   readonly emergency: boolean;
   /** From `identities.check` with the sender's own id, so that a second enrolment is detected. */
   readonly identifiers?: readonly Uint8Array[];
@@ -55,9 +55,9 @@ export interface EnrolInit {
 export interface IssuedCard {
   /** The text for the card's QR code. */
   readonly card: string;
-  /** Whether the card admits her now. `cards.status` tells when that changes. */
+  /** Whether the card can be used for admission now. `cards.status` shows when that changes. */
   readonly isActive: boolean;
-  /** Present if an administrator issued the card. It says what to do instead. */
+  /** A deprecation notice with the recommended procedure. Present if an administrator issued the card. */
   readonly deprecation?: string;
 }
 
@@ -142,7 +142,7 @@ export class Cards {
     return { patient, card: encodeCard(chainId, patient, cardRoot) };
   }
 
-  /** Starts her first generation and writes her name under it, unless an earlier attempt did. */
+  /** Starts the patient's first generation and writes her name under it, unless an earlier attempt did. */
   async #writeName(patient: Uint8Array, profile: Profile, options: CallOptions): Promise<void> {
     const { keys, state } = this.#connection;
     const { hasWritten, isCarer, isDesk } = await followState(
@@ -154,7 +154,8 @@ export class Cards {
       }),
       options,
     );
-    // A desk outside the team cannot look for the name, but writes nothing else.
+    // A desk outside the team cannot search for the name. It writes nothing else, so any earlier write must
+    // be the name.
     if (hasWritten && !isCarer) return;
     if (!(isCarer || isDesk) || (await this.#keyrings.loadToSeal(patient, options)).seeds.length === 0)
       throw errorFor('enrolment-unfinished');
@@ -172,7 +173,7 @@ export class Cards {
     return (await scanCard(this.#connection, card, options)).patient;
   }
 
-  /** Whether the patient's card admits her now, and if not, why. */
+  /** Returns whether the patient's card can be used for admission now, and if not, why. */
   async status(patient: Uint8Array, options: CallOptions = {}): Promise<CardStatus> {
     const { state } = this.#connection;
     return await followState(state, (get, { timeMs }) => readCardStatus(get, patient, timeMs), options);
@@ -214,7 +215,8 @@ export class Cards {
    */
   async approve(body: Bodies['card.set'], options: CallOptions = {}): Promise<Submitted> {
     await this.#keyrings.load(body.patient, options);
-    // The present card's boxes may be the only way to a missing generation. Blocking it first gives them up on purpose.
+    // The current card's boxes may be the only way to a missing generation. To give them up deliberately,
+    // block the card first.
     if (
       this.#keyrings.status(body.patient).hasGap &&
       (await this.#connection.state.entry(STATE.care, body.patient, options))?.card
@@ -226,8 +228,9 @@ export class Cards {
   }
 
   /**
-   * Seals the patient's keys to a card that has been approved, as anybody who reads her whole record. Any write to her
-   * record does this too. A program that issues cards should call it for each `card` notice of `notices`, as the pages do.
+   * Seals the patient's keys to an approved card. Anybody who can read her whole record can call it, and any
+   * write to the record does this too. A program that issues cards should call it for each `card` notice of
+   * `notices`, as the pages do.
    */
   async activate(patient: Uint8Array, options: CallOptions = {}): Promise<CardStatus> {
     const before = await this.status(patient, options);
@@ -237,9 +240,10 @@ export class Cards {
   }
 
   /**
-   * Lists what the caller's teams must know about their home patients who have no account: cards that are unsealed or on
-   * hold, and then the admissions and emergencies of the last 14 days, newest first. A referral is listed only while it
-   * runs. This reads an entry for each of the teams' patients, or only for `patients`, and unlocks no keys.
+   * Lists the notices for the caller's teams about their home patients who have no account: cards that are
+   * unsealed or on hold, and then the admissions and emergencies of the last 14 days, newest first. A
+   * referral is listed only while it is active. This reads an entry for each of the teams' patients, or only
+   * for `patients`, and unlocks no keys.
    */
   async notices(
     options: CallOptions & { readonly patients?: readonly Uint8Array[] } = {},
@@ -284,11 +288,11 @@ export class Cards {
   }
 
   /**
-   * Records consent to a claim of an unclaimed patient's account, or to a guardian for her. `subject` is the signing key of
-   * the recovery, or the guardian's id. With her card, a doctor or member of staff of her institution sends it, from rules
-   * version 5. Without her card, an administrator of another institution does.
-   *
-   * Passing the card as an administrator is deprecated. From rules version 5 it puts the card on hold for seven days.
+   * Records consent to a claim of an unclaimed patient's account, or to a guardian for her. `subject` is the
+   * signing key of the recovery, or the guardian's id. From rules version 5, a doctor or member of staff of
+   * her institution sends it with her card. Without the card, an administrator of another institution sends
+   * it. Passing the card as an administrator is deprecated, and from rules version 5 puts the card on hold
+   * for seven days.
    */
   async consent(
     init: { readonly patient: Uint8Array; readonly subject: Uint8Array; readonly card?: string },

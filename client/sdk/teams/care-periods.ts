@@ -30,15 +30,15 @@ import { finishBar } from './barred-shares.ts';
 
 export interface CareTerms {
   readonly team: Uint8Array;
-  /** By default the widest that the team may have. */
+  /** Default: the widest scope that the team may have. */
   readonly scope?: Scope;
-  /** By default as long as the rules allow, which is at most 92 days. */
+  /** Default: as long as the rules allow, which is at most 92 days. */
   readonly untilMs?: number;
 }
 
 /**
- * Which teams care for a patient. During a period, every member of the team reads and writes through `client.records` as a
- * doctor in charge does, and the patient's audit list shows who got her keys.
+ * The periods in which teams care for a patient. During a period, every member of the team reads and writes
+ * through `client.records` as a doctor in charge does, and the patient's audit log shows who got her keys.
  */
 export class CarePeriods {
   readonly #connection: Connection;
@@ -118,7 +118,7 @@ export class CarePeriods {
       }),
       options,
     );
-    // The team would be caring for a patient whose record it cannot open.
+    // Refuse, or the team would care for a patient whose record it cannot open.
     if (isUseless) throw errorFor('card-not-active');
     const body = { patient, kitSerial: 0, locked: [], ...(await this.#complete(init, undefined, options)) };
     const submitted = await this.#connection.submission.submit(
@@ -126,7 +126,7 @@ export class CarePeriods {
       withConsent(this.#connection, card, 'care.open', body),
       options,
     );
-    // A receptionist has no later chance to find the name. A member finds it when she opens the chart.
+    // A receptionist must search for the name now or never. A member can find it later, on opening the chart.
     const enterName = (records: Records): Promise<void> =>
       this.#roster.enterIfMissing(team, patient, { records, maySearch: isReceptionist }, options);
     if (isReceptionist) {
@@ -214,7 +214,8 @@ export class CarePeriods {
       options,
     );
     await finishBar(this.#connection, { patient, team, periods, submitted }, options);
-    // The teams that it had referred her to may hold the newest keys even if it does not.
+    // Always start a generation: teams that the barred team referred the patient to may hold the newest keys
+    // even if it does not.
     if ((await this.#keyrings.load(patient, options)).seeds.length > 0)
       await this.#keyrings.startGeneration(patient, [], options);
     return submitted;

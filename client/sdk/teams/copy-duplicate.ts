@@ -124,7 +124,8 @@ async function placeCopies(
 function copyOf(original: OpenedRecord, survivor: Uint8Array): UploadRecord | undefined {
   const { hit, mediaType, origin = { file: DUPLICATE_ORIGIN, fileId: toHex(hit.patient) } } = original;
   const { category, period: month } = hit.compartment;
-  // A conversation names each message's signer as its author, so copied messages stay out of conversations.
+  // Drop the message keywords: a conversation shows each message's signer as its author, and the caller signs
+  // the copies.
   const keywords = [...new Set(original.keywords.map(({ keyword }) => keyword))].filter(
     (keyword) => keyword !== LISTING_KEYWORD && !keyword.startsWith(messageKeyword('')),
   );

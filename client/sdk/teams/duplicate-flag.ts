@@ -1,4 +1,7 @@
-/** The alert in a surviving record that says that a duplicate's entries, such as allergies, are still missing from it. */
+/**
+ * The alert in a surviving record which warns that a duplicate's entries, such as allergies, have not been
+ * copied yet.
+ */
 import { toHex } from '#crypto';
 import type { Records } from '../records/records.ts';
 import { resourceRecord } from '../records/resource-record.ts';

@@ -1,4 +1,7 @@
-/** What a home team must know about its patients who have no account, and so cannot watch their own access history. */
+/**
+ * Notices for a home team about its patients who have no account, and so cannot check their own access
+ * history.
+ */
 import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import {
@@ -25,7 +28,7 @@ import { readCardStatus, type CardStatus } from './card-status.ts';
 
 /** How long an admission or an emergency is listed. */
 const NOTICE_LIFETIME_MS = 14 * DAY_MS;
-/** Emergencies of one patient that are listed. */
+/** Maximum number of emergencies listed per patient. */
 const EMERGENCIES_MAX = 32;
 
 interface Committed {
@@ -90,7 +93,8 @@ const hasNoAccount = (get: Get, patient: Uint8Array, timeMs: number): boolean =>
 
 function cardNotice(get: Get, patient: Uint8Array, timeMs: number): HomeTeamNotice[] {
   const { card, consentCount } = readCare(get, patient);
-  // Most patients have the card of their enrolment, and have never used it. That one cannot be on hold.
+  // Most patients still have their enrolment card and have never used it for consent. Such a card cannot be
+  // on hold.
   if (isSameId(card, patient) && consentCount === 0) return [];
   const status = readCardStatus(get, patient, timeMs);
   return status.state === 'unsealed' || status.state === 'held' ? [{ kind: 'card', patient, ...status }] : [];

@@ -31,7 +31,10 @@ import type { TeamKeys } from './team-keys.ts';
 
 const ATTEMPTS_MAX = 3;
 
-/** A doctor is always a clinician. Staff have no job until a lead chooses one, and a clinician's rights until then. */
+/**
+ * A doctor is always a clinician. Staff have no job until a lead chooses one, and have a clinician's rights
+ * until then.
+ */
 export const jobOf = (get: Get, team: Uint8Array, { person, role }: TeamMember): TeamJob | null =>
   role === 'doctor' ? 'clinician' : (readJob(get, team, person) ?? null);
 
@@ -41,7 +44,7 @@ export const presentReceptionists = (get: Get, team: Uint8Array): Uint8Array[] =
 /** Whether a receptionist who has the newest roster key was suspended or recovered since, or has replaced her keys. */
 export function isRosterKeyExposed(get: Get, { id, keyNumber }: Team): boolean {
   const holders = readReceptionists(get, id).filter((one) => one.keyNumber === keyNumber);
-  // `filter` reads everybody in one step of `followState`.
+  // Use `filter` instead of `some`, so that everybody is read in one step of `followState`.
   const exposed = holders.filter(({ person, sinceHeight }) => {
     const keysChanged = readFormerKeys(get, person).at(-1)?.untilHeight ?? -1;
     return readPerson(get, person)?.status !== 'active' || keysChanged >= sinceHeight;
@@ -83,7 +86,9 @@ export class TeamJobs {
     this.#rosterKeys = new RosterKeyring(connection, teamKeys);
   }
 
-  /** Refuses a choice that cannot be completed, before any of it is sent. @throws ClientError */
+  /**
+   * Rejects a job assignment that could not be completed, before any part of it is sent. @throws ClientError
+   */
   async check(
     team: Uint8Array,
     people: readonly Uint8Array[],

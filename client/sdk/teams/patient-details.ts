@@ -1,4 +1,4 @@
-/** What a team's roster says about a patient: where it comes from, how it is encoded, and how it is searched. */
+/** A patient's details in a team's roster: their source, their encoding and how they are searched. */
 import { CryptoError, decode, encode, equalBytes, expectMap, expectText } from '#crypto';
 import { readWriters } from '#consensus/ledger';
 import { objectsOf, textOf, type Resource } from '#client/clinical';
@@ -15,7 +15,7 @@ const FIELDS = ['family', 'given', 'birthDate', 'number'] as const;
 const FIELD_LENGTH_MAX = 120;
 const DETAILS_BYTES_MAX = 2048;
 
-/** A patient's name, date of birth and number. What her record does not say is empty. */
+/** A patient's name, date of birth and number. Fields that the record lacks are empty. */
 export interface PatientDetails {
   readonly family: string;
   readonly given: string;
@@ -78,7 +78,10 @@ export async function readDetails(
   return ownerDetails(patient, resources) ?? (resources[0] && detailsOf(resources[0]));
 }
 
-/** The patient's own record of her details, or else that of the desk that enrolled her, which was her first writer. */
+/**
+ * Finds the details that the patient wrote, or else those written by the enrolling desk, which was the
+ * record's first writer.
+ */
 async function findDetails(
   { state, records, maySearch }: DetailsSource,
   patient: Uint8Array,
@@ -101,7 +104,7 @@ export const isSameDetails = (a: PatientDetails, b: PatientDetails): boolean =>
 export const encodeDetails = ({ family, given, birthDate, number }: PatientDetails): Uint8Array =>
   encode({ family, given, birthDate, number });
 
-/** Undefined for anything else, because one bad entry must not hide the others. */
+/** Returns undefined for a malformed entry, because one bad entry must not hide the others. */
 export function decodeDetails(bytes: Uint8Array): PatientDetails | undefined {
   try {
     const map = expectMap(decode(bytes, DETAILS_BYTES_MAX), FIELDS, 'details');

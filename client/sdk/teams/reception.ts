@@ -16,8 +16,8 @@ import type { ScannedCard } from './scanned-card.ts';
 const ATTEMPTS_MAX = 5;
 
 /**
- * Unlocks the card's box, seals its secret to the team, and lets `read` open records. Everything runs on a vault and caches of
- * its own, which are dropped afterwards, so nothing reaches this client's vault or the device's storage.
+ * Unlocks the card's box, seals its secret to the team, and lets `read` open records. It uses a temporary
+ * vault and caches, so nothing reaches this client's vault or the device's storage.
  * @throws ClientError `no-access` if the card opens nothing yet
  */
 export async function passKeysToTeam(
@@ -52,7 +52,7 @@ export async function forgettingAfterEnrolment(
   options: CallOptions,
 ): Promise<void> {
   const { keys, state } = connection;
-  // She may enrol for any team of her institution, not only for her own.
+  // A receptionist may enrol for any team of the institution, so check all the caller's teams.
   const teams = await readCountedList(connection, 'teams-of', keys.id, options);
   const isReceptionist = await followState(
     state,

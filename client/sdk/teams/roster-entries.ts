@@ -36,14 +36,17 @@ import type { TeamKeys } from './team-keys.ts';
 import { readTeamRoster } from './team-roster.ts';
 
 const ATTEMPTS_MAX = 3;
-/** How long a reading waits for the entries that it corrects. They are still sent afterwards. */
+/** How long a read waits for the roster entries that it corrects. After the timeout they are still sent. */
 const UPDATE_WAIT_MS = 3000;
-/** Opened entries that are kept in memory, and likewise patients whose entries were compared with their records. */
+/**
+ * The size limit of two caches: decrypted entries, and patients whose entries were compared with their
+ * records.
+ */
 const REMEMBERED_MAX = 20_000;
 
 /**
- * Why a patient has no details: nobody has written a valid entry, the reader lacks its key until a lead renews the team's
- * key, or no node in reach has its block.
+ * The reason why a patient has no details: nobody has written a valid entry, the reader lacks its key until a
+ * lead renews the team's key, or no reachable node has its block.
  */
 export type RosterGap = 'no-entry' | 'no-key' | 'unavailable';
 
@@ -57,9 +60,9 @@ export const hasRoster = (get: Get, height: number): boolean => rulesAt(get, hei
 export class RosterEntries {
   readonly #connection: Connection;
   readonly #keys: RosterKeyring;
-  /** By team, patient and the link of the block. */
+  /** Decrypted entries, by team, patient and block link. */
   readonly #opened = new BoundedMap<string, PatientDetails>(REMEMBERED_MAX);
-  /** What was last compared with the rosters after a reading, by patient (hex). */
+  /** The details that were last compared with the rosters after a read, by hex patient id. */
   readonly #compared = new BoundedMap<string, PatientDetails>(REMEMBERED_MAX);
   /** One update at a time, so that two of them do not write the same entry. */
   readonly #updates = new SerialQueue();
@@ -143,8 +146,9 @@ export class RosterEntries {
   }
 
   /**
-   * Brings these patients' entries up to date in every team of this person that cares for them. It never fails the act
-   * that it follows: an entry that could not be written shows as missing. Returns whether all are up to date.
+   * Updates these patients' entries in each of this person's teams that cares for them. It never fails the
+   * calling operation: an entry that could not be written shows as missing. Returns whether all entries are
+   * up to date.
    */
   async update(known: readonly KnownPatient[], options: CallOptions): Promise<boolean> {
     const { keys, state } = this.#connection;

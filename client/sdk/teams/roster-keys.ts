@@ -9,7 +9,7 @@ import type { TeamKeys } from './team-keys.ts';
 export class RosterKeyring {
   readonly #connection: Connection;
   readonly #teamKeys: TeamKeys;
-  /** By the link of their box. */
+  /** Decrypted keys, by the link of their box. */
   readonly #opened = new Map<string, RosterKeys | undefined>();
 
   constructor(connection: Connection, teamKeys: TeamKeys) {
@@ -18,9 +18,9 @@ export class RosterKeyring {
   }
 
   /**
-   * Those of the numbered keys that this person can get.
-   * @param receptionist her own entry, unless she is a member
-   * @throws ClientError `refused` while a box that she needs is unavailable
+   * Returns the keys with these numbers that this person can get.
+   * @param receptionist the person's receptionist entry; not set for a member
+   * @throws ClientError `refused` while a required box is unavailable
    */
   async open(
     team: Uint8Array,

@@ -11,10 +11,10 @@ import type { CarePeriods } from './care-periods.ts';
 import { matchesDetails, readDetails, type PatientDetails } from './patient-details.ts';
 import { hasRoster, type RosterEntries, type RosterGap } from './roster-entries.ts';
 
-/** Patients whose keys are unlocked together, in one request. */
+/** The number of patients whose keys are unlocked in one request. */
 const FILL_BATCH_PATIENTS = 16;
 
-/** A patient in a team's care, with her period. */
+/** A patient in a team's care, with the care period. */
 export interface RosterPatient extends CarePeriod {
   readonly patient: Uint8Array;
 }
@@ -91,7 +91,7 @@ export class Roster {
     if (!(await this.#requireAccess(team, options)).isMember) throw errorFor('receptionist');
     const { onProgress, ...quiet } = options;
     const { missing } = await this.list(team, quiet);
-    // Nobody's record is opened for an entry that cannot be written.
+    // Check the key first, so that no record is opened for an entry that cannot be written.
     if (missing.length > 0) await this.#entries.writingKey(team, quiet);
     const source = { state: this.#connection.state, records: this.#records, maySearch: true };
     let done = 0;
@@ -130,7 +130,7 @@ export class Roster {
   }
 }
 
-/** One patient whose record is locked, or who was just discharged, must not hold up the others. */
+/** One patient whose record is locked, or who was just discharged, must not block the others. */
 function skipPatient(error: unknown): undefined {
   const isOfPatient =
     error instanceof ClientError &&

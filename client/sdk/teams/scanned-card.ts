@@ -1,4 +1,4 @@
-/** A patient's card in the hands of a desk or a ward. */
+/** A patient's card that a desk or a ward has scanned. */
 import { decodeCard, deriveCardKeys, DOMAIN, signTagged, type CardKeys } from '#crypto';
 import { cardConsentBytes, isSameId, STATE, type PatientCare } from '#consensus/ledger';
 import { errorFor } from '#node/api';
@@ -27,7 +27,7 @@ export async function scanCard(
   return { patient: read.patient, keys, care };
 }
 
-/** The body with the card's consent to it, or with none if there is no card. */
+/** Adds the card's consent to a transaction body. Without a card, the body has no consent. */
 export function withConsent<Body extends object>(
   { backend, chainId, keys }: Connection,
   card: ScannedCard | undefined,

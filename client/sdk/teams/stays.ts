@@ -14,13 +14,16 @@ import { followState } from '../ledger/follow-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 export interface Stay {
-  /** The team that enrolled her. */
+  /** The team that enrolled the patient. */
   readonly team: Uint8Array;
-  /** False while the team cares for her with the full record. */
+  /** False while the team cares for the patient with the full scope. */
   readonly isDormant: boolean;
 }
 
-/** Undefined once she has a home team or keys of her own, and for everybody who was not enrolled for a stay. */
+/**
+ * Returns undefined once the patient has a home team or her own keys, and for a patient who was not enrolled
+ * for a stay.
+ */
 export function readStay(get: Get, patient: Uint8Array, timeMs: number): Stay | undefined {
   const team = STATE.dormantTeam.read(get, patient);
   const isCaring = runningPeriods(readCare(get, patient), timeMs).some(
@@ -29,7 +32,7 @@ export function readStay(get: Get, patient: Uint8Array, timeMs: number): Stay | 
   return team && { team, isDormant: !isCaring };
 }
 
-/** Whether her enrolment was for a stay, whatever has happened since. */
+/** Whether the patient was originally enrolled for a stay, regardless of later changes. */
 export function wasEnrolledForStay(get: Get, patient: Uint8Array): boolean {
   const first = readAudit(get, patient, 0);
   return first !== undefined && STATE.auditDetail.read(get, first.transaction)?.act === 'person.enrol-stay';
@@ -50,7 +53,7 @@ export async function requestWaking(
     return stay;
   };
   const stay = await read();
-  // For a team that is awake, the same transaction would ask to extend its care.
+  // If the team is not dormant, the same transaction would ask to extend its care instead.
   if (!stay.isDormant) return stay;
   try {
     await submission.submit('care.extend', { patient, team: stay.team }, options);

@@ -10,19 +10,22 @@ import {
 } from '#consensus/ledger';
 
 export interface TeamAccess {
-  /** The boxes that the nodes unlock for her, all of her widest scope. */
+  /** The boxes that the nodes unlock for this person, all of the widest scope that the person has. */
   readonly rights: readonly UnlockRight[];
-  /** Undefined if she has no right to the keys now. */
+  /** Undefined if the person currently has no right to the keys. */
   readonly scope: Scope | undefined;
-  /** She is a full custodian through a team alone. */
+  /** True if the person is a full custodian only through a team. */
   readonly isCarer: boolean;
-  /** She has enrolled the patient, and may write only under the first generation. */
+  /** True if the person enrolled the patient, and may write only under the first generation. */
   readonly isDesk: boolean;
-  /** She is a receptionist of a caring team, and has no other way to the keys. */
+  /** True if the person is a receptionist of a caring team, and has no other access to the keys. */
   readonly isReceptionist: boolean;
 }
 
-/** Undefined for a patient who never had any of these. Use it with `followState`. */
+/**
+ * Returns undefined for a patient who never had a team, a card or emergency access. Use it with
+ * `followState`.
+ */
 export function readTeamAccess(
   get: Get,
   patient: Uint8Array,

@@ -1,6 +1,7 @@
 /**
- * The chain of a team's keys. A new member gets only the newest, and reaches each earlier one by the next key's back link.
- * Where that link is false, only those who got the earlier key themselves can open the patients under it.
+ * The chain of a team's keys. A new member gets only the newest key, and reaches each earlier one through the
+ * next key's back link. If a link is invalid, only members who were given the earlier key can open the
+ * records sealed to it.
  */
 import { equalBytes, type TeamPublicKey } from '#crypto';
 import { readRecoveredHeight, readTeamKey, STATE, type Get, type Team } from '#consensus/ledger';
@@ -8,7 +9,10 @@ import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { followBackLink, isOpen, type OpenTeamKey, type TeamKeys } from './team-keys.ts';
 
-/** The back link of a key whose maker lacked the previous one. Release 0.3.0 wrote random bytes, which only a holder detects. */
+/**
+ * The back link of a key whose creator lacked the previous key. Release 0.3.0 wrote random bytes, which only
+ * a holder can detect.
+ */
 export const NO_BACK_LINK = new Uint8Array(32);
 
 export interface ChainedKey extends TeamPublicKey {
@@ -55,11 +59,11 @@ export function keysReached(chain: readonly ChainedKey[], isHeld: (key: ChainedK
 }
 
 export interface VerifiedChain {
-  /** Without the back links and repairs that this member found to be false. */
+  /** The chain without the back links and repairs that this member found to be invalid. */
   readonly chain: readonly ChainedKey[];
   /** The keys that this member can open, by number. */
   readonly opened: ReadonlyMap<number, OpenTeamKey>;
-  /** False if a box was unavailable, so that another look may find more. */
+  /** False if a box was unavailable, so a retry may find more keys. */
   readonly isFinal: boolean;
 }
 

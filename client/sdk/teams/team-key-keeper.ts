@@ -1,4 +1,4 @@
-/** Gives a team's key to its members, renews it, and keeps every earlier key within reach of the newest. */
+/** Gives a team's key to its members, renews it, and keeps every earlier key reachable from the newest. */
 import { MINUTE_MS } from '#base';
 import { deriveTeamKeys, equalBytes, linkOf, sealTeamSecret, toggleTeamBackLink, toHex } from '#crypto';
 import { RULES, rulesAt, type Team } from '#consensus/ledger';
@@ -23,7 +23,7 @@ import { isOpen, type TeamKeys } from './team-keys.ts';
 import { readTeamRoster, type TeamRoster } from './team-roster.ts';
 
 export interface TeamChange {
-  /** People to add, or whose `isLead` to set. Without any, the change only repairs. */
+  /** People to add, or whose `isLead` to set. If empty, the change only repairs keys. */
   readonly added: readonly Uint8Array[];
   readonly isLead?: boolean | undefined;
   /** Makes a new key even if the current one does not open. */
@@ -47,7 +47,7 @@ interface Roster extends TeamRoster {
 }
 
 const ATTEMPTS_MAX = 3;
-/** A repair that failed before a write is not tried before every further write. */
+/** Backoff after a failed repair, so that it is not retried before every write. */
 const RETRY_AFTER_MS = 10 * MINUTE_MS;
 
 const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
@@ -57,9 +57,9 @@ export class TeamKeyKeeper {
   readonly jobs: TeamJobs;
   readonly #keys: TeamKeys;
   readonly #connection: Connection;
-  /** By team (hex): the key number and revision at which this member last found nothing to link. */
+  /** The key number and revision at which this member last found nothing to link, by hex team id. */
   readonly #linked = new Map<string, string>();
-  /** By team (hex): when `repairQuietly` last achieved nothing. */
+  /** When `repairQuietly` last made no progress, by hex team id. */
   readonly #failedAtMs = new Map<string, number>();
 
   constructor(connection: Connection, keys: TeamKeys) {
@@ -79,7 +79,7 @@ export class TeamKeyKeeper {
     });
   }
 
-  /** As `change` without people, for callers whose own work must go on if it fails. */
+  /** Like `change` without people, but never fails the caller. */
   async repairQuietly(team: Uint8Array, options: CallOptions): Promise<boolean> {
     const nowMs = this.#connection.clock.now();
     if (nowMs < (this.#failedAtMs.get(toHex(team)) ?? -Infinity) + RETRY_AFTER_MS) return false;
@@ -99,7 +99,7 @@ export class TeamKeyKeeper {
     const active = roster.people.filter(({ status }) => status === 'active');
     const given = active.filter(({ hasBox }) => hasBox).map(({ id }) => id);
     const isDue = roster.needsNewKey || given.length < active.length || roster.lacksRosterKey;
-    // The caller's box may be false, or sealed to keys that she no longer has.
+    // The caller's box may be invalid, or sealed to keys that the caller no longer has.
     const isLockedOut = isDue && isFinal && !opened.has(roster.team.keyNumber);
     const linked = keysReached(chain, (key) => key === chain[0]);
     const earlier = uniqueIds(chain.flatMap(({ number, holders }) => (linked.has(number) ? [] : holders)));
@@ -111,8 +111,9 @@ export class TeamKeyKeeper {
   }
 
   /**
-   * Whether the team would lose a part of a patient's record with this member, who alone holds an earlier key. A member who
-   * asks about herself links her keys first. `canHandOver` says that the caller is in the team and the holder can sign in.
+   * Whether the team would lose part of a patient's record if this member left, because nobody else holds an
+   * earlier key. If the member is the caller, those keys are linked first. `canHandOver` means that the
+   * caller is in the team and the holder can sign in.
    */
   async prepareRemoval(
     team: Uint8Array,
@@ -179,7 +180,7 @@ export class TeamKeyKeeper {
 
   async #chain({ team, members }: Roster, options: CallOptions): Promise<VerifiedChain> {
     const { keys, state } = this.#connection;
-    // The walk below reads each key again, from this one answer.
+    // Cache this response, because the walk below reads each key again.
     const cached = { ...options, known: new Map() };
     const chain = await followState(state, (get) => readTeamChain(get, { ...team, members }), cached);
     return members.some(({ person }) => equalBytes(person, keys.id))
@@ -231,7 +232,7 @@ export class TeamKeyKeeper {
     if (!isByLead && added.length > 0) throw new ClientError('no-access', { what: 'not a lead' });
     const holders = people.filter(({ hasBox }) => hasBox).map(({ id }) => id);
     if (!isByLead && !(hasRepairs && includes(holders, keys.id))) return false;
-    // A lead who was never given the current key can still hire, because those who have it link it later.
+    // A lead who was never given the current key can still add members, because its holders link it later.
     const skipsKey = hasRepairs && added.length > 0 && holders.length > 0 && !includes(holders, keys.id);
     const isRenewed = isByLead && (needsNewKey || isReset || skipsKey);
     const recipients = people.filter(

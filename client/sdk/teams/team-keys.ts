@@ -36,7 +36,7 @@ export function followBackLink(key: TeamPublicKey, next: OpenTeamKey): Uint8Arra
 
 export class TeamKeys {
   readonly #connection: Connection;
-  /** By team, number and public key, so that a restart of the network cannot leave a wrong one. */
+  /** Decrypted keys by team, number and public key, so that a network restart cannot leave a stale one. */
   readonly #opened = new Map<string, OpenTeamKey>();
 
   constructor(connection: Connection) {

@@ -38,17 +38,20 @@ import type { TeamKeyKeeper, TeamKeyStatus } from './team-key-keeper.ts';
 
 const NAME_LENGTH_MAX = 120;
 const PROFILE_BYTES_MAX = 1024;
-/** How many of the newest joint acts of an institution are looked at. */
+/** The number of an institution's newest joint acts that are checked. */
 const JOINT_ACTS_MAX = 512;
 
 /** A team with its name, which is empty if it cannot be read, and its present members. */
 export interface CareTeam extends Team {
   readonly name: string;
-  /** They have the team's key. `job` is null for staff whose job no lead has chosen yet; they have a clinician's rights. */
+  /**
+   * The members, who have the team's key. `job` is null for staff whose job is not set yet; they have a
+   * clinician's rights.
+   */
   readonly members: (TeamMember & { readonly job: TeamJob | null })[];
-  /** They are not among `members`, and have only the roster's key. */
+  /** The receptionists. They are not among `members`, and have only the roster's key. */
   readonly receptionists: Uint8Array[];
-  /** The signed-in person's job. Null if she has none yet, or is not in the team. */
+  /** The signed-in person's job. Null if it is not set yet, or the person is not in the team. */
   readonly job: TeamJob | null;
 }
 
@@ -63,7 +66,7 @@ export interface TeamInit {
   readonly successor?: Uint8Array | null;
 }
 
-/** An act that one person has sent, and that waits for a second. */
+/** An action that one person has submitted, and that awaits a second approval. */
 export type PendingAct = { [K in JointKind]: { readonly kind: K; readonly body: Bodies[K] } }[JointKind] & {
   readonly id: Uint8Array;
   readonly by: Uint8Array;
@@ -74,7 +77,10 @@ export type PendingAct = { [K in JointKind]: { readonly kind: K; readonly body: 
 export class Teams {
   readonly #connection: Connection;
   readonly #keeper: TeamKeyKeeper;
-  /** By institution: how much of its list was read, and which acts were open. An act that opens again is listed again. */
+  /**
+   * By institution: how much of its list was read, and which acts were open. An act that reopens is listed
+   * again.
+   */
   readonly #seenActs = new Map<string, { count: number; open: Uint8Array[] }>();
 
   constructor(connection: Connection, keeper: TeamKeyKeeper) {
@@ -239,20 +245,21 @@ export class Teams {
       });
       for (const person of job === 'receptionist' ? added : [])
         refuseKeyLoss(await keeper.prepareRemoval(team, person, options), allowKeyLoss);
-      // The job comes first, so that nobody has wider rights in between.
+      // Assign the job first, so that nobody briefly has wider rights.
       await keeper.jobs.assign(team, added, job, options);
     }
     await keeper.change(team, { added: job === 'receptionist' ? [] : added, isLead }, options);
-    // Another lead's assignment in between drops the job of somebody who is not a member yet.
+    // Assign it again: another lead's concurrent assignment drops the job of anybody who was not yet a
+    // member.
     if (job !== undefined) await keeper.jobs.assign(team, added, job, options);
   }
 
   /**
-   * Removes a member or receptionist, as a lead, an administrator or that person. The nodes refuse her from this block
-   * on, however many patients the team has. A lead who stays also renews the team's key if she can open it; `keyStatus` says
-   * whether that is still due.
-   * @throws ClientError `last-key-holder` if only this member holds an earlier key that a patient's record needs, and her
-   * `renewKey` could still pass it on. See `allowKeyLoss`.
+   * Removes a member or receptionist, as a lead, an administrator or that person. The nodes refuse the person
+   * from this block on, however many patients the team has. If the caller is a remaining lead who can open
+   * the team's key, this also renews it; `keyStatus` says whether a renewal is still due.
+   * @throws ClientError `last-key-holder` if only this member holds an earlier key that a patient's record
+   * needs, and the member's `renewKey` could still pass it on. See `allowKeyLoss`.
    */
   async removeMember(
     team: Uint8Array,
@@ -270,18 +277,20 @@ export class Teams {
   }
 
   /**
-   * Repairs a team's keys as far as the signed-in member can. A lead makes the next key if somebody has left or changed keys,
-   * or the network has restarted, and gives the key to members who lack it. From rules version 5 every member does the
-   * latter, and links the earlier keys that she holds to the newest.
-   * @throws ClientError `no-access` if this lead lacks the current key; `refused` while her box of it is unavailable
+   * Repairs a team's keys as far as the signed-in member can. A lead makes the next key if somebody has left
+   * or changed keys, or the network has restarted, and gives the key to members who lack it. From rules
+   * version 5 any member can pass the key on, and link earlier keys to the newest.
+   * @throws ClientError `no-access` if this lead lacks the current key; `refused` while the caller's box of
+   * it is unavailable
    */
   async renewKey(team: Uint8Array, options: CallOptions = {}): Promise<void> {
     await this.addMembers(team, [], options);
   }
 
   /**
-   * Says whether `renewKey` is due, and which active members were given the current key. Only a lead who has it can renew
-   * it. Before rules version 5 no other member can give it to her, so two administrators make a holder a lead with `propose`.
+   * Returns whether `renewKey` is due, and which active members were given the current key. Only a lead who
+   * has that key can renew it. Before rules version 5 other members cannot give it to a lead, so two
+   * administrators must make a holder a lead with `propose`.
    */
   async keyStatus(team: Uint8Array, options: CallOptions = {}): Promise<TeamKeyStatus> {
     return await this.#keeper.status(team, options);

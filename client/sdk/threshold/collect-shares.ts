@@ -7,8 +7,8 @@ import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { joinedHolders, shareHoldersOf, type HolderInstitution } from './verify-conversion.ts';
 
 /**
- * The maximum number of requests to the node. It is asked again while a slow or lagging institution may still
- * answer.
+ * The maximum number of requests to the node. The request is repeated while a slow or lagging institution may
+ * still answer.
  */
 const ROUNDS_MAX = 4;
 /** Refusal codes that are temporary. */
@@ -40,14 +40,14 @@ interface ShareQuery<Honest, Lie> {
   readonly path: '/conversions' | '/releases' | '/key-answers';
   readonly json: object;
   readonly shared: ThresholdSharing;
-  /** Returns undefined for an answer that proves nothing about anybody, which counts as no answer. */
+  /** Returns undefined for an answer that cannot be attributed to a holder, which counts as no answer. */
   judge(answer: Uint8Array): JudgedAnswer<Honest, Lie> | undefined;
 }
 
 export interface CollectedShares<Honest, Lie> {
   /** Up to the threshold of correct answers, ordered by share index. */
   readonly honest: readonly Honest[];
-  /** At most one for each node. */
+  /** The false answers, at most one for each node. */
   readonly lies: readonly Lie[];
   /** Nodes that did not answer, and the last reason that they gave. */
   readonly refusals: readonly { readonly node: string; readonly code: string }[];

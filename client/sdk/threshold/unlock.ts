@@ -45,8 +45,9 @@ interface Unlocking {
 }
 
 /**
- * Returns what `open` found for each item of the request. Undefined means that the box is bad or missing, although t answers
- * are proven. Proofs are checked only if an item does not open; a node that lied is then replaced and reported.
+ * Returns the result of `open` for each item of the request. Undefined means that the box is bad or missing,
+ * although t answers are proven. Proofs are checked only if an item does not open; a node that lied is then
+ * replaced and reported.
  * @param prepare work that `open` depends on, done while the nodes compute their answers
  * @throws ClientError `not-enough-conversions`, `not-found`
  */

@@ -135,7 +135,10 @@ export function judgeProxyAnswer(
   return isComplete ? { kind: 'honest' } : { kind: 'incomplete' };
 }
 
-/** Whether `judgeProxyAnswer` gives every answer the same verdict under both. */
+/**
+ * Whether the two accesses are equivalent, so that `judgeProxyAnswer` gives every answer the same verdict
+ * under both.
+ */
 export function isSameAccess(one: ConvertedAccess, other: ConvertedAccess): boolean {
   const statementOf = ({ chainId, grant, id, height, items }: ConvertedAccess): Uint8Array =>
     encode([chainId, grant.id, grant.delegate, grant.rekeys, id, height, items]);

@@ -8,12 +8,12 @@ import { chunks } from '../collections.ts';
 
 /** Largest block of the network (1 MiB): a longer answer is not read. */
 export const FETCHED_BLOCK_BYTES_MAX = 1024 * 1024;
-/** An answer holds a megabyte, and a last block beyond it. */
+/** A response holds up to one megabyte, plus one last block that may exceed it. */
 const ANSWER_BYTES_MAX = 2 * FETCHED_BLOCK_BYTES_MAX + 1024;
 /** Blocks of a list that are fetched in one round trip. It bounds the memory that a list of any length needs. */
 const WINDOW_LINKS = REQUESTS_CONCURRENT * STORE_READ_LINKS_MAX;
 
-/** Unverified bytes for a link, or undefined if the block must be requested by itself. */
+/** Returns unverified bytes for a link, or undefined if the block must be requested separately. */
 type TakeBlock = (link: string, options: CallOptions) => Promise<Uint8Array | undefined>;
 type BlocksByLink = ReadonlyMap<string, Uint8Array | undefined>;
 
@@ -28,11 +28,11 @@ export class BlockPrefetcher {
     this.#api = api;
   }
 
-  /** Fetches a block together with the others that are taken in the same moment. */
+  /** Fetches a block in one batch with the other blocks that are requested concurrently. */
   readonly take: TakeBlock = async (link, options) =>
     this.#isUnsupported ? undefined : (await this.#batches.read([link], options)).get(link);
 
-  /** For a list that is taken roughly in order: the first block that is taken from a window fetches the whole window. */
+  /** For a list that is read roughly in order: requesting any block of a window fetches the whole window. */
   list(links: readonly string[]): TakeBlock {
     const windows = new Map<string, { readonly links: string[]; blocks?: Promise<BlocksByLink> }>();
     for (const part of chunks(links, WINDOW_LINKS)) {
@@ -70,7 +70,7 @@ export class BlockPrefetcher {
       return blocks.map((block) => (block instanceof Uint8Array ? block : undefined));
     } catch (error) {
       this.#isUnsupported ||= error instanceof ClientError && error.api?.code === 'not-found';
-      // Any other failure shows when a block is requested by itself.
+      // Any other failure is reported when the block is requested separately.
       return cids.map(() => undefined);
     }
   }

@@ -32,7 +32,10 @@ export interface CallOptions {
    * a server that decrypts records to index them and awaits `records.disclosed` before it releases any.
    */
   readonly reports?: 'now' | 'later' | 'openings' | 'on-disclosure';
-  /** Nobody is looking at the result, so a search does not ask the patient's devices for their newest readings. */
+  /**
+   * Set it when no user is viewing the result, so that a search does not ask the patient's devices for their
+   * newest readings.
+   */
   readonly isBackground?: boolean;
   /** Number of audit lines that are sent in one batch. The default and maximum is 32. */
   readonly together?: number;

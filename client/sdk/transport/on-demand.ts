@@ -1,6 +1,9 @@
 import { ClientError } from '#node/api';
 
-/** For the `catch` of a dynamic import. The pages fetch such code from the node, so a failure is that of a request. */
+/**
+ * A `catch` handler for dynamic imports. The pages load that code from the node, so a failure is reported as
+ * a network error.
+ */
 export function throwUnreachable(cause: unknown): never {
   throw new ClientError('unreachable', {}, { cause });
 }

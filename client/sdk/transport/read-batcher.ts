@@ -1,7 +1,10 @@
 import { sleep } from '#base';
 import type { CallOptions } from './call-options.ts';
 
-/** The most requests in flight. Reads that arrive meanwhile are sent together when one of them is answered. */
+/**
+ * Maximum number of requests in flight. Reads that arrive meanwhile are sent together when one of the
+ * requests completes.
+ */
 const BATCHES_IN_FLIGHT_MAX = 4;
 
 interface PendingBatch<T> {

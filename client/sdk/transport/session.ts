@@ -4,7 +4,10 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from './call-options.ts';
 
 export interface SignInOptions extends CallOptions {
-  /** For a suspended account: opens a session that can only read the ledger and object. It is never renewed by itself. */
+  /**
+   * For a suspended account: opens a session that can only read the ledger and raise objections. It is never
+   * renewed automatically.
+   */
   readonly toObject?: boolean;
 }
 
