@@ -11,7 +11,7 @@ const CHROMIUM_NAMES = [
   String.raw`C:\Program Files\Google\Chrome\Application\chrome.exe`,
 ];
 
-/** The program that `CHROMIUM_PATH` names, or else the machine's Chromium or Chrome. Throws if there is none. */
+/** The browser at `CHROMIUM_PATH`, or else the machine's Chromium or Chrome. Throws if there is none. */
 export function findChromium(): string {
   const named = process.env['CHROMIUM_PATH'];
   if (named === undefined) return findProgram(CHROMIUM_NAMES, 'chromium');

@@ -80,7 +80,7 @@ async function waitUntilLoaded(page: Page): Promise<void> {
     undefined,
     { timeout: SETTLED_TIMEOUT_MS },
   );
-  // A long answer is shown in parts.
+  // Wait for long results, which are shown in parts.
   await page
     .getByText(/still loading|Checking for new records|^Loading/i)
     .first()

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { z } from 'zod';
 
-/** What `npm test` counts: one for each gate, one for each test. */
+/** The counts that `npm test` reports. Each gate and each test counts once. */
 export interface TestTally {
   passed: number;
   failed: number;

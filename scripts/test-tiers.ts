@@ -13,7 +13,7 @@ export const CHOSEN_FILES: readonly string[] = [
   // Data privacy.
   'tests/unit/crypto/attacks/fresh-keys.slow.test.ts',
   'tests/unit/sdk/teams/who-can-read.slow.test.ts',
-  // Conditional authorization. Its attacks, and those on collusion resistance, are quick tests.
+  // Conditional authorization. The attack tests for it and for collusion resistance are in the quick tier.
   'tests/unit/sdk/journey.slow.test.ts',
   'tests/unit/ledger/permissions/role-matrix.slow.test.ts',
   'tests/unit/ledger/permissions/sender-matrix.slow.test.ts',

@@ -53,7 +53,7 @@ const failure = (reason: string): TestTally => ({ ...EMPTY_TALLY, failed: 1, fai
 const hasBrowsers = (tier: Tier): boolean => tier === 'slow' || tier === 'long';
 const seconds = (sinceMs: number): string => `${((performance.now() - sinceMs) / 1000).toFixed(1)} s`;
 
-/** Runs a program with its output passed on as it comes; resolves with the exit code. */
+/** Runs a program with its output streamed through, and resolves with the exit code. */
 function run(program: string, args: string[], environment: NodeJS.ProcessEnv, priority = 0): Promise<number> {
   return new Promise((resolve) => {
     const child = spawn(program, args, { cwd: ROOT, stdio: 'inherit', env: environment });
@@ -106,9 +106,12 @@ async function onFutureDate(files: string[], environment: NodeJS.ProcessEnv): Pr
   return await vitest(files, { ...environmentForDate(day, environment, Date.now()), TZ: zone }, BACKGROUND);
 }
 
-/** Builds what the tier runs, unless it is up to date. @returns the variables that name it */
+/**
+ * Builds what the tier runs, unless it is up to date.
+ * @returns the environment variables that point to the build
+ */
 async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
-  // The server's unit tests ask for the pages too.
+  // The server's unit tests also request the pages.
   await ensureBuilt(() => say('building the pages of the dashboard'));
   if (tier === 'quick') return {};
   if ((await run(process.execPath, ['scripts/package/build.ts'], environment)) !== 0)
@@ -133,7 +136,8 @@ async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: bool
   const withBrowser = realTime.filter((file) => BROWSER.test(file));
   const withoutBrowser = realTime.filter((file) => !BROWSER.test(file));
   const inForeground = [vitest(withBrowser, environment), vitest(withoutBrowser, environment)];
-  // Beside both of these, the other tests would get too little processor time to finish within their limits.
+  // Wait for one foreground run to finish. Alongside both, the other tests would get too little processor
+  // time and time out.
   await Promise.race(inForeground);
   return (await Promise.all([inBackground(), ...inForeground])).reduce(addTallies);
 }

@@ -20,7 +20,7 @@ import { MINUTE_MS } from '#base';
 
 const COMMIT = 'ee7b4f7';
 const UPSTREAM = `https://raw.githubusercontent.com/C2SP/wycheproof/${COMMIT}/testvectors_v1`;
-/** Debian keeps only the newest version of its package, which serves as long as the checksums match. */
+/** Debian keeps only the newest version of its package, which is usable as long as the checksums match. */
 const DEBIAN = {
   name: 'golang-github-c2sp-wycheproof-dev',
   suite: 'forky',

@@ -9,7 +9,7 @@ const place = (path: string): string => fileURLToPath(new URL(path, import.meta.
 const ENDING = extname(import.meta.url);
 
 export const ROOT = place('../..');
-/** What a node process runs. The tests name the bundled program, which starts faster. */
+/** The entry point of a node process. Tests override it with the bundled program, which starts faster. */
 export const NODE_ENTRY =
   process.env['PHR_DEVNET_ENTRY'] ?? place(ENDING === '.ts' ? '../../cli/main.ts' : '../../node/main.js');
 export const ACTOR_ENTRY = place(`actor/main${ENDING}`);

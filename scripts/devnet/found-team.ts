@@ -21,7 +21,10 @@ export async function foundTeam(
   return team;
 }
 
-/** Adds a member of staff with a job. A devnet that an earlier release began has no jobs, so there she joins without one. */
+/**
+ * Adds a member of staff with a job. A devnet created by an earlier release has no jobs, so the job is
+ * omitted there.
+ */
 export async function addStaff(
   lead: PhrClient,
   team: Uint8Array,

@@ -7,7 +7,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => st
 process.exitCode = await runCommandLine(
   {
     ...DEVNET_COMMAND_LINE,
-    // After a signal, whatever was in progress fails, and the details are of no use.
+    // After a signal, the operation in progress fails, and the error details are not useful.
     describeError: (error) => DEVNET_COMMAND_LINE.describeError(stop.signal.aborted ? 'interrupted' : error),
   },
   process.argv.slice(2),

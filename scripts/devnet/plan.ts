@@ -14,9 +14,9 @@ export interface NodePlan {
   name: string;
   peerPort: number;
   apiPort: number;
-  /** For programs: `fetch` of Node does not resolve `*.localhost`. */
+  /** The URL for programs, because Node's `fetch` does not resolve `*.localhost`. */
   apiUrl: string;
-  /** For browsers. Each dashboard has its own host name, so that they share no cookies. */
+  /** The URL for browsers. Each dashboard has its own host name, so that they share no cookies. */
   dashboardUrl: string;
   listen: string;
   administrators: string[];
@@ -26,7 +26,7 @@ export interface DevnetPlan {
   seed: string;
   basePort: number;
   nodes: NodePlan[];
-  /** How many of the nodes the genesis names; the others joined later. */
+  /** The number of nodes in the genesis; the others joined later. */
   founders: number;
 }
 

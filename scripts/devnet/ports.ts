@@ -51,7 +51,7 @@ async function isFree(port: number): Promise<boolean> {
   return await new Promise((done) => server.close(() => done(true)));
 }
 
-/** Takes a port, if it is free, without keeping the process alive for it. */
+/** Binds a port if it is free, without keeping the process alive. */
 function listen(port: number): Promise<Server | undefined> {
   return new Promise((done) => {
     const server = createServer().unref();

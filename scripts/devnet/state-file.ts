@@ -14,7 +14,7 @@ const stateSchema = z.strictObject({
   nodes: z.number().int().positive(),
   basePort: z.number().int().positive(),
   scenario: z.enum(SCENARIOS).optional(),
-  /** Absent when nobody joined. */
+  /** Absent if no node has joined since the genesis. */
   founders: z.number().int().positive().optional(),
   processes: z.record(
     z.string(),
@@ -25,7 +25,7 @@ const stateSchema = z.strictObject({
 /** The state that a data directory keeps about its devnet: enough to restart it and to stop its processes. */
 export interface DevnetState {
   plan: DevnetPlan;
-  /** The scenario that was played to its end, if one was. */
+  /** The scenario that was completed, if any. */
   scenario?: Scenario | undefined;
   /** Node processes by node name; entries of ended processes may remain. */
   processes: Map<string, ProcessId>;

@@ -5,7 +5,7 @@ import { markdownTable } from './markdown.ts';
 export interface AsvsRow {
   id: string;
   status: string;
-  /** How it is met, or what is missing. */
+  /** How the requirement is met, or what is missing. */
   note: string;
   /** The files that implement it. */
   code: string[];

@@ -11,7 +11,7 @@ const DOCS = fileURLToPath(new URL('../../docs', import.meta.url));
 /** Types that a caller must write out, which are therefore shown with their fields. */
 const ARGUMENT_TYPE = /(?:Init|Options|Query)$|^(?:ChartTarget|FileUpload|Profile|Unlock|UploadRecord)$/;
 
-/** Classes whose instances a call returns, by the name that the examples give them. */
+/** Classes whose instances are returned by a call, keyed by the variable name used in the examples. */
 const RETURNED_CLASSES = { chart: 'Chart', exported: 'ChartExport' };
 
 export function sdkReference(): string {

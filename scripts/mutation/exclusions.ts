@@ -15,12 +15,12 @@ const NAME_FIELDS: Readonly<Record<string, readonly string[]>> = {
   ExportAllDeclaration: ['source'],
 };
 
-/** Names of properties and of modules; the callee of a call is mutated with its call. */
+/** Whether a node is a property or module name. A callee is mutated together with its call. */
 export function isName({ node, field, ancestors }: MutationSite): boolean {
   const parent = ancestors[0]?.node;
   if (parent === undefined) return false;
   if (parent.type === 'CallExpression' && field === 'callee' && node.type === 'MemberExpression') return true;
-  // Cutting an optional chain in two would change what it skips.
+  // Splitting an optional chain would change what it short-circuits.
   if (parent.type === 'MemberExpression' && field === 'object' && isInChain(ancestors)) return true;
   const isComputed = parent['computed'] === true;
   return !isComputed && (NAME_FIELDS[parent.type] ?? []).includes(field);
@@ -43,7 +43,10 @@ export function isInAssignmentTarget({ node, field, ancestors }: MutationSite): 
   return node.type.endsWith('Pattern');
 }
 
-/** `new CryptoError(code, text)`, `new RangeError(text)`, and the field names that shape checks put in their texts. */
+/**
+ * Whether a node is error text: `new CryptoError(code, text)`, `new RangeError(text)`, or a field name passed
+ * to a shape check.
+ */
 export function isErrorText({ node, ancestors }: MutationSite, source: string): boolean {
   const [parent, grandparent] = ancestors.map((site) => site.node);
   const isText = node.type === 'TemplateLiteral' || typeof node['value'] === 'string';
@@ -103,7 +106,10 @@ function isDefaulted(node: SyntaxNode | undefined): boolean {
   return isEmpty && isIndexed(childField(node, 'left'));
 }
 
-/** `list[i]`, `list[31]`, `list[i]?.id`; not `list[0]?.id`, which asks whether the list is empty. */
+/**
+ * Matches `list[i]`, `list[31]` and `list[i]?.id`, but not `list[0]?.id`, which tests whether the list is
+ * empty.
+ */
 function isIndexed(node: SyntaxNode | undefined): boolean {
   if (node?.type === 'MemberExpression') return node['computed'] === true;
   let inner = node?.type === 'ChainExpression' ? childField(node, 'expression') : undefined;

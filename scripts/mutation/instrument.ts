@@ -14,7 +14,7 @@ export interface Mutant {
    * Its trimmed source line. Equivalents are matched by this rather than by a line number, which may change.
    */
   readonly lineText: string;
-  /** Number among the mutants of this line with the same operator and texts, from 0. */
+  /** The zero-based index among this line's mutants with the same operator and texts. */
   readonly ordinal: number;
 }
 

@@ -36,7 +36,10 @@ interface KillCount {
 export class Judge {
   readonly #baselines: readonly FileBaseline[];
   readonly #reached: ReadonlyMap<FileBaseline | TestBaseline, ReadonlySet<number>>;
-  /** By source file: the ids of its own mutants, and those including the files that import it. */
+  /**
+   * For each source file: the ids of its own mutants, and those ids plus the mutants of the files that import
+   * it.
+   */
   readonly #neighbours: ReadonlyMap<string, { own: ReadonlySet<number>; importing: ReadonlySet<number> }>;
   /** Test files loaded without a mutant, reused for mutants that loading does not reach. */
   readonly #loaded = new Map<string, LoadedTestFile>();

@@ -5,7 +5,7 @@
  *
  *   node --no-lazy --no-flush-bytecode scripts/mutation/line-coverage.ts
  *     --lines          omits the branches
- *     --tests draft    only files of tests whose path contains this
+ *     --tests draft    only test files whose path contains this
  */
 import { Session } from 'node:inspector/promises';
 import { relative } from 'node:path';
@@ -108,7 +108,7 @@ async function main(isLinesAlone: boolean, only: string): Promise<void> {
   installHooks(new Map());
   keepGeneration();
   const coverage = await measure(async () => {
-    // Files of types alone have no lines, but every file is loaded, so that an unused one is seen.
+    // Load every file, so that unused ones are reported. Type-only files have no lines.
     for (const file of sourceFiles()) await importAfresh(file);
     for (const file of testFiles()) if (file.includes(only)) await runTests(file);
   });

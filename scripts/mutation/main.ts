@@ -5,11 +5,11 @@
  *
  *   node scripts/mutation/main.ts                      all mutants without a verdict, then the table
  *     --file box        only files whose path contains this
- *     --without sharing no files whose path contains this
- *     --first 400       only the first so many in the order of `--seed 1`
- *     --after 400       without the first so many: those that no test was written against
- *     --survivors       lists what survived and what no test reaches
- *     --fresh           forgets all verdicts first
+ *     --without sharing skips files whose path contains this
+ *     --first 400       only the first N mutants in the order of `--seed 1`
+ *     --after 400       skips the first N, leaving mutants that no test was written for
+ *     --survivors       lists surviving and unreached mutants
+ *     --fresh           discards all verdicts first
  */
 import { fork } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -45,7 +45,8 @@ function runWorker(ids: readonly number[]): Promise<{ code: number; silentAt: nu
     let timer: NodeJS.Timeout | undefined;
     const watch = (): void => {
       clearTimeout(timer);
-      // Until the first mutant, the worker runs whole test files unchanged, and some block it for long.
+      // Before the first mutant, the worker runs whole test files unmutated, and some of them block it for a
+      // long time.
       const ms = asked === undefined ? 10 * SILENCE_MS_MAX : SILENCE_MS_MAX;
       timer = setTimeout(() => {
         silentAt = asked;

@@ -52,7 +52,7 @@ function percent(share: number | undefined): string {
   return share === undefined ? '' : `${(100 * share).toFixed(1)} %`;
 }
 
-/** Wilson's interval at 95 %, for a sample. */
+/** The 95 % Wilson score interval for a sample. */
 function interval(tally: Tally): [number, number] {
   const n = tally.killed + tally.endless + tally.survived + tally.unreached;
   const p = scoreOf(tally) ?? 0;

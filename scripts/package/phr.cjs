@@ -15,7 +15,7 @@ function hasColors() {
 
 var isWide = !process.stdout.isTTY || process.stdout.columns >= 80;
 if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
-  // The overview is prepared by the build, because loading the program takes several times as long.
+  // The build pre-renders the help text, because loading the program takes several times as long.
   var help = fs.readFileSync(path.join(__dirname, 'help.txt'), 'utf8');
   // In `phr --help | head`, the reader may close the pipe early.
   process.stdout.on('error', function () {});
@@ -33,7 +33,8 @@ if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
   var child = require('child_process').spawn(node, [main].concat(process.argv.slice(2)), {
     stdio: 'inherit',
   });
-  // A supervisor knows this process alone. Ctrl-C reaches both from the terminal.
+  // A supervisor signals only this process, so forward its signals. Ctrl-C reaches both processes from the
+  // terminal.
   process.on('SIGINT', function () {});
   ['SIGTERM', 'SIGHUP'].forEach(function (signal) {
     process.on(signal, function () {

@@ -23,7 +23,7 @@ export function writeSdkManifest(root: string, lib: string): void {
     imports: Object.fromEntries(declarations) as unknown,
     exports: JSON.parse(JSON.stringify(exports).replaceAll('./lib/', './')) as unknown,
     dependencies,
-    // Only `phr-mesh-sdk/native` loads it.
+    // An optional peer dependency, loaded only by `phr-mesh-sdk/native`.
     peerDependencies: { 'sodium-native': sodium },
     peerDependenciesMeta: { 'sodium-native': { optional: true } },
     engines,

@@ -5,7 +5,9 @@ import { join, relative } from 'node:path';
 
 /** `files` in package.json keeps this file out of the package. */
 const STAMP = 'inputs.sha256';
-/** An operator needs the runbook and the monitoring files of the installed release, also without a network. */
+/**
+ * Ship the runbook and the monitoring files, so that an operator has them offline for the installed release.
+ */
 export const MANUAL_FILES = ['docs/*.md', 'docs/monitoring/*', 'docs/security/*', 'THREAT-MODEL.md'];
 const INPUTS = [
   ...MANUAL_FILES,

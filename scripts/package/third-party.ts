@@ -16,7 +16,7 @@ export interface Component {
   cpe?: string;
   /** SPDX licence expression. */
   licence: string;
-  /** How the component reaches the user. */
+  /** How the component is distributed to the user. */
   description: string;
   /** Copyright holders, and the licence text if the component has its own. */
   notice: string;
@@ -141,7 +141,7 @@ function installedFolders(lock: Record<string, LockEntry>): Map<string, LockEntr
   return found;
 }
 
-/** Built from the lock file alone, because a build machine has the runtime of its own platform at most. */
+/** Built from the lock file alone, because a build machine has at most the runtime for its own platform. */
 function nodeRuntime(name: string, version: string): Component {
   return {
     name,
@@ -156,7 +156,7 @@ function nodeRuntime(name: string, version: string): Component {
   };
 }
 
-/** Takes the name from the manifest: the folder of an aliased package has another one. */
+/** Takes the name from the manifest, because an aliased package's folder has a different name. */
 function readPackage(folder: string, bundledFiles: readonly string[], description: string): Component {
   const manifest = readJson(join(folder, 'package.json')) as Manifest;
   const { name, version, license: licence } = manifest;
@@ -180,7 +180,10 @@ function readPackage(folder: string, bundledFiles: readonly string[], descriptio
   return { name, version, purl: npmPurl(name, version), licence, description, notice };
 }
 
-/** For a package whose licence file names nobody: the people in its manifest, or else its project. */
+/**
+ * The copyright holder of a package whose licence file names none: the people in its manifest, or else its
+ * project.
+ */
 function copyrightHolder({ name, version, author, contributors = [], repository }: Manifest): string {
   const people = [author ?? '', ...contributors]
     .map((person) => (typeof person === 'string' ? person : person.name))

@@ -3,7 +3,7 @@ export interface Screenshot {
   name: string;
   /** Account name; undefined for a visitor who has not signed in. */
   who: string | undefined;
-  /** `{account name}` stands for the number of that account. */
+  /** `{account name}` is replaced by that account's number. */
   path: string;
   /** Prefix of a link to follow from `path`; the first match is used. */
   follow?: string;

@@ -10,7 +10,7 @@ import type { ActorArgs, ActorCommandName, ActorFailure, ActorResponse, ActorRes
 const COMMAND_TIMEOUT_MS = 60_000;
 const END_TIMEOUT_MS = 15_000;
 
-/** A command that the person's process, her node or the network refused. */
+/** Thrown when a command is refused by the actor's process, its node or the network. */
 export class ActorCommandError extends Error {
   override readonly name = 'ActorCommandError';
   readonly refusal: ActorFailure;
@@ -25,7 +25,7 @@ export interface CallOptions {
   onProgress?: OnProgress;
 }
 
-/** A command without arguments may leave them out. */
+/** The arguments are optional for a command that takes none. */
 type CallArguments<A> = undefined extends A
   ? [args?: A, options?: CallOptions]
   : [args: A, options?: CallOptions];
@@ -85,7 +85,10 @@ export class ActorProcess {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** @throws ActorCommandError when it was refused, DevnetError `actor-failed` when the process ended or did not answer */
+  /**
+   * @throws ActorCommandError if the command was refused; DevnetError `actor-failed` if the process exited or
+   * did not respond
+   */
   async call<K extends ActorCommandName>(
     command: K,
     ...[args, options = {}]: CallArguments<ActorArgs<K>>

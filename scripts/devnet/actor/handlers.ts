@@ -22,7 +22,7 @@ import type { PersonSession } from './session.ts';
 export type OnProgress = (progress: Progress) => void;
 type Handlers = Record<string, (session: PersonSession, args: never, onProgress: OnProgress) => unknown>;
 
-/** Whose records, and through which node; the person's own node by default. */
+/** The patient, and the node to use (by default the actor's own). */
 interface Chart {
   patient: string;
   via?: string | undefined;
@@ -86,7 +86,7 @@ const people = {
   async fetchKeys(session, patient: string) {
     return (await session.client().care.fetchKeys(fromHex(patient))).categories.length;
   },
-  /** As a device: its public keys, and its consent to be this patient's. */
+  /** Run by a device: returns its public keys and its consent to be paired with this patient. */
   answerPatient(session, patient: string) {
     const { backend, chainId } = session.client();
     return deviceAnswer(backend, { chainId, patient: fromHex(patient) }, session.keys);
@@ -182,7 +182,7 @@ const sharing = {
 } satisfies Handlers;
 
 const emergencies = {
-  /** Opts in to emergency access: deals the parts to the institutions. */
+  /** Opts in to emergency access by distributing key shares to the institutions. */
   async shareForEmergency(session, patient: string) {
     await session.client().emergencies.optIn({ patient: fromHex(patient) });
   },
@@ -234,7 +234,7 @@ const audit = {
 } satisfies Handlers;
 
 const controls = {
-  /** Leaks a word on purpose, to show that the search for leaks would notice. */
+  /** Leaks a word on purpose, to show that the leak scan would detect it. */
   async sendUnencrypted(_session, { nodeUrl, word }: { nodeUrl: string; word: string }) {
     const response = await retryingFetch(`${nodeUrl}/api/v1/status`, { headers: { 'x-control': word } });
     await response.arrayBuffer();
@@ -271,7 +271,7 @@ async function search(session: PersonSession, client: PhrClient, query: Query) {
   return { ...remember(session, result), ms: performance.now() - begun };
 }
 
-/** Keeps the hits in the session, so that only their ids travel. */
+/** Keeps the hits in the session, so that only their ids are sent to the parent. */
 function remember(session: PersonSession, { hits, height, complete, lanes, proofs }: SearchResult) {
   for (const hit of hits) session.hits.set(toHex(hit.recordId), hit);
   const found = hits.map((hit) => ({ record: toHex(hit.recordId), generation: hit.compartment.generation }));

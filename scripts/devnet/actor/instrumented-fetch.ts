@@ -27,7 +27,10 @@ export async function retryingFetch(...args: Parameters<typeof fetch>): Promise<
   }
 }
 
-/** A fetch that flips one bit in the proof of every proven answer, as a lying node or a broken wire would. */
+/**
+ * A `fetch` that flips one bit in the proof of every proven response, to simulate a malicious node or
+ * corruption in transit.
+ */
 export function tamperingFetch(): typeof fetch {
   return async (input, init) => {
     const response = await fetch(input, init);

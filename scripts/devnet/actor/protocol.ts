@@ -4,9 +4,9 @@ import type { HANDLERS } from './handlers.ts';
 import type { PersonSession, SessionInit } from './session.ts';
 
 type Commands = typeof HANDLERS & {
-  /** Makes the keys, and answers with the person's id. */
+  /** Generates the keys and returns the person's id. */
   begin: (session: undefined, args: SessionInit) => string;
-  /** Saves the vault under the passphrase, answers with its size, and ends the process. */
+  /** Saves the vault under the passphrase, returns its size, and ends the process. */
   end: (session: PersonSession) => number;
 };
 

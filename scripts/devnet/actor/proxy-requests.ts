@@ -1,6 +1,6 @@
 /**
- * Hand-built access requests and conversions, as a delegate would send them to get more than the SDK asks
- * for.
+ * Hand-built access requests and conversions, as a malicious delegate would send them to get more than the
+ * SDK requests.
  */
 import {
   canOpen,
@@ -54,7 +54,10 @@ export async function bankAccess(
   return await submitAccess(client, part.grant.id, itemsIn(part));
 }
 
-/** Asks the proxies to convert a committed access request. @returns who answered, and who refused and why */
+/**
+ * Asks the proxies to convert a committed access request.
+ * @returns the proxies that responded, and those that refused with their reasons
+ */
 export async function convert(
   session: PersonSession,
   access: string,

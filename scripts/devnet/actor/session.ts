@@ -13,12 +13,12 @@ export interface SessionInit {
   genesisFile: string;
   /** Where `save` writes the vault. A scenario's people need none: the seed gives their keys. */
   vault?: { file: string; passphrase: string };
-  /** The node that the person's client speaks to. */
+  /** The node that the person's client connects to. */
   home: string;
   nodes: { name: string; id: string; url: string }[];
 }
 
-/** A person's keys and vault, and clients of the nodes she speaks to. */
+/** A person's keys, vault, and a client for each node used. */
 export class PersonSession {
   readonly #backend: Backend;
   readonly #args: SessionInit;
@@ -45,7 +45,7 @@ export class PersonSession {
     return session;
   }
 
-  /** The client that speaks to one node; the person's own by default. */
+  /** The client for one node; the person's home node by default. */
   client(name: string = this.#args.home): PhrClient {
     const known = this.#clients.get(name);
     if (known !== undefined) return known;

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 export interface Canaries {
   /** Random lowercase letters and digits, which keyword normalisation leaves unchanged. */
   stem: string;
-  /** The word planted at a place, e.g. `record`. */
+  /** Returns the word planted at a given location, such as `record`. */
   word(place: string): string;
 }
 

@@ -12,7 +12,7 @@ export interface ScanResult {
   bytes: number;
   /** Files, or regions of memory. */
   parts: number;
-  /** What could not be read, and why. */
+  /** The items that could not be read, with the reasons. */
   skipped: string[];
 }
 

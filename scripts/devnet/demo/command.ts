@@ -65,7 +65,10 @@ interface DemoInit {
   port: number | undefined;
 }
 
-/** Plays the demo. @returns 0 only if no step fails; whatever happens, nothing is left running */
+/**
+ * Runs the demo, and always stops every process afterwards.
+ * @returns 0 only if no step fails
+ */
 export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): Promise<ExitCode> {
   const begun = performance.now();
   requireNotRunning(dataDir);

@@ -25,7 +25,7 @@ export const TOM_BUNDLE = join(
 
 /** Results of earlier steps that later ones use. */
 export interface DemoResults {
-  /** All of Maria's anchored records, as uploaded by her and by the gateway. */
+  /** All of Maria's anchored records, as uploaded by Maria and by the gateway. */
   marias: UploadedDigest[];
   toms: UploadedDigest[];
   grant?: string;
@@ -35,7 +35,7 @@ export interface DemoResults {
   accesses: string[];
   /** Records that Bob opened. */
   opened: string[];
-  /** The reading of next month, which only an extension of the grant opens. */
+  /** Next month's reading, which can be opened only through an extension of the grant. */
   newReading?: string;
   /** The granted record whose note contains a canary word. */
   noteRecord?: string;
@@ -71,7 +71,7 @@ export class DemoContext {
     this.chainId = toHex(chainIdOf(this.genesis));
   }
 
-  /** Directory of a demo's own files: people's vaults, logs and exports. Never a node's. */
+  /** The directory for the demo's own files: people's vaults, logs and exports. It holds no node data. */
   get peopleDir(): string {
     const directory = join(this.dataDir, 'people');
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -107,7 +107,7 @@ export class DemoContext {
       })),
     };
     const actor = ActorProcess.start(this.dataDir, name, join(this.peopleDir, `${name}.log`));
-    // Noted first, so that `endActors` also ends a process that fails to begin.
+    // Register the actor first, so that `endActors` also stops a process that fails to start.
     this.#actors.set(name, actor);
     actor.person = await actor.call('begin', args);
   }

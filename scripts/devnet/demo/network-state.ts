@@ -4,7 +4,7 @@ import { inspectNodes } from '../processes/readiness.ts';
 import { DemoAssertionError } from './step.ts';
 import type { DemoContext } from './context.ts';
 
-/** The status of the named nodes (all by default) that answer now. */
+/** The status of each named node (all by default) that currently responds. */
 export async function fetchStatuses(
   demo: DemoContext,
   names: readonly string[] = demo.nodeNames,

@@ -13,7 +13,7 @@ export interface OfflineResult {
   isolation: string;
   /** Whether it reached the probe URL anyway. */
   reachedNetwork: boolean;
-  /** One for each file, in order. */
+  /** One verdict per file, in order. */
   verdicts: OfflineVerdict[];
 }
 

@@ -1,4 +1,4 @@
-/** The people of the care teams' story, as clients in the demo's own process, with a clock that the story can move. */
+/** The people in the care teams step, as clients in the demo's own process, with an adjustable clock. */
 import { readFileSync } from 'node:fs';
 import { derivePersonKeys, fromHex, type Backend, type PersonKeys } from '#crypto';
 import { createClient, type PhrClient } from '#client/sdk';
@@ -26,7 +26,7 @@ export class Region {
     return derivePersonKeys(this.#backend, this.#backend.random(32));
   }
 
-  /** A person on a new device, at the node of `home`. */
+  /** Creates a client for a person on a new device, connected to the `home` node. */
   client(keys: PersonKeys, home: string): PhrClient {
     const { plan, dataDir } = this.#demo;
     return createClient({
@@ -45,7 +45,7 @@ export class Region {
     return [one(1), one(2)];
   }
 
-  /** Registers somebody, and has both administrators approve her. */
+  /** Registers a clinician, and has both administrators approve the application. */
   async hire(role: 'doctor' | 'staff', home: string): Promise<PhrClient> {
     const { signal } = this.#demo;
     const person = this.client(this.newKeys(), home);
@@ -55,7 +55,7 @@ export class Region {
     return person;
   }
 
-  /** Waits until the node of `client` has all that the node of `other` has. */
+  /** Waits until the node of `client` has caught up with the node of `other`. */
   async catchUp(client: PhrClient, other: PhrClient): Promise<void> {
     const { signal } = this.#demo;
     const { height } = await other.head({ signal });

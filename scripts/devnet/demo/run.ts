@@ -57,7 +57,7 @@ export async function playSteps(
   return outcomes;
 }
 
-/** The step's sentence, marked and explained unless it passed. */
+/** The step's title, with a status marker and an explanation unless it passed. */
 export function outcomeText(outcome: StepOutcome, verbose = false): string {
   const [mark, ...details] = verdictLines(outcome);
   if (verbose && 'evidence' in outcome)

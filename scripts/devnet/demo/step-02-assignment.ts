@@ -1,7 +1,7 @@
 import { assertEqual, assertThat, type DemoStep } from './step.ts';
 import { assertRefused } from './context.ts';
 
-/** An assignment takes effect once the patient has encrypted her seeds to the doctor. */
+/** An assignment takes effect once the patient has encrypted the seeds for the doctor. */
 export const assignmentStep: DemoStep = {
   number: 2,
   title: 'Maria accepts Alice as her doctor. Only then does Alice get her keys.',

@@ -37,7 +37,7 @@ export const uploadStep: DemoStep = {
       intervalMs: WEARABLE_INTERVAL_MS,
       via: 'south',
     };
-    // Two bundles and a wearable at once, through three nodes.
+    // Upload two bundles and a wearable's readings concurrently, through three nodes.
     const [fromMaria, fromTom, fromGateway] = await Promise.all([
       maria.call(
         'uploadBundle',

@@ -15,7 +15,7 @@ import { assertRefused, MARIA_BUNDLE, requireResult, type DemoContext } from './
 /** The LOINC code of body weight, which Maria's bundle has once per visit. */
 const BODY_WEIGHT = '29463-7';
 const ALL_MONTHS = monthsBetween('2009-01', '2018-12');
-/** A node of another institution than Alice's. */
+/** A node at an institution other than Alice's. */
 const FOREIGN_NODE = 'west';
 
 /**

@@ -2,7 +2,10 @@ import { assertEqual, assertSameItems, assertSameRecords, assertThat, type DemoS
 import { GRANT_THRESHOLD, GRANTED_CATEGORY, GRANTED_MONTH } from './step-05-grant.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
-/** From the block of the revocation, every proxy refuses, even requests that were committed earlier. */
+/**
+ * Checks that, from the revocation's block on, every proxy refuses all requests, including ones that were
+ * committed earlier.
+ */
 export const revokeStep: DemoStep = {
   number: 9,
   title: 'Maria stops the share, and every hospital refuses Bob from then on.',

@@ -54,7 +54,7 @@ export const canariesStep: DemoStep = {
   },
 };
 
-/** Repeats a search that had gaps, because running nodes delete files and release memory while it reads them. */
+/** Repeats a scan that had gaps, because running nodes delete files and release memory during the scan. */
 async function assertClean(
   what: string,
   search: () => ScanResult | Promise<ScanResult>,
@@ -103,7 +103,7 @@ function scanNodes(demo: DemoContext, needles: readonly Needle[]): ScanResult {
   return mergeScans(alive.map(({ id }) => scanMemory(id.pid, needles)));
 }
 
-/** Each kind of traffic must show something that is known to travel unencrypted. */
+/** Positive control: each kind of traffic must contain a value that is known to be sent unencrypted. */
 async function assertTrafficControls(demo: DemoContext): Promise<void> {
   const assertRecorded = (name: string, direction: Direction, word: string): void => {
     const { hits, skipped } = scanTraffic(demo.dataDir, plainNeedles(word), { name, direction });
@@ -114,7 +114,7 @@ async function assertTrafficControls(demo: DemoContext): Promise<void> {
     await demo.actor('gateway').call('sendUnencrypted', { nodeUrl: apiUrl, word });
     assertRecorded('gateway', 'sent', word);
     assertRecorded(name, 'received', word);
-    // A node states the chain's id to clients, and names the encryption protocol to peers.
+    // A node sends the chain id to clients, and the name of the encryption protocol to peers.
     assertRecorded(name, 'sent', demo.chainId);
     assertRecorded(name, 'sent', '/noise');
   }

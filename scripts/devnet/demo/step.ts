@@ -5,7 +5,7 @@ import type { DemoContext } from './context.ts';
 export interface DemoStep {
   /** Its position in the demo, counted from 1. */
   number: number;
-  /** One short sentence of the story. */
+  /** A one-sentence description of the step. */
   title: string;
   /** Steps whose results this one uses. */
   needs: readonly number[];
@@ -16,11 +16,11 @@ export interface DemoStep {
 export interface StepResult {
   /** What was checked and measured, in whole sentences. */
   evidence: string[];
-  /** What this system does not let the step check. Such a step does not count as passed. */
+  /** Anything that the step could not check on this system. Such a step does not count as passed. */
   unchecked?: string | undefined;
 }
 
-/** A claim that did not hold: the expected and the actual value. */
+/** A failed demo assertion, with the expected and the actual value. */
 export class DemoAssertionError extends Error {
   override readonly name = 'DemoAssertionError';
   readonly expected: string;

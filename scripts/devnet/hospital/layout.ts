@@ -6,7 +6,7 @@ export const HOME = 'north';
 export const NUMBER_SYSTEM = 'urn:phr-mesh:clinic';
 export const WARD = {
   name: 'Cardiology Ward',
-  /** Its point of care in PV1-3. */
+  /** The ward's point of care in PV1-3. */
   code: 'CARD',
   lead: 'farid-rahman',
   group: 'cardiology',

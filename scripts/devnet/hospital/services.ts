@@ -1,4 +1,6 @@
-/** Starts the clinic's hospital systems. Only `up` does, so tests that seed the clinic do not pay for them. */
+/**
+ * Starts the clinic's hospital systems. Only `up` calls this, so tests that seed the clinic avoid the cost.
+ */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CliIo } from '#cli';
@@ -26,11 +28,11 @@ import {
 } from './layout.ts';
 import { openWard } from './open-ward.ts';
 
-/** The processes, each with a directory of that name. */
+/** The process names, which are also the names of their directories. */
 const [DOCTOR_SERVER, HOSPITAL_SERVER, STAND_INS] = ['fhir', 'hospital', 'stand-ins'];
 const DOCTOR = 'alice-berg';
 const REGISTRAR = 'north-admin-1';
-/** The first version of the rules with care teams. A devnet of an earlier release began without them. */
+/** The first rules version with care teams. A devnet created by an earlier release started without them. */
 const TEAM_RULES = 4;
 
 interface Devnet {
@@ -63,7 +65,10 @@ export async function startStandIns(devnet: Devnet): Promise<void> {
   );
 }
 
-/** Returns when they answer. @throws DevnetError `node-ended`, `not-ready`, `scenario-failed` */
+/**
+ * Starts the FHIR servers and waits until they respond.
+ * @throws DevnetError `node-ended`, `not-ready`, `scenario-failed`
+ */
 export async function startFhirServers(devnet: Devnet): Promise<void> {
   const { dataDir, plan, io } = devnet;
   await startFhirServer(devnet, DOCTOR_SERVER, DOCTOR, urlOf(plan, 'doctor-fhir'), {
@@ -115,7 +120,7 @@ export function hospitalVariables(dataDir: string, plan: DevnetPlan): Record<str
   };
 }
 
-/** The settings are written last, so their presence says that the ward exists. */
+/** The settings are written last, so their presence shows that the ward exists. */
 async function prepareHospital(devnet: Devnet, file: string): Promise<void> {
   const { dataDir, plan, io } = devnet;
   const team = await openWard(dataDir, plan, io.signal).catch((cause: unknown) => {

@@ -90,7 +90,10 @@ export async function waitReady(
   return ready;
 }
 
-/** Working, connected to every other node that should be there, and done with the network key if all members are there. */
+/**
+ * Whether a node is working, is connected to every expected peer, and, if all members are present, has
+ * finished setting up the network key.
+ */
 function isReady(status: NodeStatus, names: readonly string[]): boolean {
   const others = status.validators.filter((validator) => !validator.self && names.includes(validator.name));
   const isComplete = others.length === status.validators.length - 1;

@@ -8,7 +8,7 @@ import { identifyProcess, type ProcessId } from './process-table.ts';
 import { NODE_ENTRY, ROOT } from '../entry-points.ts';
 
 const LAST_LOG_LINES = 8;
-/** `phr start` would restart itself to set these. */
+/** Pass the heap flags here; otherwise `phr start` would restart itself to set them. */
 const HEAP_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=50'];
 
 export interface NodeFiles {
@@ -16,7 +16,7 @@ export interface NodeFiles {
   config: string;
   key: string;
   data: string;
-  /** NDJSON of standard output, appended over restarts. */
+  /** The node's standard output (NDJSON), appended to across restarts. */
   log: string;
   stderr: string;
 }
@@ -59,7 +59,7 @@ export function spawnPhr(
   mkdirSync(files.directory, { recursive: true });
   const out = openSync(files.log, 'a', 0o600);
   const err = openSync(files.stderr, 'a', 0o600);
-  // The node itself has no setting for a false time.
+  // Preload a clock offset, because the node has no setting for a fake time.
   const clock =
     clockAheadMs === 0
       ? []
@@ -81,7 +81,7 @@ export function spawnPhr(
         stdio: ['ignore', out, err],
         env: {
           ...childEnvironment(dataDir),
-          // For tests that look into a node, e.g. `--heapsnapshot-signal=SIGUSR2`.
+          // Extra options for tests that inspect a node, e.g. `--heapsnapshot-signal=SIGUSR2`.
           NODE_OPTIONS: process.env['PHR_DEVNET_NODE_OPTIONS'] ?? '',
         },
       },

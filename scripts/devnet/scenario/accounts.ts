@@ -34,7 +34,7 @@ export function seededAccounts(plan: DevnetPlan, scenario: Scenario): SeededAcco
   }));
 }
 
-/** Tells a newcomer where to sign in, as a doctor and as one of her patients at the same institution. */
+/** Tells a new user where to sign in, both as a doctor and as one of that doctor's patients. */
 export function clinicInvitation(plan: DevnetPlan): string {
   const accounts = seededAccounts(plan, 'clinic').filter(({ name }) =>
     ['alice-berg', 'ove-lindqvist'].includes(name),
@@ -59,7 +59,7 @@ export function accountTable(accounts: readonly SeededAccount[]): string {
   return `${[row(['account', 'name', 'role', 'home', 'state', 'passphrase', 'dashboard']), ...rows].join('\n')}\n`;
 }
 
-/** Adds a passphrase to each person's account at her own node. The people must already be registered. */
+/** Adds a passphrase to each person's account at their home node. The people must already be registered. */
 export async function openAccounts(
   cast: ScenarioCast,
   people: readonly { account: string }[],

@@ -9,7 +9,7 @@ import { poll } from '../poll.ts';
 import { genesisFile } from '../prepare.ts';
 import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
 
-/** Allows for a node on a busy machine. */
+/** The timeout is long enough for a node on a busy machine. */
 const CATCH_UP_TIMEOUT_MS = 30_000;
 
 /**

@@ -37,7 +37,10 @@ const LEFT_OUT = new Set(['Claim', 'ExplanationOfBenefit']);
 /** This year's visits, in days before the last reading. */
 const VISITS = [301, 214, 122, 48, 6];
 
-/** A patient's chart up to today: from Synthea if there is one, and otherwise generated from her profile. */
+/**
+ * A patient's chart up to today: from Synthea if there is one, and otherwise generated from the patient's
+ * profile.
+ */
 export function generateChart(person: ClinicPerson, init: { seed: string; endMs: number }): UploadRecord[] {
   const file = SYNTHEA[person.account];
   if (file !== undefined) return syntheaChart(file);

@@ -18,12 +18,12 @@ export interface PlannedAssignment {
 export interface PlannedGrant {
   name: string;
   patient: string;
-  /** The patient or a doctor in charge of her. */
+  /** The patient or a doctor in charge. */
   issuer: string;
   delegate: string;
   categories: string[];
   months: string[];
-  /** What it covers besides `months`; see `ShareInit`. */
+  /** What the grant covers besides `months`; see `ShareInit`. */
   include?: { includeEarlier?: boolean; includeCurrent?: boolean; includeNew?: boolean };
   purpose: string;
   days: number;
@@ -62,14 +62,14 @@ export interface PlannedMove {
   to: string;
 }
 
-/** Somebody who acts for a patient, as soon as a second administrator has confirmed it. */
+/** A guardian, who can act for the patient once a second administrator has confirmed the guardianship. */
 export interface PlannedGuardianship {
   patient: string;
   guardian: string;
   isConfirmed: boolean;
 }
 
-/** Alternating messages between a patient and her doctor, starting with the patient. */
+/** Alternating messages between a patient and a doctor, starting with the patient. */
 export interface PlannedMessages {
   patient: string;
   doctor: string;

@@ -56,7 +56,7 @@ function daySamples(name: string, dayMs: number): DayOfSign[] {
     startMs: dayMs,
     endMs: dayMs + DAY_MS,
     intervalMs: INTERVAL_MS,
-    // Gentle, so that the only urgent values are those that the scenario plans.
+    // Keep the effort low, so that the only urgent values are the planned ones.
     effortMax: 0.35,
   };
   for (const reading of simulateWearable(wearable)) {

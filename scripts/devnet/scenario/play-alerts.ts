@@ -6,7 +6,7 @@ import type { ScenarioContext } from './play-clinic.ts';
 
 const [PATIENT, DOCTOR] = ['ove-lindqvist', 'alice-berg'];
 
-/** One patient has alert e-mails on and limits of his own. One of his alerts is acknowledged, and one is open. */
+/** Gives one patient alert e-mails, custom limits, one acknowledged alert and one open alert. */
 export async function playAlerts({ cast, report, signal }: ScenarioContext): Promise<void> {
   const patient = cast.id(PATIENT);
   const [own, doctor] = [cast.client(PATIENT), cast.client(DOCTOR)];

@@ -61,7 +61,7 @@ export async function playClinic(
   await playLastDecisions(context);
 }
 
-/** Everything between the applications and the last decisions. */
+/** Plays all steps between the applications and the final decisions. */
 async function playCare(context: ScenarioContext, wearableDays = WEARABLE_DAYS): Promise<void> {
   await playGuardians(context);
   await playAssignments(context);
@@ -239,7 +239,10 @@ async function playMoves({ cast, plan, report, signal }: ScenarioContext): Promi
   report(`${plan.moves.length} patients have asked to move to another institution`);
 }
 
-/** One administrator of the patient's home proposes, the other one confirms, and the patient accepts. */
+/**
+ * One administrator of the patient's institution proposes the guardian, the other confirms, and the patient
+ * accepts.
+ */
 async function playGuardians(context: ScenarioContext): Promise<void> {
   const { plan, report } = context;
   await Promise.all(plan.guardianships.map((planned) => playGuardian(context, planned)));

@@ -39,8 +39,8 @@ function summaryOf(account: string, plan: ClinicPlan): UploadRecord {
     .filter((person) => person.account === account)
     .flatMap((person) => generateChart(person, plan))
     .map(({ resource }) => ({ fullUrl: urn(), resource: parseResource(resource) }))
-    // Only the key information, because a doctor's page does not renew a summary that has more than it would
-    // write.
+    // Include only the key information, because a doctor's page does not refresh a summary with more content
+    // than it would write itself.
     .filter(
       ({ resource }) => resource.resourceType !== 'Observation' || resource['id'] === 'visit-0-blood-group',
     );

@@ -29,7 +29,7 @@ async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promi
     answering = { request };
   }
   const { categories, months, include, purpose, days, opens } = planned;
-  // Counted from the plan's day, so that the date is the same for everybody.
+  // Count from the plan's day, so that the expiry date is the same for everybody.
   const expiresAtMs = plan.endMs + days * DAY_MS;
   const terms = { delegate, categories, months, ...include, purpose, expiresAtMs, ...answering };
   const { grant, height } = await issuer.chart({ patient }).share(terms, { signal });
@@ -67,7 +67,7 @@ async function tryTooLate(
 /** Creates pending requests and one refused request. */
 export async function playRequests(context: ScenarioContext): Promise<void> {
   const { cast, plan, report, signal } = context;
-  // Each requester's requests run in sequence, since she can have only one open request per patient.
+  // Each requester's requests run in sequence, since only one request per patient can be open.
   const byAsker = Map.groupBy(plan.requests, ({ from }) => from);
   await Promise.all(
     [...byAsker].map(async ([from, requests]) => {
@@ -90,8 +90,8 @@ export async function playRequests(context: ScenarioContext): Promise<void> {
 }
 
 /**
- * A request does not contain the patient's name, so, as on the page, each doctor stores the names encrypted
- * to herself.
+ * Stores patient names encrypted for each requesting doctor, as the page does, because a request does not
+ * contain the name.
  */
 async function noteNames({ cast, plan, signal }: ScenarioContext): Promise<void> {
   const doctors = plan.people.filter(({ role }) => role === 'doctor');

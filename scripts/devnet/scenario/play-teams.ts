@@ -3,7 +3,9 @@ import { toHex } from '#crypto';
 import { addStaff, foundTeam } from '../found-team.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 
-/** A practice enrols a patient who has no account, and refers her to a ward of another institution. */
+/**
+ * A practice enrols a patient who has no account, and refers the patient to a ward of another institution.
+ */
 export async function playTeams({ cast, report, signal }: ScenarioContext): Promise<void> {
   const options = { signal };
   const office = (home: string): [PhrClient, PhrClient] => [

@@ -10,7 +10,7 @@ import { planClinic, requireClinicHomes } from './clinic-plan.ts';
 import { playClinic, type ClinicSizeOptions } from './play-clinic.ts';
 import { SCENARIOS, type DevnetPlan, type Scenario } from '../plan.ts';
 
-/** @throws UsageError for another name */
+/** @throws UsageError for an unknown name */
 export function scenarioNamed(name: string | undefined): Scenario {
   const found = SCENARIOS.find((scenario) => scenario === (name ?? 'empty'));
   if (found === undefined) throw new UsageError(`--scenario takes ${SCENARIOS.join(' or ')}`);
