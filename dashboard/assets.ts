@@ -27,9 +27,9 @@ export const COMPRESSED_ENCODINGS = new Map([
   ['gzip', '.gz'],
 ]);
 
-/** What the node serves to a browser besides the API. */
+/** The static files that the node serves to browsers. */
 export interface Assets {
-  /** By path, hash in the name: `/assets/main.012abcd.js`. */
+  /** Files keyed by their hashed path, such as `/assets/main.012abcd.js`. */
   files: ReadonlyMap<string, Asset>;
   page: Asset;
   /** The service worker, which caches the app for offline use. Browsers revalidate it every time. */

@@ -7,14 +7,17 @@ export interface Chunk {
   modules: string[];
   /** The source file whose entry point this chunk is, if any. */
   entry: string | null;
-  /** Scripts that a browser fetches before the first line of this one runs. */
+  /** The scripts that a browser must fetch before this one runs. */
   imports: string[];
-  /** Scripts that it may fetch later. */
+  /** The scripts that this one may fetch later. */
   dynamicImports: string[];
   styles: string[];
 }
 
-/** By name of the script. The page, the worker and the service worker are bundled separately; all three are listed. */
+/**
+ * Chunks keyed by script name. The page, the worker and the service worker are bundled separately; all three
+ * are listed.
+ */
 export type Chunks = Record<string, Chunk>;
 
 const PACKAGES = '/node_modules/';

@@ -1,9 +1,12 @@
-/** The API routes that keep ending in an unexpected error, whatever its cause. */
+/** Tracks the API routes that repeatedly fail with an unexpected error, whatever its cause. */
 import type { Clock } from '#node/services';
 import type { ResponseMetric } from './options.ts';
 
 const FAILURES_IN_A_ROW = 3;
-/** A load balancer sends no requests to a node that is not ready, so no success might ever clear a failure. */
+/**
+ * Failures expire, because a load balancer sends no requests to an unready node, so no success would ever
+ * clear them.
+ */
 export const FAILURE_KEPT_MS = 60_000;
 
 export class FailingRoutes {
@@ -14,7 +17,7 @@ export class FailingRoutes {
     this.#clock = clock;
   }
 
-  /** A refusal, such as `forbidden`, says nothing about whether the route works. */
+  /** A refusal such as `forbidden` does not show whether the route works. */
   answered({ route, code }: Pick<ResponseMetric, 'route' | 'code'>): void {
     if (route === '' || (code !== undefined && code !== 'internal')) return;
     const before = this.#failures.get(route);

@@ -6,7 +6,10 @@ import { closeGracefully, createHttpServer, startListening } from './http-listen
 import type { MailMetrics } from './mail/mail-notifier.ts';
 import { DEFAULT_LIMITS, type Dashboard, type ResponseMetric } from './options.ts';
 
-/** Seconds: a proven read takes a few milliseconds, an answer that waits for a block some tenths of a second. */
+/**
+ * Histogram buckets in seconds. A proven read takes a few milliseconds, and waiting for a block takes a few
+ * hundred.
+ */
 const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const SERVED_MAX = 16;
 
@@ -170,7 +173,8 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
     labelNames: ['code'],
     registers: [registry],
   });
-  // It has no labels, so that it starts at zero and Prometheus sees the first failure as an increase.
+  // This counter has no labels, so that it starts at zero and Prometheus sees the first failure as an
+  // increase.
   const failures = new Counter({
     name: 'phr_http_failures_total',
     help: 'requests that failed through no fault of the caller',
@@ -273,7 +277,7 @@ function createRegistry(options: MetricsServerOptions): Registry {
     help: 'free space on the data disk; below 512 MiB the node accepts no more records',
     registers: [registry],
     async collect() {
-      // A disk that is gone must not take the other metrics with it.
+      // A missing disk must not make the other metrics fail.
       await freeBytes().then(
         (bytes) => this.set(bytes),
         () => this.remove(),

@@ -12,8 +12,8 @@ export interface TokenBucketRate {
 }
 
 /**
- * The limits that grow with the number of open pages. Besides its stream, a page holds a few connections while it is busy.
- * @param streamsMax event streams of signed-in people
+ * The limits that scale with the number of open pages. A busy page uses a few connections besides its stream.
+ * @param streamsMax the maximum number of event streams for signed-in users
  */
 export const limitsForStreams = (streamsMax: number) => ({
   streamsMax,
@@ -22,25 +22,27 @@ export const limitsForStreams = (streamsMax: number) => ({
 });
 
 export const DEFAULT_LIMITS = {
-  /** Requests of one signed-in account. */
+  /** The request rate limit for one signed-in account. */
   accountRate: { perSecond: 200, burst: 1000 },
-  /** Requests without a session from one address (an IPv6 network of 64 bits counts as one). */
+  /** The rate limit for requests without a session from one address. An IPv6 /64 counts as one address. */
   addressRate: { perSecond: 200, burst: 1000 },
-  /** Challenges, sign-ins and attempts to unlock an account from one address. */
+  /** The rate limit for challenges, sign-ins and unlock attempts from one address. */
   signInRate: { perSecond: 20, burst: 200 },
-  /** `person.register` transactions from one address. */
+  /** The rate limit for `person.register` transactions from one address. */
   registrationRate: { perSecond: 2, burst: 50 },
   ...limitsForStreams(STREAMS_MAX_DEFAULT),
   sessionsPerAccountMax: 16,
-  /** Two for each session, because a reloaded page opens its stream before the old one is seen to close. */
+  /**
+   * Two streams per session, because a reloaded page opens its stream before the old one is seen to close.
+   */
   streamsPerAccountMax: 32,
-  /** Bytes of request bodies that are being received at one time, all requests together. */
+  /** The maximum total size of the request bodies being received at any one time. */
   bodyBytesInFlightMax: 128 * 1024 * 1024,
-  /** A client that has not sent all its headers by then is cut off. */
+  /** The timeout for receiving a request's headers. */
   headersTimeoutMs: 10_000,
-  /** A client that has not sent its whole request by then is cut off. */
+  /** The timeout for receiving a whole request. */
   requestTimeoutMs: 60_000,
-  /** The longest that a service may work on one request. */
+  /** The timeout for handling one request. */
   serviceTimeoutMs: 60_000,
 };
 
@@ -48,7 +50,7 @@ export type DashboardLimits = typeof DEFAULT_LIMITS;
 
 /** A response of the HTTP API, described only by values that are safe to use as metric labels. */
 export interface ResponseMetric {
-  /** As in ROUTES; empty for a page or an unknown path. */
+  /** The route pattern from ROUTES; empty for a page or an unknown path. */
   readonly route: string;
   /** The error code, for a refusal. */
   readonly code?: string;
@@ -74,7 +76,7 @@ export interface DashboardOptions {
   backend: Backend;
   /** Address to bind; 127.0.0.1 by default. Anything but a loopback address needs `behindProxy`. */
   host?: string;
-  /** 0 takes any free port. */
+  /** The port to listen on; 0 picks any free port. */
   port: number;
   /** Lowercase label: the page is at `http://<name>.localhost:<port>`. */
   name: string;
@@ -87,11 +89,11 @@ export interface DashboardOptions {
   trustedNetworks?: readonly string[];
   /** Exact origins of applications that may use the API from a browser, with bearer tokens. */
   allowedOrigins?: readonly string[];
-  /** A second listener, which speaks TLS itself. */
+  /** A second listener, which terminates TLS itself. */
   tls?: TlsOptions;
   /** The `https://host` that the proxy or `tls` serves. */
   publicOrigin?: string;
-  /** File of the wrapped roots of accounts; kept in memory only when absent. */
+  /** The file that stores accounts' wrapped roots. If omitted, they are kept only in memory. */
   accountsFile?: string;
   /** The institution's file of local codes, which the pages apply to the results that they write. */
   localCodes?: Uint8Array | undefined;

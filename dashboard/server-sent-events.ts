@@ -13,7 +13,7 @@ import { StreamQuota, type StreamLimits, type StreamOwner } from './security/str
 
 /** A viewer may report a lost connection after two of these intervals without an event. */
 export const SSE_HEARTBEAT_MS = 5_000;
-/** How soon a change of status that no event announced reaches the viewers. */
+/** The interval at which the status is polled for changes that no event announces. */
 export const STATUS_POLL_MS = 1_000;
 export const RECENT_BLOCKS_MAX = 20;
 /** A viewer with this many unread bytes is disconnected; its browser reconnects automatically. */
@@ -27,9 +27,9 @@ const BATCH_PAUSE_MS_MAX = 1_000;
 
 /** A client that requests events. */
 export interface Subscriber extends StreamOwner {
-  /** The newest block that it knows (`Last-Event-ID`). */
+  /** The newest block that the client has seen (`Last-Event-ID`). */
   readonly afterHeight: number;
-  /** The request's live session, or what happened to that session. */
+  /** The request's live session, or the reason why it ended. */
   readonly session: { id: string } | 'ended' | 'closed' | undefined;
 }
 
@@ -63,7 +63,7 @@ export class SseHub {
   #cancelPoll: (() => void) | undefined;
   #cancelPause: (() => void) | undefined;
   #unsubscribe: (() => void) | undefined;
-  /** Called when a session gets a stream, and with false whenever it was last seen without one. */
+  /** Called with true when a session gets a stream, and with false whenever it is seen without one. */
   onWatch: (session: string, isWatched: boolean) => void = () => undefined;
 
   constructor(init: { services: NodeServices; clock: Clock; logger: Logger; limits: StreamLimits }) {
@@ -121,7 +121,10 @@ export class SseHub {
     return { ...news, session: 'live', hasAdvice };
   }
 
-  /** Tells a session's streams that it is over. They stay open as anonymous ones, if there is room. */
+  /**
+   * Notifies a session's streams that the session has ended. They stay open as anonymous streams if the quota
+   * allows.
+   */
   sessionEnded(id: string, isClosed: boolean): void {
     this.#pollers.delete(id);
     for (const viewer of this.#viewers) {
@@ -183,7 +186,7 @@ export class SseHub {
     this.#flush();
   }
 
-  /** Sends what has not been sent, unless the pause after the last batch is still running. */
+  /** Sends the pending events, unless the pause after the last batch is still running. */
   #flush(): void {
     if (this.#cancelPause !== undefined) return;
     const { blocks, peers, status } = this.#unsent;
@@ -247,7 +250,7 @@ export class SseHub {
 
 const statusText = (status: NodeStatus): string => JSON.stringify(statusSchema.parse(status));
 
-/** `closed` follows a suspension or a change of keys: nothing of this person's may stay in the window. */
+/** `closed` follows a suspension or a key change, and tells the page to clear all of this user's data. */
 const sessionFrame = (state: 'ended' | 'closed'): string => frame('session', JSON.stringify({ state }));
 
 function blockFrame(block: BlockEvent): string {

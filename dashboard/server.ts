@@ -64,11 +64,11 @@ const READ_ON_MS = 10_000;
 const END_PAUSE_MS = 250;
 
 interface NodeDashboard extends Dashboard {
-  /** The node's status, with what only its HTTP server knows. */
+  /** The node's status, including the HTTP server's own fields. */
   readonly status: () => NodeStatus;
   /** When the served certificate expires; undefined if there is none. */
   readonly certificateExpiresAtMs: () => number | undefined;
-  /** Undefined when it has no mail server. */
+  /** Undefined if no mail server is configured. */
   readonly mailFigures: () => MailMetrics | undefined;
 }
 
@@ -264,7 +264,8 @@ class RequestRouter {
       const client = this.#checkOrigin(ctx);
       if (client === 'application') {
         admitApplication(ctx);
-        // Not rate-limited: a preflight has no token, so it would count a signed-in user's requests against her address.
+        // Preflights are not rate-limited: they carry no token, so a signed-in user's requests would count
+        // against the IP address.
         if (ctx.method === 'OPTIONS') return answerPreflight(ctx);
       }
       const caller = this.#callerOf(ctx, client);
@@ -316,7 +317,7 @@ class RequestRouter {
         readCookie(ctx.headers.cookie, OPENID_COOKIE, { isPlain: this.#isPlain(ctx) }),
     };
     const router = new Router({ prefix: API_PREFIX, sensitive: true, strict: true });
-    /** Most routes have no parameter, and are found without trying the pattern of each. */
+    /** Most routes have no parameters, so look them up directly instead of trying every pattern. */
     const plain = new Map<string, (ctx: Context) => Promise<void>>();
     for (const route of ROUTES) {
       const handler = handlers[routeKey(route)] as AnyHandler;

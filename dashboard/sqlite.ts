@@ -5,7 +5,10 @@ import { maintainChecksums, prepareAccountsDatabase } from '#node/services';
 
 const BUSY_TIMEOUT_MS = 5_000;
 
-/** Opens `accounts.sqlite`, or `:memory:`. A change is on the disk when it returns. @throws StorageError `schema-unknown` */
+/**
+ * Opens `accounts.sqlite`, or `:memory:`. Every write is durable when it returns.
+ * @throws StorageError `schema-unknown`
+ */
 export function openAccounts(file: string): DatabaseSync {
   const database = openDatabase(file, 'FULL');
   try {
@@ -28,7 +31,7 @@ export function openDisposable(file: string, schema: string): DatabaseSync {
   return database;
 }
 
-/** Deleted rows are overwritten. */
+/** Opens a database in which deleted rows are overwritten on disk. */
 function openDatabase(file: string, synchronous: 'FULL' | 'NORMAL'): DatabaseSync {
   if (file !== ':memory:') mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });

@@ -16,11 +16,11 @@ export interface CredentialProofDeps {
 }
 
 /**
- * Requires the account's signature on a request that adds or removes a credential: a session alone may have been left
- * behind or stolen. Programs of earlier releases do not sign the request. For them the signature of a sign-in within the
- * last minute counts, and they answer `unauthorized` by signing in again and repeating the request.
- *
- * @throws ServiceError `unauthorized` without a signature, `forbidden` for one that is wrong, expired or already used
+ * Requires the account's signature on a request that adds or removes a credential, because the session may
+ * have been left open or stolen. Clients of earlier releases do not sign the request, so a sign-in within the
+ * last minute is accepted instead. Those clients respond to `unauthorized` by signing in again and retrying.
+ * @throws ServiceError `unauthorized` without a signature, `forbidden` for one that is wrong, expired or
+ * already used
  */
 export function requireCredentialProof(
   { services, backend, challenges, sessions }: CredentialProofDeps,

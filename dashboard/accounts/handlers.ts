@@ -96,7 +96,10 @@ function wrapHandlers(deps: AccountHandlerDeps) {
   } satisfies Partial<RouteHandlers>;
 }
 
-/** Withholds a wrapped root until the provider has admitted its owner. Her own session shows that it has. */
+/**
+ * Withholds a wrapped root until the OpenID provider has admitted its owner. The owner's session is proof of
+ * admission.
+ */
 async function admitOwner(
   deps: AccountHandlerDeps,
   lookup: Uint8Array,
@@ -114,7 +117,8 @@ async function evaluatePassphrase(
   { actor, body, ip, host, browserTag, signal }: HandlerRequest<{ blinded: string; isNew: boolean }>,
 ): Promise<HandlerResponse> {
   const { isNew } = body;
-  // A new passphrase goes to every institution, which only an account may ask for. Clients then sign in and ask again.
+  // A new passphrase is sent to every institution, which requires a session. On this error, clients sign in
+  // and retry.
   if (isNew && actor.kind !== 'account') throw new ServiceError('unauthorized');
   const isApproved = actor.kind === 'account' && actor.account.state === 'active';
   const admission = budget.take({
@@ -176,7 +180,7 @@ function sessionHandlers({ services, sessions }: AccountHandlerDeps) {
   } satisfies Partial<RouteHandlers>;
 }
 
-/** A person may end her own sessions, and so may the administrators of her institution. */
+/** A user's sessions can be ended by that user or by an administrator of the user's institution. */
 function mayEndSessions(actor: HandlerRequest<unknown>['actor'], person: LedgerAccount | undefined): boolean {
   if (actor.kind !== 'account' || person === undefined) return false;
   const { id, role, home } = actor.account;

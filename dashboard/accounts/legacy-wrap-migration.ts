@@ -36,7 +36,10 @@ export class LegacyWrapMigration {
     this.#later(FIRST_MS);
   }
 
-  /** Upgrades waiting passphrases now, because somebody may be signing in with one. Resolves within a few seconds. */
+  /**
+   * Upgrades pending passphrases immediately, because a user may be signing in with one. Resolves within a
+   * few seconds.
+   */
   async catchUp(): Promise<void> {
     if (this.#stopped.signal.aborted || !this.#init.wraps.hasLegacy()) return;
     const waited = Promise.withResolvers<void>();
@@ -87,7 +90,7 @@ export class LegacyWrapMigration {
         const secrets = hardenedSecrets(item, { evaluated: [evaluated], proof }, publicKey);
         return [{ lookup: secrets.lookup, box: sealAccountBox(secrets, wrap.box) }];
       } catch {
-        // A false answer of one institution is skipped; the other answers are enough.
+        // Skip an invalid response from one institution; the other responses are enough.
         return [];
       }
     });

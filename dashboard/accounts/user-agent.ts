@@ -1,4 +1,4 @@
-/** The details by which a user recognises her own device. */
+/** The details that help users recognise their own devices. */
 export interface UserAgentSummary {
   readonly browser: (typeof BROWSERS)[number][0] | 'program' | 'other';
   readonly system: (typeof SYSTEMS)[number][0] | 'other';

@@ -7,7 +7,10 @@ import {
   type DamageListener,
 } from '#node/services';
 
-/** Reads the whole rows that meet a condition. @throws DamageError if any of them fails its checksum */
+/**
+ * Selects the full rows that match a condition.
+ * @throws DamageError if any row fails its checksum
+ */
 export type VerifiedSelect = (
   table: 'wraps' | 'doors' | 'mail',
   condition: string,

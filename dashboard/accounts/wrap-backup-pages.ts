@@ -21,7 +21,9 @@ const PAGE_BYTES_MAX = 7 * 1024 * 1024;
  * encryption overhead.
  */
 const PAGE_FULL_BYTES = PAGE_BYTES_MAX - 512 * 1024;
-/** Upper bounds of what a wrap and a hardened wrap take on a page, besides their boxes and the label. */
+/**
+ * Upper bounds on the page space used by a wrap and by a hardened wrap, excluding their boxes and the label.
+ */
 const WRAP_OVERHEAD_BYTES = 160;
 const HARDENED_OVERHEAD_BYTES = 50;
 const FIELD_BYTES_MAX = 4096;
@@ -57,7 +59,10 @@ export class WrapBackupPages implements PeerBackupSource {
     this.#onChange = listener;
   }
 
-  /** The wrap or the person's address with this id was changed. For a wrap, call it in the transaction that does so. */
+  /**
+   * Marks the page of a wrap or an e-mail address as changed. For a wrap, call this in the transaction that
+   * changes it.
+   */
   changed(lookup: Uint8Array): void {
     const page = lookup[0] ?? 0;
     if (this.#early === undefined) this.#raise(page);
@@ -103,7 +108,7 @@ export class WrapBackupPages implements PeerBackupSource {
       }),
     );
     const bytes = encode([...wraps, ...addresses]);
-    // `hasRoomFor` bounds only the wraps, which matter more.
+    // `hasRoomFor` limits only the wraps. They matter more, so drop the addresses if the page is too large.
     return bytes.length > PAGE_BYTES_MAX - SEALING_BYTES ? encode(wraps) : bytes;
   }
 
@@ -132,8 +137,8 @@ export class WrapBackupPages implements PeerBackupSource {
       // Newer local data must be sent to the other members too.
       if (isYounger !== undefined || this.#hasUnsentAddress(page)) this.changed(Uint8Array.of(page));
     });
-    // As after every change to a wrap: the log must hold no removed box, and never the only copy of a new
-    // one.
+    // Truncate the write-ahead log, as after every change to a wrap. It must never hold a removed box or the
+    // only copy of a new one.
     truncateLog(database);
   }
 
@@ -159,7 +164,7 @@ export class WrapBackupPages implements PeerBackupSource {
     for (const page of new Set([...early, ...unkept, ...unsent])) this.#raise(page);
   }
 
-  /** Keeps the counts of what waits to be mailed, which the page does not have. */
+  /** Preserves the counts of pending notifications, which are not in the backup page. */
   #mergeAddresses(page: number, revision: number, addresses: readonly ReturnType<typeof addressOf>[]): void {
     const database = this.#database;
     const listed = new Set(addresses.map(({ person }) => toHex(person)));

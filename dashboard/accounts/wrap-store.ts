@@ -22,7 +22,7 @@ const DECOY = { nonce: 24, commitment: 32, box: 80 } as const;
 const IS_LEGACY = `kind = 'passphrase' AND lookup NOT IN (SELECT lookup FROM doors)`;
 const IS_UNHARDENED = `${IS_LEGACY} AND lookup NOT IN (SELECT wrap FROM doors)`;
 
-/** One institution's id and box of a wrap. */
+/** The id and box of a wrap as hardened by one institution. */
 export interface StoredHardenedWrap {
   readonly lookup: Uint8Array;
   readonly box: Uint8Array;
@@ -37,7 +37,7 @@ export interface StoredWrap {
   readonly lookup: Uint8Array;
   readonly kind: WrapKind;
   readonly box: Uint8Array;
-  /** The user's name for the credential, encrypted under her root key. */
+  /** The user's name for the credential, encrypted under the user's root key. */
   readonly label: Uint8Array;
   readonly createdAtMs: number;
 }
@@ -52,7 +52,7 @@ export class WrapStore {
   readonly #database: DatabaseSync;
   readonly #select: VerifiedSelect;
   readonly #decoyKey: Uint8Array;
-  /** Whether there is a legacy wrap that still waits for hardening; looked up again after a change. */
+  /** Caches whether any legacy wrap still needs hardening. Reset after each change. */
   #hasLegacy: boolean | undefined;
 
   /**
@@ -68,7 +68,7 @@ export class WrapStore {
       this.#select = createVerifiedSelect(this.#database, onDamage);
       this.#decoyKey = this.#keepDecoyKey(random);
       this.pages = new WrapBackupPages(this.#database, this.#select, now);
-      // What was removed while a backup was reading is still in the log.
+      // Rows that were deleted during a backup are still in the write-ahead log.
       truncateLog(this.#database);
     } catch (cause) {
       if (cause instanceof StorageError && cause.code === 'schema-unknown')
@@ -110,7 +110,10 @@ export class WrapStore {
     return outcome;
   }
 
-  /** Whether a passphrase here has no hardened wrap yet, so that current clients cannot sign in with it. */
+  /**
+   * Whether any stored passphrase lacks a hardened wrap. Current clients cannot sign in with such a
+   * passphrase.
+   */
   hasLegacy(): boolean {
     this.#hasLegacy ??= this.#get(`SELECT 1 FROM wraps WHERE ${IS_UNHARDENED} LIMIT 1`) !== undefined;
     return this.#hasLegacy;
@@ -225,7 +228,7 @@ export class WrapStore {
     return count(this.#get('SELECT COUNT(*) AS n FROM wraps')) >= WRAPS_MAX;
   }
 
-  /** Returns the key of the decoys, which is `random` at the first opening. */
+  /** Returns the stored decoy key. `random` becomes that key when the database is first opened. */
   #keepDecoyKey(random: Uint8Array): Uint8Array {
     this.#database.prepare("INSERT OR IGNORE INTO meta VALUES ('decoy', ?)").run(random);
     return blob(this.#get("SELECT value FROM meta WHERE name = 'decoy'")?.['value']);

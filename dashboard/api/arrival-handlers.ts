@@ -2,7 +2,10 @@ import { toBase64Url } from '#crypto';
 import type { NodeServices } from '#node/services';
 import { accountOf, decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
 
-/** Sealed notes between an HL7 server and a team's desk. The session says who reads or writes. */
+/**
+ * Handlers for encrypted arrival notes between an HL7 server and a team's desk. The reader or writer is taken
+ * from the session.
+ */
 export function arrivalHandlers(services: Pick<NodeServices, 'arrivals'>) {
   return {
     'POST /arrivals': ({ actor, body: { kind, box, ...place } }) => {

@@ -35,9 +35,9 @@ export class BodyReader {
   }
 
   /**
-   * The decoded body, shape not checked yet.
-   *
-   * @throws HttpError `media-type-refused`; ServiceError `too-large`, `malformed`, `unavailable` (budget spent)
+   * Reads and decodes the body, without validating it.
+   * @throws HttpError `media-type-refused`; ServiceError `too-large`, `malformed`, `unavailable` (memory
+   * budget exhausted)
    */
   async receive(request: IncomingMessage, kind: BodyKind): Promise<ReceivedBody> {
     if (kind !== 'none') checkMediaType(request, kind);

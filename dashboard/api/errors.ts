@@ -9,7 +9,10 @@ import {
   type ServiceErrorDetails,
 } from '#node/services';
 
-/** A refusal of the HTTP layer; `facts` as in a ServiceError: no plaintext, keys, keywords or names. */
+/**
+ * An error from the HTTP layer. As in a ServiceError, `facts` must not contain plaintext, keys, keywords or
+ * names.
+ */
 export class HttpError extends CodedError<HttpErrorCode, ServiceErrorDetails> {
   override readonly name = 'HttpError';
   readonly headers: Readonly<Record<string, string>>;

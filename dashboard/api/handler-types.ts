@@ -19,7 +19,7 @@ export interface HandlerRequest<Body> {
   accept: string | undefined;
   client: ClientKind;
   ip: string | undefined;
-  /** The `Host` header: one of the names under which this node answers. */
+  /** The `Host` header, which is one of this node's allowed host names. */
   host: string;
   /** The account tag in the cookie of a browser that has signed in before (see `KnownBrowsers`). */
   browserTag: () => string | undefined;
@@ -45,7 +45,7 @@ export function accountOf(actor: Requester): LedgerAccount {
   return actor.account;
 }
 
-/** Decoded base64url; `malformed` names the field, never its content. */
+/** Decodes a base64url field. The `malformed` error names the field but never includes its content. */
 export function decodeBase64Field(text: string, field: string, length?: number): Uint8Array {
   let bytes: Uint8Array;
   try {

@@ -55,7 +55,7 @@ export interface HandlerDeps extends AccountHandlerDeps {
   services: NodeServices;
   openApi: () => object;
   localCodes?: Uint8Array | undefined;
-  /** The node's status, with what only its HTTP server knows. */
+  /** The node's status, including the HTTP server's own fields. */
   status: () => NodeStatus;
   /** Undefined if the institution has no mail server configured. */
   notifier: () => MailNotifier | undefined;
@@ -140,7 +140,8 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions, pr
       const isShutOut = account.state === 'suspended' && body.toObject !== true;
       if (isShutOut || !mayHoldSession(account))
         throw new ServiceError('forbidden', { state: account.state });
-      // Like a suspension, the provider must not be able to silence an objection.
+      // Skip the OpenID provider for a session that only raises an objection: neither the provider nor a
+      // suspension may block one.
       const admission: Admission =
         body.toObject === true && typeof account.login === 'string'
           ? { toObject: true }
@@ -172,7 +173,8 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions, pr
       const key = token === undefined ? undefined : sessions.wrappingKeyOf(token);
       if (key === undefined || actor.kind !== 'account') throw new ServiceError('unauthorized');
       const { id, state } = actor.account;
-      // The pages ask for this key after every sign-in. Anybody can register, so only approval makes a browser known.
+      // The app requests this key after every sign-in. Anybody can register, so set the known-browser cookie
+      // only for approved accounts.
       const known = state === 'active' ? { headers: { 'Set-Cookie': browsers.cookieFor(id) } } : {};
       return replyJson({ person: toHex(id), key: toBase64Url(key) }, known);
     },
@@ -200,7 +202,7 @@ function ledgerHandlers({ services }: HandlerDeps) {
       for (const { sender, kind } of wires.map((wire) => services.describe(wire))) {
         if (!equalBytes(sender, accountOf(actor).id))
           throw new ServiceError('forbidden', { sender: 'another account' });
-        // Other kinds cost more, so each must count against the rate limit by itself.
+        // Other kinds are more expensive, so they cannot be batched: each must count against the rate limit.
         if (kind !== 'access.report') throw new ServiceError('malformed', { field: 'transactions' });
       }
       setMaxListeners(2 * REPORTS_MAX, signal);
@@ -251,7 +253,7 @@ const readLog = (services: NodeServices, { patient, lanes }: LogQuery) =>
     lanes.map((lane) => ({ ...lane, writer: fromHex(lane.writer) })),
   );
 
-/** Null for a log that is not available, and for those that no longer fit into one answer. */
+/** Returns null for each log that is unavailable or does not fit into the response. */
 function readLogs(services: NodeServices, queries: readonly LogQuery[]) {
   let bytes = 0;
   return queries.map((query) => {
@@ -268,8 +270,9 @@ function readLogs(services: NodeServices, queries: readonly LogQuery[]) {
 }
 
 /**
- * After `unavailable`, a client makes the lists from the blocks. A client of release 0.3.0 cannot decode the blocks of later
- * rules and would blame this node for a false proof, so it is told to try again instead.
+ * On `unavailable`, a client falls back to building the lists from blocks. A 0.3.0 client cannot decode
+ * blocks of later rules versions and would report an invalid proof from this node, so it is told to retry
+ * instead.
  */
 async function readDirectory(
   services: NodeServices,

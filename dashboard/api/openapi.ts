@@ -21,8 +21,7 @@ const ACCESS_TEXTS: Record<ApiRoute['access'], string> = {
 };
 
 /**
- * The OpenAPI 3.1 document, made from ROUTES and the schemas that check requests and answers.
- *
+ * Generates the OpenAPI 3.1 document from ROUTES and the request and response schemas.
  * @param version version of the node
  */
 export function openApiDocument(version: string): object {

@@ -25,7 +25,7 @@ export interface Caller {
   /** Whether that address is in `api.trustedNetworks`. */
   isTrusted: boolean;
   token: string | undefined;
-  /** The request's live session, or what happened to that session. */
+  /** The request's live session, or the reason why it ended. */
   session: Subscriber['session'];
   agent?: string | undefined;
   accept?: string | undefined;
@@ -44,7 +44,7 @@ export interface PipelineDeps {
   openIdCookieOf(ctx: Context): string | undefined;
 }
 
-/** Routes on which a caller without a session can try secrets. */
+/** Routes on which an unauthenticated caller could guess secrets. */
 const SIGN_IN_ROUTES: ReadonlySet<string> = new Set([
   '/openid/authorization',
   '/openid/callback',
@@ -179,7 +179,7 @@ function send(ctx: Context, route: ApiRoute, answer: HandlerResponse, caller: Ca
       return send(ctx, route, { kind: 'json', value: hub.latest(subscriberOf(ctx, caller)) }, caller, hub);
     case 'events':
       hub.attach(ctx.res, subscriberOf(ctx, caller));
-      // From here on the hub writes to the response.
+      // From here on, the event hub writes to the response.
       ctx.respond = false;
       return;
   }

@@ -1,6 +1,6 @@
 import type { RouteKey } from './schemas.ts';
 
-/** What each route is for: the summaries of the OpenAPI document and of docs/API.md. */
+/** The summary of each route, used in the OpenAPI document and docs/API.md. */
 export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'GET /status': 'Get the status of the node and the network, in the format of release 0.1.0.',
   'GET /status/details': 'Get the full status, including replication and rule versions.',

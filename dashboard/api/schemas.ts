@@ -41,7 +41,9 @@ export function requestSchemaOf(route: ApiRoute): z.ZodMiniType | undefined {
   return route.request === 'dag-cbor' ? storeRequestSchema : SCHEMAS[route.request];
 }
 
-/** The schema of a JSON answer. The server parses each answer with it, so that no unlisted field is sent. */
+/**
+ * The schema of a JSON response. The server parses every response with it, so unlisted fields are never sent.
+ */
 export function responseSchemaOf(route: ApiRoute): z.ZodMiniType | undefined {
   return isSchemaName(route.response) ? SCHEMAS[route.response] : undefined;
 }
@@ -51,7 +53,7 @@ const PATTERNS = api.ROUTES.map((route) => {
   return { method: route.method, pattern: new RegExp(`^${path.replace(/:[a-z]+/, '[^/]+')}$`) };
 });
 
-/** Methods of every path of the API, for 405 answers. */
+/** The HTTP methods that a path supports, for 405 responses. */
 export function allowedMethods(path: string): string[] {
   return PATTERNS.filter(({ pattern }) => pattern.test(path)).map(({ method }) => method);
 }

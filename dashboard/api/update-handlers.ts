@@ -1,4 +1,7 @@
-/** Tells a clinician's locked page whether anything is new. The node seals the token to itself, so it stores nothing. */
+/**
+ * Tells a clinician's locked page whether there are updates. The token is encrypted with the node's own key,
+ * so the node stores no state.
+ */
 import { DAY_MS, MINUTE_MS } from '#base';
 import { concatBytes, CryptoError, equalBytes, toBase64Url, utf8 } from '#crypto';
 import type { Clock, NodeServices } from '#node/services';

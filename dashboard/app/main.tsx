@@ -13,7 +13,7 @@ import { chooseLanguage, initLanguage } from './i18n/translate.ts';
 const root = document.getElementById('app');
 if (root === null) throw new Error('the page has no place for the app');
 interceptLinks(document.documentElement);
-// No top-level await: a language's script may import this one, and the two would wait for each other.
+// Avoid top-level await: a language chunk may import this module, which would deadlock.
 void chooseLanguage(initLanguage()).then(() => {
   resumeAndPersistSession();
   root.replaceChildren();

@@ -5,7 +5,7 @@ import { ServiceError, type Clock } from '#node/services';
 import { RateLimiter } from '../security/rate-limits.ts';
 import type { Subscriber } from './subscriber-store.ts';
 
-/** Maximum verification mails per hour, both for each person and for each address, whoever requests them. */
+/** The maximum number of verification e-mails per hour, applied to each person and to each address. */
 export const CODES_PER_HOUR = 3;
 export const CODE_LIFETIME_MS = 30 * MINUTE_MS;
 const TRIES_MAX = 5;

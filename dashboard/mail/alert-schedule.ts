@@ -1,6 +1,7 @@
 /**
- * Who is due an e-mail about a patient's urgent values. The ledger says what is open; this file keeps only which patients to
- * look at and what was sent, on the disk, so that a restart neither loses nor repeats a mail.
+ * Decides who is due an e-mail about a patient's urgent values. The ledger says which alerts are open. This
+ * module stores only which patients to check and what was sent, on disk, so that a restart neither loses nor
+ * repeats an e-mail.
  */
 import type { DatabaseSync } from 'node:sqlite';
 import { MINUTE_MS } from '#base';
@@ -15,7 +16,7 @@ export const ESCALATE_AFTER_MS = 15 * MINUTE_MS;
 /** Minimum time between two mails to one person about one patient, while nothing is acknowledged. */
 export const ALERT_MAIL_GAP_MS = 10 * MINUTE_MS;
 
-/** One mail to one person, for all the patients that it is due for. */
+/** One e-mail to one person, covering all the patients for whom one is due. */
 export interface AlertMail {
   readonly person: Uint8Array;
   readonly content: MailContent;
@@ -49,14 +50,14 @@ export class AlertSchedule {
     const all = this.#patients().flatMap((patient): Due[] => {
       const alert = this.#services.openAlert(patient);
       if (alert === undefined) {
-        // A node that is restoring its ledger knows nobody yet.
+        // A node that is restoring its ledger has no accounts yet.
         if (this.#services.account(patient) !== undefined) this.#close(patient);
         return [];
       }
       const isOverdue = nowMs >= alert.sinceMs + ESCALATE_AFTER_MS;
-      // Whoever typed the value was told on the page.
+      // The person who entered the value has already seen the alert on the page.
       const family = alert.family.filter((id) => isOverdue || !alert.writer || !equalBytes(id, alert.writer));
-      // Staff are never told of emergency access, so for them this topic stands for urgent values.
+      // Staff are never notified of emergency access, so for them this topic means urgent values.
       const nurses = alert.nurses.filter((id) => subscribers.hasChosen(id, 'emergency'));
       return [
         ...alert.doctors.map((person) => ({ person, role: 'doctor' as const })),
@@ -76,7 +77,10 @@ export class AlertSchedule {
     });
   }
 
-  /** @param isDelivered false when the address does not exist: trying again is pointless, and the doctor was not told */
+  /**
+   * @param isDelivered false if the address does not exist, in which case retrying is pointless and the
+   * doctor was not notified
+   */
   sent({ about }: AlertMail, nowMs: number, isDelivered: boolean): void {
     const insert = this.#database.prepare('INSERT OR REPLACE INTO alert_mails VALUES (?, ?, ?, ?, ?, ?)');
     inTransaction(this.#database, () => {
@@ -143,7 +147,7 @@ export class AlertSchedule {
   }
 }
 
-/** A patient's own mail does not say that it is about her health: others may read her inbox. */
+/** The e-mail to a patient does not mention health, because others may read the inbox. */
 function contentOf({ role }: Due, about: readonly Due[]): MailContent {
   if (role === 'family') return { kind: 'urgent' };
   if (role !== 'office') return { kind: about.some(({ isOverdue }) => isOverdue) ? 'reminder' : 'alert' };

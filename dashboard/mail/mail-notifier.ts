@@ -27,10 +27,10 @@ const RETRY_MS = 60_000;
 const RETRY_MS_MAX = 10 * MINUTE_MS;
 const POLL_INTERVAL_MS = 60_000;
 const BLOCKS_AT_ONCE = 20;
-/** When blocks concern nobody, the position is saved only once in this many blocks. */
+/** When blocks affect no subscriber, the position is saved only once every this many blocks. */
 const NOTED_EACH = 1_000;
 const SEND_CONCURRENCY = 50;
-/** A person waits on a page while her code is sent. */
+/** The timeout for sending a verification code, because the user is waiting on the page. */
 const CODE_SEND_MS_MAX = 45_000;
 const BOUNCE_REPORTED_MS = DAY_MS;
 
@@ -43,7 +43,7 @@ interface MailNotifierInit {
   readonly file: string;
   /** See `SubscriberStore`. */
   readonly onAddressChange: (person: Uint8Array) => void;
-  /** Where people sign in. */
+  /** The URL of the sign-in page. */
   readonly url: string;
 }
 
@@ -66,7 +66,10 @@ export class MailNotifier {
   readonly #deliveries: SlowDeliveries;
   readonly #stopping = new AbortController();
   readonly #unsubscribe: () => void;
-  /** Mails that failed, by the person's id in hex. After a restart they are all due at once. */
+  /**
+   * Retry state for failed e-mails, keyed by the person's hex id. After a restart they are all due
+   * immediately.
+   */
   readonly #retries = new Map<string, { readonly failures: number; readonly dueMs: number }>();
   #height: number;
   #newest: number;
@@ -80,7 +83,7 @@ export class MailNotifier {
   #sent = 0;
   #failed = 0;
   #undelivered = 0;
-  /** When an urgent mail last found no such address, by the person's id in hex. */
+  /** When an urgent e-mail last bounced, keyed by the person's hex id. */
   readonly #bouncedAtMs = new Map<string, number>();
 
   /** Undefined if no mail server is configured, in which case no addresses are stored either. */
@@ -103,7 +106,7 @@ export class MailNotifier {
       if (this.#stopping.signal.aborted) return;
       if (failure !== undefined && !(failure instanceof MailError))
         init.logger.error(describeFailure(failure), 'mailing-failed');
-      // The next round reports this mail, and sends what waited for the same person.
+      // The next round reports this e-mail, and sends anything queued for the same person.
       this.#sendAfter(failure === undefined || failure instanceof MailError ? 0 : POLL_INTERVAL_MS);
     });
     this.#newest = services.status().height;
@@ -208,7 +211,7 @@ export class MailNotifier {
     const peopleOf = (wanted: NotificationTarget['kind']): Uint8Array[] =>
       found.flatMap(({ kind, people }) => (kind === wanted ? people : []));
     for (const person of peopleOf('gone')) this.forget(person);
-    // Before the height is noted, so that a crash in between reads these blocks again.
+    // Do this before saving the height, so that these blocks are reread after a crash.
     const urgent = peopleOf('urgent-value');
     for (const patient of urgent) this.#alerts.watch(patient);
     const told = found.flatMap(({ kind, people, isForOffice = false }) =>
@@ -267,7 +270,7 @@ export class MailNotifier {
     }
   }
 
-  /** People who are due an urgent mail that has failed, or that waits behind a failure of the mail server. */
+  /** Counts the people whose urgent e-mail has failed or is blocked by a mail server failure. */
   #countUndelivered(): number {
     const { services, clock } = this.#init;
     const alerts = this.#alerts
@@ -278,7 +281,7 @@ export class MailNotifier {
     return [...people].filter((person) => this.#isPaused || this.#retries.has(person)).length;
   }
 
-  /** Alerts go before all other mail and, except for nurses, whatever topics were chosen. */
+  /** Sends alerts ahead of all other mail. Topic preferences are ignored, except for nurses. */
   async #sendAlerts(): Promise<void> {
     const { services, clock, logger } = this.#init;
     try {
@@ -322,7 +325,7 @@ export class MailNotifier {
     }
   }
 
-  /** The next mails to send. Those that failed least come first, so that no address can block the queue. */
+  /** The next e-mails to send, fewest failures first, so that no address can block the queue. */
   #due(): PendingNotifications[] {
     const nowMs = this.#init.clock.now();
     return this.#book
@@ -343,7 +346,7 @@ export class MailNotifier {
     // The node is still restoring its ledger.
     if (account === undefined) return this.#retryLater(person);
     try {
-      // Suspended people get urgent mails too: they may have to object to what is being done.
+      // Suspended users get urgent e-mails too, because they may need to object to an action.
       if (urgent > 0) await this.#send(subscriber, { kind: 'urgent' });
       else if (account.state === 'active') await this.#send(subscriber, { kind: 'news', count: news });
     } catch (error) {
@@ -371,7 +374,7 @@ export class MailNotifier {
   #accountOf(person: Uint8Array): LedgerAccount | undefined {
     const { services } = this.#init;
     const account = services.account(person);
-    // A node that lost its ledger knows no accounts until it has restored it.
+    // A node that lost its ledger has no accounts until it has restored it.
     if (account === undefined) return undefined;
     const hasLeft = account.state === 'revoked' || account.state === 'refused';
     if (!hasLeft && equalBytes(account.home, services.nodeId)) return account;

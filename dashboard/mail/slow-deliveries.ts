@@ -1,13 +1,13 @@
 /**
- * A mail server may take ten minutes to confirm a message. A delivery that is not over soon therefore goes on in the
- * background, so that other people's alerts do not wait behind it.
+ * A mail server may take ten minutes to confirm a message. A slow delivery therefore continues in the
+ * background, so that it does not delay other people's alerts.
  */
 import { setTimeout } from 'node:timers/promises';
 import { toHex } from '#crypto';
 import type { Clock } from '#node/services';
 
 const WAIT_MS = 2_000;
-/** Open connections to the mail server. With this many, a delivery waits until one of them ends. */
+/** The maximum number of open connections to the mail server. Further deliveries wait for a free one. */
 const DELIVERIES_MAX = 16;
 /** An urgent mail that has been under way for this long is reported as undelivered. */
 const OVERDUE_MS = 60_000;
@@ -22,7 +22,7 @@ interface Delivery {
 export class SlowDeliveries {
   readonly #clock: Clock;
   readonly #onEnd: (failure: unknown) => void;
-  /** By the recipient's id in hex. */
+  /** Running deliveries, keyed by the recipient's hex id. */
   readonly #running = new Map<string, Delivery>();
 
   /** @param onEnd called when a delivery ends in the background */

@@ -25,7 +25,10 @@ export interface OutgoingMail {
 const CONNECT_MS_MAX = 15_000;
 /** Some servers delay their greeting to deter spam. */
 const GREETING_MS_MAX = 60_000;
-/** RFC 5321, 4.5.3.2.6: a client that gives up earlier on a message that the server has taken sends it twice. */
+/**
+ * RFC 5321, 4.5.3.2.6: a shorter timeout can expire after the server has accepted a message, which is then
+ * sent twice.
+ */
 const SILENCE_MS_MAX = 10 * MINUTE_MS;
 const SEND_MS_MAX = 12 * MINUTE_MS;
 /**

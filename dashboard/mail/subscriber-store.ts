@@ -78,13 +78,13 @@ export class SubscriberStore {
         topics: MAIL_TOPICS.filter((_, i) => (bits & (1 << i)) !== 0),
       };
     } catch {
-      // Encrypted with a key that this node no longer has.
+      // The row was encrypted with a key that this node no longer has.
       this.forget(person);
       return undefined;
     }
   }
 
-  /** @param isOffice whether she is an administrator of this institution */
+  /** @param isOffice whether the subscriber is an administrator of this institution */
   put(person: Uint8Array, { address, language, topics }: Subscriber, isOffice: boolean): void {
     const box = this.#boxes.seal(concatBytes(CONTEXT, person), encode([address, language]));
     this.#database
@@ -142,7 +142,7 @@ export class SubscriberStore {
     inTransaction(this.#database, () => {
       for (const { topic, people, isForOffice } of found) {
         const column = topic === 'emergency' || topic === 'alert' ? 'urgent' : 'news';
-        // Silence counts as consent, so an alert goes to every address, whatever topics were chosen.
+        // Not objecting counts as consent, so an alert goes to every address regardless of topic preferences.
         const isWanted = topic === 'alert' ? 'TRUE' : `topics & ${bitsOf([topic])} != 0`;
         const one = `UPDATE mail SET ${column} = ${column} + 1 WHERE ${isWanted}`;
         for (const person of people) this.#database.prepare(`${one} AND person = ?`).run(person);

@@ -8,7 +8,9 @@ import type { OutgoingMail } from './smtp-client.ts';
 export type MailContent =
   | { kind: 'code'; code: string }
   | { kind: 'urgent' | 'alert' | 'reminder' }
-  /** To administrators. `accounts`: the numbers of their own doctors who have not answered. */
+  /**
+   * Sent to administrators. `accounts` lists the account numbers of their own doctors who have not responded.
+   */
   | { kind: 'escalation'; accounts: string }
   | { kind: 'news'; count: number };
 
@@ -24,7 +26,7 @@ interface Texts {
   readonly alert: string;
   readonly reminder: string;
   readonly escalation: string;
-  /** By the language's plural category. */
+  /** Texts keyed by the language's plural category. */
   readonly news: Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
   readonly signIn: string;
   readonly foot: string;
@@ -89,7 +91,7 @@ export function renderMail(
   const facts: Readonly<Record<string, string | number>> = { ...place, ...message };
   const fill = (text: string): string =>
     text.replaceAll(/\{(\w+)\}/g, (_, name: string) => String(facts[name] ?? ''));
-  // An administrator who signs in cannot see the alert.
+  // Omit the sign-in link from an escalation, because administrators cannot see the alert.
   const signIn = message.kind === 'escalation' ? [] : [texts.signIn];
   const body =
     message.kind === 'code'

@@ -1,4 +1,7 @@
-/** The provider's part in a sign-in (docs/SIGN-IN.md). Every node applies it, with or without a provider of its own. */
+/**
+ * The OpenID provider check during sign-in (docs/SIGN-IN.md). Every node applies it, even one without its own
+ * provider.
+ */
 import { equalBytes } from '#crypto';
 import type { LedgerAccount, NodeServices } from '#node/services';
 import { HttpError } from '../api/errors.ts';
@@ -48,7 +51,7 @@ async function admitUnlinked(
   const user = provider.userOf(browser.openIdCookie());
   if (user !== undefined && (await monitor.check(user.login)) !== 'refused') return { login: user.login };
   if (!options.required || browser.client !== 'page' || account.state !== 'active') return {};
-  // Unlinking is the administrators' remedy in an outage, so it must let the person in.
+  // Administrators unlink an account to work around a provider outage, so an unlinked user must be admitted.
   if (!(await monitor.isReachable())) return {};
   throw new HttpError('provider-required');
 }

@@ -5,14 +5,17 @@ import { describeFailure } from '../api/errors.ts';
 import type { Sessions } from '../security/sessions.ts';
 import type { LoginStore, LoginTimes } from './login-store.ts';
 
-/** Pause between checks of a login that has an open session. */
+/** The interval between checks of a login that has an open session. */
 export const RECHECK_MS = 60_000;
 /** Logins without a session are checked too, or a later outage would let a disabled user back in. */
 export const IDLE_RECHECK_MS = 15 * MINUTE_MS;
-/** The requests of one sign-in share one answer of the provider. */
+/** The requests of one sign-in reuse one response from the provider. */
 export const ANSWER_REUSE_MS = 5_000;
 const CHECKS_CONCURRENT_MAX = 8;
-/** Idle logins get this much of a sweep, so that thousands of them cannot delay the checks of open sessions. */
+/**
+ * The time budget for idle logins in each sweep, so that thousands of them cannot delay the checks of open
+ * sessions.
+ */
 const IDLE_SWEEP_MS_MAX = 15_000;
 
 type Verdict = 'confirmed' | OpenIdError['code'];
@@ -39,8 +42,9 @@ interface LoginMonitorInit {
 }
 
 /**
- * Keeps asking the provider whether its users are still enabled, and ends the sessions of those that it refuses.
- * A provider answers a disabled user and an expired token alike, so a refusal lasts only until the next sign-in.
+ * Polls the provider to check that its users are still enabled, and ends the sessions of any that it refuses.
+ * A provider gives the same response for a disabled user and an expired token, so a refusal lasts only until
+ * the next sign-in.
  */
 export class LoginMonitor {
   /** Whether the provider failed the latest probe. */
@@ -90,7 +94,7 @@ export class LoginMonitor {
     );
   }
 
-  /** The provider's present verdict; undefined for a login that has not signed in recently. */
+  /** The provider's current verdict; undefined for a login that has not signed in recently. */
   async check(id: string, reuseMs = ANSWER_REUSE_MS): Promise<Verdict | undefined> {
     const login = this.#logins.get(id);
     if (login === undefined || this.#isStopped) return undefined;
@@ -158,7 +162,7 @@ export class LoginMonitor {
     await Promise.all(Array.from({ length: CHECKS_CONCURRENT_MAX }, work));
   }
 
-  /** A full disk must stop neither sign-ins nor lock-outs: both work from memory. */
+  /** A full disk must not block sign-ins or lockouts, so both work from memory. */
   #write(change: (store: LoginStore) => void): void {
     try {
       change(this.#init.store);

@@ -13,7 +13,7 @@ const SCHEMA = `CREATE TABLE IF NOT EXISTS logins (
 
 export interface LoginTimes {
   readonly signedInAtMs: number;
-  /** The provider's latest refusal, or 0. */
+  /** The time of the provider's latest refusal, or 0. */
   refusedAtMs: number;
 }
 
@@ -37,7 +37,7 @@ export class LoginStore {
       ]);
   }
 
-  /** A box of a lost node key gives a session without a token, which counts as refused. */
+  /** A token encrypted with a lost node key yields a session without a token, which counts as refused. */
   readSession(login: string): StoredProviderSession {
     const row = this.#database.prepare('SELECT box FROM logins WHERE login = ?').get(login);
     try {

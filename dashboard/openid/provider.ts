@@ -26,7 +26,7 @@ export class OpenIdProvider {
 
   constructor(options: OpenIdOptions, node: DashboardOptions, sessions: Sessions) {
     const { accountsFile, services, backend, clock, logger } = node;
-    // A file of its own keeps the tokens out of backups.
+    // Use a separate file, to keep the tokens out of backups.
     const file = accountsFile === undefined ? ':memory:' : join(dirname(accountsFile), 'openid.sqlite');
     this.options = options;
     this.#node = node;
@@ -42,7 +42,7 @@ export class OpenIdProvider {
     });
   }
 
-  /** @param host one of the names under which this node answers */
+  /** @param host one of this node's allowed host names */
   async begin(host: string): Promise<{ url: string; cookie: string }> {
     if (!(await this.monitor.isReachable())) throw new HttpError('provider-unavailable');
     const scheme = this.#node.publicOrigin === `https://${host}` ? 'https' : 'http';
@@ -68,7 +68,7 @@ export class OpenIdProvider {
     return this.#cookies.issue({ kind: 'signed-in', login, name: displayName(session) });
   }
 
-  /** The user who signed in with this cookie, unless the provider has refused her since. */
+  /** The user who signed in with this cookie, unless the provider has since refused that login. */
   userOf(cookie: string | undefined): { login: string; name: string } | undefined {
     const user = this.#cookies.read(cookie);
     if (user?.kind !== 'signed-in') return undefined;

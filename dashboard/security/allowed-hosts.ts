@@ -31,7 +31,7 @@ export class AllowedHosts {
     }
   }
 
-  /** The origin that belongs to a Host header, or undefined when the node does not answer under it. */
+  /** The origin for a Host header, or undefined if that host name is not allowed. */
   originOf(host: string | undefined): string | undefined {
     return host === undefined ? undefined : this.#origins.get(host.toLowerCase());
   }

@@ -20,7 +20,7 @@ export type AuthorizationDecision =
 /** The only kind of transaction that may come from an id that is not on the ledger yet. */
 export const REGISTER_KIND = 'person.register';
 
-/** The kinds that the ledger takes from a suspended sender. */
+/** The transaction kinds that the ledger accepts from a suspended sender. */
 const OBJECTIONS: ReadonlySet<string> = new Set([
   'card.block',
   'erasure.cancel',
@@ -67,7 +67,10 @@ export function mayHoldSession(account: LedgerAccount): boolean {
   return account.state === 'active' || account.state === 'pending' || account.state === 'suspended';
 }
 
-/** What a session is bound to: it ends when the account's key changes, and when a suspension begins or ends. */
+/**
+ * The value that a session is bound to. The session ends when the account's key changes or a suspension
+ * begins or ends.
+ */
 export const bindingOf = ({ signPublicKey, state }: LedgerAccount): Uint8Array =>
   concatBytes(signPublicKey, Uint8Array.of(Number(state === 'suspended')));
 

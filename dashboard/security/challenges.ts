@@ -40,7 +40,7 @@ export class Challenges {
     return { challenge: concatBytes(head, this.#mac(person, head)), expiresAtMs };
   }
 
-  /** Whether this node issued the challenge to the person, it has not expired and was not used. */
+  /** Whether the challenge was issued to this person by this node, has not expired, and has not been used. */
   isOpen(person: Uint8Array, challenge: Uint8Array): boolean {
     if (challenge.length !== CHALLENGE_BYTES) return false;
     const head = challenge.subarray(0, EXPIRY_BYTES + NONCE_BYTES);
@@ -50,8 +50,8 @@ export class Challenges {
   }
 
   /**
-   * Spends an open challenge. To be called once the signature over it was verified. Anybody can register, so accounts that
-   * are not approved fill only half of the table.
+   * Marks an open challenge as used. Call it after verifying the signature. Anybody can register, so
+   * unapproved accounts may fill only half of the table.
    */
   redeem(person: Uint8Array, challenge: Uint8Array, isApproved = true): Redemption {
     if (!this.isOpen(person, challenge)) return 'invalid';

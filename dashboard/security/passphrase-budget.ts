@@ -6,8 +6,9 @@ import { networkMatcher } from './trusted-networks.ts';
 const hourly = (perHour: number, burst: number): TokenBucketRate => ({ perSecond: perHour / 3600, burst });
 
 /**
- * Passphrase checks that each group may use. Other institutions answer HARDENINGS_PER_HOUR for this node, and the four
- * groups together stay within that number in any hour, bursts included. No group can therefore use up another's part.
+ * The quota of passphrase checks for each group. Other institutions allow this node HARDENINGS_PER_HOUR, and
+ * the four quotas together stay within that in any hour, including bursts. No group can therefore use up
+ * another's quota.
  */
 export const PASSPHRASE_POOLS = {
   known: hourly(2000, 750),
@@ -29,7 +30,7 @@ const LOOPBACK = ['127.0.0.0/8', '::1'];
 
 type Charge = readonly [limit: keyof typeof LIMITS, key?: string];
 
-/** Divides the passphrase checks that other institutions perform for this node among those who ask for one. */
+/** Divides this node's quota of passphrase checks at other institutions among its callers. */
 export class PassphraseBudget {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #limiters = new Map<keyof typeof LIMITS, RateLimiter>();
@@ -59,7 +60,7 @@ export class PassphraseBudget {
     return this.#takeFirst([[['upgrades']]]).admitted;
   }
 
-  /** A refused request is charged nowhere and creates no bucket, so a flood cannot fill the limiters' tables. */
+  /** A refused request uses no tokens and creates no bucket, so a flood cannot fill the limiters' tables. */
   #takeFirst(choices: readonly (readonly Charge[])[]): RateLimitResult {
     const waits = choices.map((charges) =>
       Math.max(...charges.map(([limit, key = limit]) => this.#limiter(limit).waitMs(key))),

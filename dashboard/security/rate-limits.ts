@@ -40,7 +40,10 @@ export class RateLimiter {
     return { admitted: true };
   }
 
-  /** As `take`. @throws ServiceError `rate-limited` */
+  /**
+   * Like `take`, but throws if the limit is reached.
+   * @throws ServiceError `rate-limited`
+   */
   enforce(key: string): void {
     const admission = this.take(key);
     if (!admission.admitted) throw new ServiceError('rate-limited', { retryAfterMs: admission.retryAfterMs });

@@ -50,7 +50,7 @@ export class Sessions {
   readonly #sessionsMax: number;
   readonly #byHash = new Map<string, Session>();
   readonly #byAccount = new Map<string, Set<string>>();
-  /** Token hashes of the sessions that were closed last, for pages that had no stream at that moment. */
+  /** The token hashes of recently closed sessions, kept for pages that had no stream when it happened. */
   readonly #closed = new BoundedSet<string>(CLOSED_REMEMBERED_MAX);
   /**
    * Called with the id of every session that ends, and whether its account or key has lost the right to a

@@ -2,7 +2,7 @@ import type { DashboardLimits } from '../options.ts';
 
 export type StreamLimits = Pick<DashboardLimits, 'streamsMax' | 'streamsPerAccountMax'>;
 
-/** Whose quota a stream uses. Anybody can register, so only an approved account counts as one. */
+/** Identifies the quota that a stream uses. Anybody can register, so only approved accounts get their own. */
 export interface StreamOwner {
   readonly approvedAccount: string | undefined;
   readonly address: string;

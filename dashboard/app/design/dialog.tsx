@@ -11,7 +11,10 @@ export function Dialog(props: {
   isOpen: boolean;
   onClose: () => void;
   closeLabel: string;
-  /** For a whole form: a panel at the side of the page, or at the bottom on a phone, with its close button on top. */
+  /**
+   * Shows the dialog as a side panel (a bottom sheet on phones) with the close button at the top. Use it for
+   * whole forms.
+   */
   isSheet?: boolean;
   children: ComponentChildren;
 }) {

@@ -7,8 +7,9 @@ export type Level = 'normal' | 'out-of-range' | 'urgent';
 const ICONS: Record<Level, IconName> = { normal: 'check', 'out-of-range': 'warning', urgent: 'urgent' };
 
 /**
- * How serious a value is. The levels differ in word, icon and fill, so they survive grey paper and colour blindness.
- * `children` is a more exact word, such as "High"; an urgent tag always says "Urgent" as well.
+ * Shows the severity of a value. Levels differ in text, icon and fill, so they stay distinct in greyscale
+ * print and for colour-blind users. `children` is a more specific label, such as "High"; an urgent tag always
+ * says "Urgent" as well.
  */
 export function LevelTag({ level, children }: { level: Level; children?: ComponentChildren }) {
   const name = t(`design.level.${level}`);

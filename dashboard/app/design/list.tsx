@@ -18,7 +18,7 @@ interface ListRowProps {
   to?: string;
   /** The content: beside the title, or below it where there is no room. */
   children?: ComponentChildren;
-  /** A second, quieter line. */
+  /** A second line of muted text. */
   detail?: ComponentChildren;
   time?: ComponentChildren;
   /** A button at the end of the row. */

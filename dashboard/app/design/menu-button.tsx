@@ -17,7 +17,10 @@ interface MenuButtonProps {
   icon?: IconName;
 }
 
-/** A button that opens a short list of actions, with the keys of the ARIA Authoring Practices' menu button. */
+/**
+ * A button that opens a short list of actions. Keyboard handling follows the ARIA Authoring Practices menu
+ * button pattern.
+ */
 export function MenuButton({ children, items, kind = 'primary', icon }: MenuButtonProps) {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
@@ -50,7 +53,7 @@ export function MenuButton({ children, items, kind = 'primary', icon }: MenuButt
       onFocusOut={({ currentTarget, relatedTarget }) => {
         if (!(relatedTarget instanceof Node && currentTarget.contains(relatedTarget))) setActive(undefined);
       }}
-      // Safari does not focus what is clicked, and the menu would close before the click.
+      // Safari does not focus a clicked button, so the menu would close on blur before the click fires.
       onMouseDown={(event) => event.preventDefault()}
     >
       <button
@@ -104,7 +107,7 @@ function nextItem(key: string, active: number | undefined, count: number): numbe
   return key === 'End' ? count - 1 : undefined;
 }
 
-/** A menu ends where its button ends, unless it would then stick out of the window. */
+/** Aligns the menu with the end of its button, unless it would overflow the window. */
 function keepOnScreen(menu: HTMLElement): void {
   const { left, right } = menu.getBoundingClientRect();
   menu.classList.toggle('is-flipped', left < 0 || right > document.documentElement.clientWidth);

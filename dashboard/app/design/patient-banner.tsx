@@ -11,7 +11,7 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
   const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
   const { omittedDirectives, allergyNotes, omittedAllergies, bloodGroup = [], contact } = banner;
   const stated = (banner.allergyAuthors ?? []).map((authors) => formatPhrase(authorsPhrase(authors)));
-  // One author of all allergies is named once, after the list.
+  // If all allergies have the same author, name that author once after the list.
   const sameAuthor = new Set(stated).size === 1 ? stated[0] : undefined;
   const allergyTexts = allergies.map((allergy, i) =>
     listText([formatPhrase(allergy), sameAuthor ? '' : (stated[i] ?? '')].filter(Boolean), ' – '),

@@ -13,7 +13,10 @@ interface Proof {
   unavailable?: { category: string; month: string; count: number }[];
 }
 
-/** Warns that records may be missing from what the page shows; nothing when none can be. `keyHelp` is shown if keys are missing. */
+/**
+ * Warns that records may be missing from the page. Renders nothing if the result is complete. `keyHelp` is
+ * shown if keys are missing.
+ */
 export function GapNotice({ proof, keyHelp }: { proof: Proof | null; keyHelp?: ComponentChildren }) {
   if (proof?.gap === undefined) return null;
   return (
@@ -40,7 +43,10 @@ export function GapNotice({ proof, keyHelp }: { proof: Proof | null; keyHelp?: C
   );
 }
 
-/** A line for an answer that is proven complete, with the proof on demand. One with a gap gets a `GapNotice` instead. */
+/**
+ * Says that a result is proven complete, with expandable proof details. An incomplete result gets a
+ * `GapNotice` instead.
+ */
 export function ProofStatus({ gap, height, signers, total }: Proof) {
   const proof = { height, signers, total };
   if (gap !== undefined) return null;
@@ -58,7 +64,7 @@ export function ProofStatus({ gap, height, signers, total }: Proof) {
   );
 }
 
-/** Says "saved" once the network has agreed on a change, and how on demand. */
+/** Shows "saved" once the network has committed a change, with expandable details. */
 export function CommitStatus({
   isSaved,
   height,

@@ -17,7 +17,7 @@ export function ResultFlags({ flags }: { flags: readonly ResultFlag[] }) {
   );
 }
 
-/** Says that a value was not compared with the alert limits, and why; nothing if it was. */
+/** Explains why a value was not checked against the alert limits. Renders nothing if it was checked. */
 export function UncheckedNote({ reason }: { reason: UncheckedReason | undefined }) {
   if (reason === undefined) return null;
   return (

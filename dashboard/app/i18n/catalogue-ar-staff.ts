@@ -8,7 +8,7 @@ import researcher from './ar/staff/researcher.json' with { type: 'json' };
 import team from './ar/staff/team.json' with { type: 'json' };
 import urgent from './ar/staff/urgent.json' with { type: 'json' };
 
-/** The Arabic for `catalogue-en-staff.ts`. It loads with the rest of the language. */
+/** The Arabic translation of `catalogue-en-staff.ts`. It loads with the other Arabic texts. */
 export const staffTextsAr = {
   ...administrator,
   ...auditor,

@@ -8,7 +8,7 @@ import researcher from './en/staff/researcher.json' with { type: 'json' };
 import team from './en/staff/team.json' with { type: 'json' };
 import urgent from './en/staff/urgent.json' with { type: 'json' };
 
-/** The English texts that only the routes of staff show. They load with the first such route. */
+/** The English texts used only by staff routes. They load with the first such route. */
 export const staffTexts = {
   ...administrator,
   ...auditor,

@@ -4,5 +4,5 @@ import { staffTexts } from './catalogue-en-staff.ts';
 /** All English texts of the pages, by key. The pages import only the type of the keys from this file. */
 export const englishCatalogue = { ...commonTexts, ...staffTexts };
 
-/** A key that has no text does not compile. */
+/** Using a key that has no text is a compile error. */
 export type TranslationKey = keyof typeof englishCatalogue;

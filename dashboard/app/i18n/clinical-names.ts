@@ -16,13 +16,13 @@ export function categoryName(category: string): string {
 export const categoryNames = (categories: readonly string[]): string =>
   listText(categories.map(categoryName));
 
-/** Name of a measured sign by its LOINC code. */
+/** The name of a vital sign, given its LOINC code. */
 export function measurementName(code: string): string {
   const key = `clinical.sign.${code}`;
   return isKey(key) ? t(key) : `${t('clinical.sign.other')} ${code}`;
 }
 
-/** Purpose of use (v3-ActReason) in words; empty stays empty. */
+/** The display name of a purpose of use (v3-ActReason). Returns an empty string for an empty code. */
 export function purposeName(code: string): string {
   const key = `clinical.purpose.${code}`;
   return isKey(key) ? t(key) : code;

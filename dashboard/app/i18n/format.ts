@@ -96,12 +96,12 @@ export function monthText(month: string): string {
   return new Date(timeMs).toLocaleDateString(tag, { month: 'long', year: 'numeric', timeZone: 'UTC' });
 }
 
-/** `22-Nov-2026 13:05`. Every page has one zone, which the footer names. */
+/** `22-Nov-2026 13:05`. The time zone is omitted because the page footer shows it. */
 export function minuteText(timeMs: number, timeZone?: string): string {
   return `${dateText(timeMs, timeZone)} ${partsOf(timeMs, timeZone).clock}`;
 }
 
-/** `Today, 19:08` or `Yesterday, 19:08`; like `minuteText` on other days and on paper. */
+/** `Today, 19:08` or `Yesterday, 19:08`. Falls back to `minuteText` for other days and in print. */
 export function recentTimeText(timeMs: number): string {
   // Reading `today` makes a component render again at midnight.
   void today.value;

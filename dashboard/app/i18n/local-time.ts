@@ -1,4 +1,7 @@
-/** Moves the instants of records into the browser's time zone. The worker uses this too, so it imports nothing of the page. */
+/**
+ * Converts timestamps in records to the browser's time zone. The worker also uses this module, so it must not
+ * import UI code.
+ */
 import type { Phrase } from '#client/clinical';
 
 const INSTANT = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::\d\d(?:\.\d+)?)?\s*(Z|[+-]\d\d:?\d\d)$/;
@@ -6,8 +9,8 @@ const INSTANT = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::\d\d(?:\.\d+)?)?\s*(Z|[+-]
 const two = (value: number): string => String(value).padStart(2, '0');
 
 /**
- * `2026-12-24T09:00:00Z` as `2026-12-24T10:00` in Berlin. A date, or a time without a zone, names no instant and stays as
- * it was written; so does a day that is not in the calendar.
+ * Converts `2026-12-24T09:00:00Z` to `2026-12-24T10:00` in Berlin. Dates, times without a zone and invalid
+ * dates are returned unchanged.
  */
 export function localDateTime(written: string): string {
   const [, day, clock, zone] = INSTANT.exec(written.trim()) ?? [];
@@ -22,7 +25,7 @@ export function localDateTime(written: string): string {
 /** The day, month or year of a record's date, for grouping. */
 export const localDay = (written: string): string => localDateTime(written).slice(0, 10);
 
-/** The phrase with each of its instants in the browser's zone. */
+/** Converts every timestamp in a phrase to the browser's time zone. */
 export function localPhrase(phrase: Phrase): Phrase {
   if (typeof phrase === 'string') return phrase;
   if ('date' in phrase) {

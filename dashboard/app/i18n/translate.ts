@@ -6,7 +6,7 @@ import { LANGUAGES, type Catalogue, type Language, type TranslationText } from '
 
 export type TranslationParams = Readonly<Record<string, string | number>>;
 
-/** The language of the page; reading it in a component makes the component follow it. */
+/** The page's language. A component that reads it re-renders when it changes. */
 export const language = signal<Language>('en');
 
 let english: Catalogue = commonTexts;
@@ -70,7 +70,7 @@ export function bidiIsolate(fact: string): string {
   return language.value === 'ar' ? `\u2068${fact}\u2069` : fact;
 }
 
-/** Adds the English texts that only the routes of staff show. */
+/** Loads the English texts used only by staff routes. */
 export async function loadStaffTexts(): Promise<void> {
   if (english !== commonTexts) return;
   const { staffTexts } = await import('./catalogue-en-staff.ts');
@@ -79,7 +79,7 @@ export async function loadStaffTexts(): Promise<void> {
 
 const LANGUAGE_KEY = 'phr.language';
 
-/** `?lang=`, then what was chosen before on this device, then what the browser asks for. */
+/** Picks the language from `?lang=`, then this device's saved preference, then the browser's settings. */
 export function initLanguage(): Language {
   const asked = new URLSearchParams(location.search).get('lang') ?? localStorage.getItem(LANGUAGE_KEY);
   const known = LANGUAGES.find((each) => each === asked);

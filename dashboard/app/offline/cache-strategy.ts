@@ -17,10 +17,10 @@ export interface NetworkFetcher<R> {
 }
 
 const AGAIN_MS = 1_000;
-/** A browser ends a service worker that has not answered after five minutes. */
+/** Limits retries, because browsers terminate a service worker that has not responded within five minutes. */
 const TRIES = 240;
 
-/** The app's page, which serves every address. */
+/** The app shell, which is served for every route. */
 const PAGE = '/';
 /** A file name with a content hash, so a cached copy is always the built file. */
 const HASHED = /^\/assets\/[\w-]+(\.[\w-]+)*\.[\w-]{7}\.(js|css|svg)$/;

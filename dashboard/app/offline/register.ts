@@ -1,6 +1,6 @@
 import { trustedScriptUrl } from '../trusted-types.ts';
 
-/** At the root, so that its scope covers every page. */
+/** The script is served from the root, so that its scope covers every page. */
 const SERVICE_WORKER = '/service-worker.js';
 
 /** Registers the service worker that caches the app for offline use. The app also works without it. */

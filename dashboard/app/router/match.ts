@@ -14,7 +14,7 @@ export function matchRoute(path: string, routes: readonly PageRoute[]): RouteMat
   return undefined;
 }
 
-/** Where an old address leads, keeping its query; undefined if it is not redirected. */
+/** The redirect target of an old URL, with its query preserved; undefined if it is not redirected. */
 export function redirectTarget(
   path: string,
   query: string,

@@ -8,7 +8,7 @@ interface MenuPage {
   label: TranslationKey;
 }
 
-/** An entry of the main menu. It leads to its first page, and its pages link to each other. */
+/** An entry of the main menu. It links to its first page, and its pages link to each other. */
 export interface MenuSection {
   label: TranslationKey;
   icon: IconName;
@@ -78,7 +78,7 @@ const RECEPTION: readonly MenuSection[] = [
   single('/doctor/enrol', 'desk.enrol.menu', 'add'),
 ];
 
-/** At most four for a role: with the account, that is what fits into the bottom bar of a phone. */
+/** Each role has at most four sections, so that they and the account fit into a phone's bottom bar. */
 const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
   patient: patientSections('/patient'),
   doctor: [
@@ -160,7 +160,9 @@ const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
   ],
 };
 
-/** A user who is awaiting approval has only the account menu. A guardian gets the menu of her `ward`. */
+/**
+ * A user who is awaiting approval has only the account menu. A guardian gets the menu of the selected `ward`.
+ */
 export function menuOf(
   role: PersonRole | 'receptionist',
   isActive: boolean,
@@ -171,7 +173,7 @@ export function menuOf(
   return [...patientSections(base), single(`${base}/profiles`, 'profile.menu', 'people')];
 }
 
-/** The section with the longest path that `path` is at or below. */
+/** The section whose path is the longest prefix of `path`. */
 export function sectionOf(path: string, menu: readonly MenuSection[]): MenuSection | undefined {
   return menu
     .flatMap((section) =>

@@ -1,9 +1,12 @@
-/** A guardian has every page of a patient once more for each ward, so an address always says whose record it is about. */
+/**
+ * Guardians get a copy of every patient route for each ward, so the URL always identifies whose record is
+ * shown.
+ */
 
-/** Where a profile's pages are. `ward` is a hex id, or empty for one's own. */
+/** The base path of a profile's pages. `ward` is a hex id, or empty for the user's own profile. */
 export const patientBase = (ward: string): string => (ward === '' ? '/patient' : `/patient/wards/${ward}`);
 
-/** The ward whose page this is: empty for one's own, and undefined for a page of no profile. */
+/** The ward id in a path: empty for the user's own profile, and undefined for a page outside any profile. */
 export function profileIn(path: string): string | undefined {
   const match = /^\/patient(?:\/wards\/([^/]+))?(?:\/|$)/.exec(path);
   return match === null ? undefined : (match[1] ?? '');

@@ -1,6 +1,6 @@
 import type { Redirect } from './route.ts';
 
-/** Addresses of earlier releases. Bookmarks and e-mails still lead to them. */
+/** Redirects for URLs of earlier releases, which bookmarks and e-mails still use. */
 export const REDIRECTS: readonly Redirect[] = [
   { path: '/doctor/pending', to: '/doctor' },
   { path: '/doctor/card-patients', to: '/doctor' },

@@ -10,7 +10,7 @@ export interface PageProps {
 export interface PageRoute {
   /** A pattern such as `/patient/records/:id`, in which a parameter matches one path segment. */
   path: string;
-  /** Who may open it. `signed-in` is any role. */
+  /** The role that may open the route. `signed-in` means any role. */
   role: PersonRole | 'public' | 'signed-in';
   /** Nurses and receptionists may open this doctor's page too. */
   isForStaff?: true;
@@ -31,7 +31,7 @@ export const routeFactory =
     page,
   });
 
-/** The address of a page that no longer exists, and where its bookmarks lead. */
+/** A redirect from the URL of a removed page. */
 export interface Redirect {
   path: string;
   /** May use the `:name` parameters of `path`, also in a query. */

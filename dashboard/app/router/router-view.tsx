@@ -125,8 +125,8 @@ function useFocusOnNavigation(isShown: boolean): { key: string } {
 }
 
 /**
- * Tells the tabs of two patients or shares apart by the start of the id in the address. A name would stay in the
- * browser's history, which has the address anyway.
+ * Distinguishes the tabs of two patients or shares by the start of the id in the URL. The browser's history
+ * already has the URL, but must not store a name.
  */
 function tabMark(path: string): string {
   const [, id] = /\/([0-9a-f]{4})[0-9a-f]{60}(?:\/|$)/.exec(path) ?? [];

@@ -4,7 +4,7 @@ import { alertKinds, ALERTS_PATH, taskCounts } from '../state/tasks.ts';
 import { t } from '../i18n/translate.ts';
 import { Banner } from './banner.tsx';
 
-/** Leads from every page to the alerts, for as long as there are any. */
+/** A banner on every page that links to the alerts, shown while any exist. */
 export function AlertBanner() {
   if ((taskCounts.value[ALERTS_PATH] ?? 0) === 0 || currentPath.value === ALERTS_PATH) return null;
   const [kind = 'several', ...others] = new Set(alertKinds.value);

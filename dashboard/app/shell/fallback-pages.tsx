@@ -3,7 +3,7 @@ import { currentPath, navigate } from '../router/location.ts';
 import { session } from '../state/session.ts';
 import { t } from '../i18n/translate.ts';
 
-/** No page has this path. */
+/** Shown if no route matches the path. */
 export function NotFound() {
   return (
     <PageLayout title={t('shell.not-found.title')}>

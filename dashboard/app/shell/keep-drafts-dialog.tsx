@@ -3,7 +3,10 @@ import { unsentDrafts } from '../state/end-session.ts';
 import { call } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 
-/** Asks whether unsent drafts stay in this browser. The person is already signed out, so she can safely walk away. */
+/**
+ * Asks whether to keep unsent drafts in this browser. The user is already signed out, so it is safe to walk
+ * away.
+ */
 export function KeepDraftsDialog() {
   const drafts = unsentDrafts.value;
   if (drafts === undefined) return null;

@@ -9,14 +9,15 @@ import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
 
 /**
- * Covers the blurred page and makes it unreachable. The same user continues where she was. A different user
- * starts at her own home page, and nothing of the previous page remains.
+ * Covers the blurred page and makes it inert. The same user returns to the same page. A different user starts
+ * at their own home page, and nothing of the previous page remains.
  */
 export function LockScreen({ reason }: { reason: LockReason }) {
   const box = useRef<HTMLDialogElement>(null);
   const previous = useRef(lastPerson.peek()).current;
   const isSwitch = reason === 'switch';
-  // The focus starts in the form: on a button, the first space of a passphrase typed without looking would sign out.
+  // Put the initial focus in the form. On the sign-out button, the first space of a passphrase would trigger
+  // it.
   useLayoutEffect(() => {
     if (box.current?.open === false) box.current.showModal();
     box.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus();
@@ -63,7 +64,10 @@ export function LockScreen({ reason }: { reason: LockReason }) {
   );
 }
 
-/** A node knows that a value is urgent only if the patient has alert emails on, so anything else may be urgent too. */
+/**
+ * Shows what has arrived while the page was locked. The node knows that a value is urgent only if the patient
+ * has alert emails on, so other updates may be urgent too.
+ */
 function Updates() {
   const updates = lockedUpdates.value;
   if (updates === undefined) return null;

@@ -29,7 +29,10 @@ export function MainMenu({ menu }: { menu: readonly MenuSection[] }) {
   );
 }
 
-/** Links between the pages of a section. Deeper pages, such as a patient's chart, keep the room for themselves. */
+/**
+ * Links between the pages of a section. They are hidden on deeper pages, such as a patient's chart, to save
+ * space.
+ */
 export function SectionMenu({ menu }: { menu: readonly MenuSection[] }) {
   const here = currentPath.value;
   const section = menu.find(({ pages }) => pages.length > 1 && pages.some(({ path }) => path === here));

@@ -37,7 +37,7 @@ export function NetworkBanner() {
   );
 }
 
-/** How old the node's view of the records is, unless it is current. */
+/** Says how out of date the node's data is. Empty if it is current. */
 function viewAge(): string[] {
   const status = networkStatus.value;
   if (status === undefined || status.condition === 'working' || session.value.kind !== 'signed-in') return [];
@@ -56,7 +56,7 @@ function sentences(): string[] {
   }
   if (networkStatus.value?.condition === 'stopped') return [t('shell.network.stopped'), ...viewAge()];
   if (networkStatus.value?.condition === 'syncing') return [t('shell.network.syncing'), ...viewAge()];
-  // The worklist says this itself.
+  // The worklist page shows its own staleness notice.
   if (worklist.value?.isStale === true && currentPath.value !== WORKLIST_PATH)
     return [t('shell.network.unchecked'), t('shell.network.unchecked.text')];
   return [];

@@ -13,7 +13,10 @@ type Content = NonNullable<OutboxItem['content']>;
 
 const summaryText = ({ summary }: Content): string => summary.map(formatPhrase).filter(Boolean).join(' · ');
 
-/** Sends the outbox, and says on every page what is still in it. A chart's pages also list that patient's entries. */
+/**
+ * Sends the outbox, and shows a notice on every page while entries remain. A chart's pages also list that
+ * patient's entries.
+ */
 export function OutboxNotice() {
   useEffect(watchOutbox, []);
   return <div role="status">{outbox.value.length === 0 ? null : <Summary items={outbox.value} />}</div>;

@@ -8,8 +8,9 @@ const CHECK_INTERVAL_MS = 2_000;
 const RETRY_MS = 30_000;
 
 /**
- * Sends the audit lines that wait in this browser, including those of closed tabs and earlier visits, and shows a notice
- * until the last one is committed. It keeps looking while the network works, because a single submission can fail too.
+ * Sends the audit entries queued in this browser, including those of closed tabs and earlier visits, and
+ * shows a notice until the last one is committed. It keeps polling while the network is up, because a single
+ * submission can fail too.
  */
 export function PendingAuditNotice() {
   const isWorking = networkStatus.value?.condition !== 'stopped';

@@ -17,7 +17,7 @@ export function printedRecord(path: string): { patient: string; records: string[
 
 /**
  * Records on the ledger that a doctor in charge or a guardian printed from a patient's record, however
- * printing was started. It works from the path alone, so that no page can forget it.
+ * printing was started. It relies only on the URL path, so individual pages do not need to opt in.
  */
 export function auditPrinting(): void {
   window.addEventListener('beforeprint', () => {

@@ -8,10 +8,12 @@ import { currentPath } from '../router/location.ts';
 import { profileIn } from '../router/profile-paths.ts';
 import { useCall } from '../state/use-call.ts';
 
-/** Why the reader cannot open the profile that the banner names. */
+/** The reason why the user cannot open the ward's profile. */
 const refusal = signal<'not-guardian' | 'no-keys' | undefined>(undefined);
 
-/** Says on every page for whom a guardian is acting, with the way back to her own profile. */
+/**
+ * Shows on every page which ward a guardian is acting for, with a link back to the guardian's own profile.
+ */
 export function ProfileBanner({ ward }: { ward: string }) {
   const state = useCall('patient.listGuardians', undefined);
   const row = state.kind === 'ready' ? state.value.wards.find(({ patient }) => patient === ward) : undefined;
@@ -34,7 +36,10 @@ export function ProfileBanner({ ward }: { ward: string }) {
   );
 }
 
-/** Shows why a ward's profile does not open, in place of its pages. The worker refuses their calls anyway. */
+/**
+ * Replaces a ward's pages with an explanation if the profile cannot be opened. The worker refuses their calls
+ * anyway.
+ */
 export function ProfileGuard({ children }: { children: ComponentChildren }) {
   const why = profileIn(currentPath.value) ? refusal.value : undefined;
   // These two pages open no record, so they work without the keys.

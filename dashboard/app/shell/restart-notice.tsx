@@ -15,9 +15,9 @@ const ROWS_SHOWN = 5;
 
 type Report = NonNullable<OutputOf<'restart.getReport'>>;
 
-/** Says what a restart of the network has undone, on every page, until the person dismisses it. */
+/** Shows on every page which changes a network restart has undone, until the user dismisses it. */
 export function RestartNotice() {
-  // The node's status only says when to look again. The report itself is proven.
+  // The node's unverified status only triggers a refetch. The report itself is verified.
   const isWorking = (networkStatus.value?.condition ?? 'working') === 'working';
   const term = networkStatus.value?.restart?.term ?? 0;
   const [report, setReport] = useState<Report | null>(null);

@@ -27,18 +27,18 @@ import { timeZoneName } from '../i18n/format.ts';
 import { watchCalendarAndPrinting } from '../i18n/relative-time.ts';
 
 /**
- * The menu's counts wait for the first page, for at most this many checks. With 200 patients they would delay
- * it by seconds.
+ * The menu's counts are deferred until the first page has loaded, for at most this many checks. With 200
+ * patients, counting would delay the page by seconds.
  */
 const CHECK_INTERVAL_MS = 250;
 const CHECKS_MAX = 60;
-/** A page is also idle before its first call, while its scripts load. */
+/** Require several idle checks in a row, because a page is also idle while its scripts load. */
 const QUIET_CHECKS = 3;
 
 /** The node has ended the session: blur the page at once, and have the worker wipe the keys. */
 function onSessionEnded(isClosed: boolean): void {
   const now = session.value;
-  // A patient who is erasing her account signs out when that call returns.
+  // During an account erasure, the sign-out happens when the erasure call returns.
   if (now.kind !== 'signed-in' || accountErasure.value === 'running') return;
   const reason = isClosed ? 'closed' : 'ended';
   session.value = { kind: 'locked', name: now.person.name, reason };
@@ -49,8 +49,8 @@ function onSessionEnded(isClosed: boolean): void {
 function usePersonCount(): number {
   const now = session.value;
   const last = useRef<{ id: string | undefined; count: number }>({ id: undefined, count: 0 });
-  // A sign-out already removes her pages, and the next applicant must keep the page that shows her recovery
-  // code.
+  // Signing out already unmounts the user's pages. The next applicant must not lose the recovery code page to
+  // a remount.
   if (now.kind === 'signed-out') last.current.id = undefined;
   if (now.kind === 'signed-in' && now.person.id !== last.current.id) {
     const isFirst = last.current.id === undefined;

@@ -6,7 +6,10 @@ import { WORKLIST_PATH } from '../state/tasks.ts';
 import { alertGroups, urgentAlerts } from '../state/worklist.ts';
 import { Banner } from './banner.tsx';
 
-/** Tells a doctor of open alerts on every other page. On the page of an urgent value she can acknowledge it. */
+/**
+ * Shows a doctor's open alerts on every page except the worklist. On an urgent value's own page, it offers to
+ * acknowledge the alert.
+ */
 export function UrgentBanner() {
   const [all, path] = [urgentAlerts.value, currentPath.value];
   if (all.length === 0 || path === WORKLIST_PATH) return null;

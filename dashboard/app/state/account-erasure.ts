@@ -1,4 +1,7 @@
 import { signal } from '@preact/signals';
 
-/** How far the erasure of the patient's own account has come in this tab. It ends her session, so no page of hers can report it. */
+/**
+ * The progress of the patient's own account erasure in this tab. Erasure ends the session, so no signed-in
+ * page can show it.
+ */
 export const accountErasure = signal<'running' | 'done' | undefined>(undefined);

@@ -1,7 +1,10 @@
 /** Converts a form's values to and from the map of strings that the worker seals. */
 import type { DraftValues } from '../worker/browser-store/drafts.ts';
 
-/** Marks a field that is stored as JSON. Texts are stored as they are, as in every release. */
+/**
+ * Marks a field that is stored as JSON. Strings are stored unchanged, for compatibility with earlier
+ * releases.
+ */
 const JSON_SUFFIX = ' json';
 
 /** Encodes the fields that differ from `initial`, so that an untouched default is computed afresh on restore. */

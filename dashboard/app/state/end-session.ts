@@ -6,7 +6,10 @@ import { lastEventAtMs } from './network.ts';
 import { forgetProviderSignIn } from './openid.ts';
 import { session } from './session.ts';
 
-/** The account as the worker wrapped it for the next page: it opens only with a key that the node forgets. */
+/**
+ * The storage key of the wrapped account for the next page load. Its decryption key is held temporarily by
+ * the node.
+ */
 export const WRAPPED_ACCOUNT = 'phr-session';
 /** Set from a lock or a sign-out until the node has confirmed that the session is over. */
 const PENDING = 'phr-session-ending';
@@ -20,7 +23,7 @@ interface SessionEnd {
 const otherTabs = new BroadcastChannel('phr-session');
 let isTellingNode = false;
 
-/** The drafts of the person who just signed out in this tab, until she has said whether they stay. */
+/** The drafts of the user who just signed out in this tab, until the user decides whether to keep them. */
 export const unsentDrafts = signal<UnsentDrafts | undefined>(undefined);
 
 /**
@@ -35,7 +38,7 @@ export function endSession(kind: SessionEnd['kind']): void {
   void endSessionAtNode();
 }
 
-/** Follows the locks and sign-outs of other tabs, and repeats one that has not reached the node. */
+/** Applies locks and sign-outs from other tabs, and retries any that has not reached the node. */
 export function watchSessionEnd(): void {
   otherTabs.addEventListener('message', ({ data }: MessageEvent<SessionEnd | string>) => {
     if (typeof data !== 'string') void endInThisTab(data.kind);
@@ -45,7 +48,7 @@ export function watchSessionEnd(): void {
   lastEventAtMs.subscribe(() => void endSessionAtNode());
   effect(() => {
     if (session.value.kind !== 'signed-in') return;
-    // A sign-in replaces the session that was to be ended.
+    // A new sign-in replaces the old session, so there is nothing left to end.
     localStorage.removeItem(PENDING);
     unsentDrafts.value = undefined;
   });

@@ -1,4 +1,7 @@
-/** One tab's connection to the node's events: a stream, or polling while the node or a proxy allows none. */
+/**
+ * One tab's connection to the node's events. It uses a stream, and falls back to polling if the node or a
+ * proxy blocks streams.
+ */
 import type { BlockEvent, NodeStatus } from '#client/sdk';
 
 /** The node sends an event at least every 5 s. After this much silence, the connection counts as lost. */
@@ -22,8 +25,9 @@ interface LatestEvents {
 }
 
 /**
- * EventSource retries a broken connection but gives up for good on an answer like 503, and it does not notice a node that is
- * frozen with its connections open. So silence is watched, and every failure starts polling and schedules a new stream.
+ * EventSource retries a broken connection, but gives up permanently on a response such as 503, and does not
+ * detect a frozen node whose connections stay open. This wrapper adds an idle timeout. On any failure it
+ * starts polling and schedules a new stream.
  */
 export function openEventSource(
   url: string,
@@ -114,7 +118,7 @@ function poll(url: string, say: (message: StreamMessage) => void, onFailure: () 
     if (hasAdvice) say({ kind: 'advice', data: '{}' });
     if (session === 'live') absences = 0;
     else if (session !== 'none' || absences !== undefined) absences = (absences ?? 0) + 1;
-    // One such answer may have crossed a sign-in that replaced the cookie.
+    // Require two such responses: one may have raced with a sign-in that replaced the cookie.
     if (absences === 2) say({ kind: 'session', data: session });
     timer = window.setTimeout(() => void ask(), (absences ?? 2) < 2 ? POLL_MS : ANONYMOUS_POLL_MS);
   };

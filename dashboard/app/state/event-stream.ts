@@ -1,7 +1,10 @@
 import type { BlockEvent, NodeStatus } from '#client/sdk';
 import { openEventSource, type StreamMessage } from './event-source.ts';
 
-/** Longer than the leading tab needs to report a lost connection. After it, another tab takes over. */
+/**
+ * Another tab takes over after this much silence. It is longer than the leader tab needs to report a lost
+ * connection.
+ */
 const LEADER_SILENCE_MAX_MS = 30_000;
 /** The name of both the lock and the channel. */
 const NAME = 'phr-live';
@@ -12,7 +15,7 @@ export interface NodeEventListener {
   /** Called for a new consult note, which is not announced by any block. */
   onConsult(): void;
   onConnection(state: 'connected' | 'lost'): void;
-  /** The session that the stream was opened with is over. */
+  /** Called when the session that the stream was opened with has ended. */
   onSessionEnded(isClosed: boolean): void;
 }
 

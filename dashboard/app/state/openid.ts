@@ -9,13 +9,16 @@ const REQUEST_MS_MAX = 40_000;
 export const openIdStatus = signal<OpenIdStatus>({ provider: null });
 let signingOut: Promise<unknown> = Promise.resolve();
 
-/** Keeps the last known status if the node does not answer. */
+/** Refreshes the OpenID status. Keeps the last known status if the node does not respond. */
 export async function refreshOpenIdStatus(): Promise<void> {
   await signingOut;
   openIdStatus.value = await request<OpenIdStatus>('GET', '').catch(() => openIdStatus.peek());
 }
 
-/** Leaves for the provider's page. @throws CallError */
+/**
+ * Redirects to the provider's sign-in page.
+ * @throws CallError
+ */
 export async function beginProviderSignIn(): Promise<void> {
   const { url } = await request<{ url: string }>('GET', '/authorization');
   const { pathname, search } = location;
@@ -26,7 +29,11 @@ export async function beginProviderSignIn(): Promise<void> {
   location.assign(url);
 }
 
-/** @returns the address of the sign-in form, which leads back to the page that was left. @throws CallError */
+/**
+ * Completes the sign-in after the provider's redirect.
+ * @returns the URL of the sign-in form, which then returns the user to the original page
+ * @throws CallError
+ */
 export async function finishProviderSignIn(query: string): Promise<string> {
   const search = sessionStorage.getItem(RETURN_TO) ?? '';
   sessionStorage.removeItem(RETURN_TO);

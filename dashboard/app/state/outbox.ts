@@ -4,7 +4,7 @@ import { call } from '../worker/rpc/call.ts';
 import { networkStatus } from './network.ts';
 
 const CHECK_MS = 2_000;
-/** The pause after an attempt that failed although the network works. */
+/** The retry delay after a failure while the network is up. */
 const RETRY_MS = 15_000;
 
 /** The signed-in person's unconfirmed entries in this browser, including those of other tabs and earlier visits. */

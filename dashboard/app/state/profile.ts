@@ -6,8 +6,9 @@ import { lastPerson } from './session.ts';
 const STORAGE_KEY = 'phr-profile';
 
 /**
- * The hex id of the person for whom a guardian acts in this tab, and empty in her own profile. It steers only the banner and
- * the menu: a page always takes its patient from its address. Pages of no profile, such as the account's, keep the last one.
+ * The hex id of the ward that a guardian is acting for in this tab; empty in the guardian's own profile. It
+ * controls only the banner and the menu: pages always take their patient from the URL. Pages outside any
+ * profile, such as the account pages, keep the last value.
  */
 export const actingFor = signal(sessionStorage.getItem(STORAGE_KEY) ?? '');
 

@@ -7,7 +7,7 @@ import { recentBlocks } from './network.ts';
  */
 export const recordsRevision = signal(0);
 
-/** Counts the writes from this window. An open chart reads its data again at once. */
+/** Increments on each write from this window, which makes an open chart reload immediately. */
 export const chartRevision = signal(0);
 
 export function refreshChart(): void {

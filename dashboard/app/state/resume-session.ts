@@ -9,10 +9,13 @@ import { session } from './session.ts';
 const TOUCHED = 'phr-touched';
 /** Shorter than the node's idle timeout for sessions (15 minutes). */
 export const IDLE_MAX_MS = 10 * 60_000;
-/** A busy computer needs long to start a page and its worker. After this, the person gets the sign-in form. */
+/**
+ * The timeout for resuming a session, after which the sign-in form is shown. A busy computer can be slow to
+ * start a page and its worker.
+ */
 const RETURN_MS_MAX = 60_000;
 const RETRY_MS = 5_000;
-/** Failures that say nothing about the session itself. */
+/** Transient errors, which do not mean that the session is invalid. */
 const TEMPORARY: ReadonlySet<string> = new Set(['unreachable', 'timed-out', 'aborted']);
 
 /** The time of the last activity in any tab. It is never in the future, even if the clock was set back. */
@@ -27,11 +30,12 @@ async function resumeSession(): Promise<void> {
   if (box === null) return;
   // Apply a lock that became due while no page was open.
   if (Date.now() - lastActivityAcrossTabs(0) >= IDLE_MAX_MS) return endSession('lock');
-  // A locked page stays as it is, behind the lock, until its keys are here.
+  // A locked page stays behind the lock screen until its keys are restored.
   if (session.value.kind === 'signed-out') session.value = { kind: 'returning' };
   await call('account.restoreSession', { box }, { signal: AbortSignal.timeout(RETURN_MS_MAX) }).catch(
     ({ code }: CallError) => {
-      // A slow or absent node must not cost the other tabs their box. One that the node refuses is of no use to any.
+      // Keep the wrapped account for other tabs if the node is slow or down. Delete it if the node rejects
+      // it.
       if (!TEMPORARY.has(code) && localStorage.getItem(WRAPPED_ACCOUNT) === box)
         localStorage.removeItem(WRAPPED_ACCOUNT);
     },
@@ -61,7 +65,7 @@ export function resumeAndPersistSession(): void {
 
 function persistSession(): void {
   let wasSignedIn = false;
-  // Counts up to try again after the node did not answer.
+  // Incremented to retry after the node did not respond.
   const attempt = signal(0);
   effect(() => {
     const now = session.value;

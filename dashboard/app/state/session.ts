@@ -15,9 +15,14 @@ effect(() => {
 export const homePath = ({ role, state }: SessionPerson): string =>
   state === 'pending' ? '/account/application' : role === 'staff' ? '/doctor' : `/${role}`;
 
-/** Whether a nurse or receptionist is signed in. They use the doctor's pages, without what only doctors may do. */
+/**
+ * Whether a nurse or receptionist is signed in. They use the doctor's pages, minus the doctor-only actions.
+ */
 export const isStaff = (): boolean =>
   session.value.kind === 'signed-in' && session.value.person.role === 'staff';
 
-/** Whether a receptionist is signed in. A lock keeps the answer, so that the page below the lock screen stays. */
+/**
+ * Whether a receptionist is signed in. The value survives a lock, so that the page behind the lock screen
+ * does not change.
+ */
 export const isReceptionist = (): boolean => lastPerson.value?.isReceptionist === true;

@@ -3,7 +3,7 @@ import type { CareUpdates } from '#node/api';
 import type { Alert } from '../worker/account/alerts.ts';
 import { urgentAlerts, worklist } from './worklist.ts';
 
-/** The doctor's home, whose count is that of her open alerts. */
+/** The doctor's home page. Its task count is the number of open alerts. */
 export const WORKLIST_PATH = '/doctor';
 
 /** The worker's last task counts, by page; empty if nobody is signed in. */
@@ -15,7 +15,7 @@ export const taskCounts = computed<Readonly<Record<string, number>>>(() => ({
   [WORKLIST_PATH]: urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0),
 }));
 
-/** Until tasks have been counted, no page may say that there are none. */
+/** Whether tasks have been counted yet. Until then, no page may say that there are none. */
 export const areTasksCounted = (): boolean => Object.keys(countedTasks.value).length > 0;
 
 export const totalTaskCount = (): number =>
@@ -24,7 +24,7 @@ export const totalTaskCount = (): number =>
 /** Increments when the pending tasks change, so that pages that list them reload. */
 export const tasksRevision = signal(0);
 
-/** What has arrived since a clinician's page locked. `unknown`: the node cannot say. */
+/** The updates since a clinician's page was locked; `unknown` if the node cannot tell. */
 export const lockedUpdates = signal<CareUpdates | 'unknown' | undefined>(undefined);
 
 /** The storage key of the user's notification setting. */

@@ -3,14 +3,14 @@ import { requestPersistentStorage } from './persist-storage.ts';
 
 /** An unfinished upload as this browser stores it, encrypted like a draft. The file itself is not kept. */
 export interface UnfinishedUpload {
-  /** Hex; empty or missing for the person's own record. */
+  /** The patient's hex id; empty or missing for the user's own record. */
   readonly patient?: string;
   readonly title: string;
   readonly date: string;
   /** The file's name on the device. */
   readonly name: string;
   readonly size: number;
-  /** Hex; empty until the file was read. */
+  /** The file's hex id; empty until the file has been read. */
   readonly file: string;
   /** The number of bytes that the node has stored. */
   readonly stored: number;

@@ -16,7 +16,7 @@ export type UploadState = 'running' | 'paused' | 'stopped' | 'left' | 'discardin
 /** A document upload. The file is read from where the user chose it, and is not copied. */
 export interface DocumentUpload {
   readonly id: string;
-  /** Hex; empty for the person's own record. */
+  /** The patient's hex id; empty for the user's own record. */
   readonly patient: string;
   /** Undefined for an upload from an earlier visit. */
   readonly file?: File | undefined;
@@ -33,7 +33,7 @@ export interface DocumentUpload {
   readonly erasedHeight?: number | undefined;
 }
 
-/** Progress is saved after every this many bytes. */
+/** The number of bytes uploaded between progress saves. */
 const REMEMBERED_STEP_BYTES = 4 * 1024 * 1024;
 
 /**
@@ -145,7 +145,7 @@ export function pauseUpload(id: string): void {
   void call('patient.setUploadPaused', { upload: id, isPaused: true });
 }
 
-/** Resumes a paused upload, or restarts a stopped one after the parts that the network has. */
+/** Resumes a paused upload, or restarts a stopped one, skipping the parts that are already stored. */
 export function resumeUpload(id: string): void {
   if (!running.has(id)) {
     run(id);
@@ -155,7 +155,9 @@ export function resumeUpload(id: string): void {
   void call('patient.setUploadPaused', { upload: id, isPaused: false });
 }
 
-/** Stops it, erases what is stored of it in the person's own record, and forgets it. */
+/**
+ * Stops an upload and removes it from the list. In the user's own record, it also erases the stored parts.
+ */
 export async function discardUpload(id: string): Promise<void> {
   const upload = find(id);
   if (upload === undefined) return;

@@ -7,7 +7,7 @@ import { session } from './session.ts';
 import { WITHOUT_KEYS } from './use-call.ts';
 
 export interface ActionState<I, O> {
-  /** Undefined when it failed: `error` says why. */
+  /** Resolves to undefined on failure, with the cause in `error`. */
   run(input: I): Promise<O | undefined>;
   stop(): void;
   isRunning: boolean;
@@ -22,8 +22,7 @@ export function useAction<N extends CallName>(name: N): ActionState<InputOf<N>, 
   const [error, setError] = useState<CallError>();
   const running = useRef<AbortController>(undefined);
   const isSignedIn = session.value.kind === 'signed-in';
-  // Unlocking shows that the keys are back and that the node responds, so errors about either are out of
-  // date.
+  // A successful unlock means that the keys are available and the node is up, so clear errors about either.
   useEffect(() => {
     if (isSignedIn && error !== undefined && (WITHOUT_KEYS.has(error.code) || error.code === 'unreachable'))
       setError(undefined);

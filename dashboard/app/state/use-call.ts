@@ -96,7 +96,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const lastWhole = useRef<Settled<OutputOf<N>>>(undefined);
   const isMissed = useRef(false);
   const isUnreached = useRef(false);
-  // Let a running call finish first. Otherwise its own audit lines would restart it for ever.
+  // Let a running call finish first. Otherwise its own audit entries would restart it in an endless loop.
   const writes = useRef(0);
   if (!isReloading && LIVE.has(name)) writes.current = recordsRevision.value;
   const key = JSON.stringify([name, input]);
@@ -133,7 +133,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
         setReloading(false);
         isMissed.current = WITHOUT_KEYS.has(error.code);
         isUnreached.current = error.code === 'unreachable';
-        // What was refused must not come back during an outage.
+        // Drop the cached result after a refusal, so that it cannot reappear during an outage.
         if (!isMissed.current && !isUnreached.current) lastWhole.current = undefined;
         // The lock screen and the network banner already explain the failure, so keep the current result and
         // retry later.
@@ -154,7 +154,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
     CHART.has(name) ? chartRevision.value : 0,
     writes.current,
   ]);
-  /** The cause of the failure is gone, so its message goes at once. */
+  /** The cause of the failure is gone, so clear the error immediately. */
   const recover = (): void => {
     [isMissed.current, isUnreached.current] = [false, false];
     setSettled((now) => (now?.kind === 'failed' ? lastWhole.current : now));

@@ -15,7 +15,10 @@ export interface ConfirmationState<T> {
   onDone: OnCommitted;
 }
 
-/** The block of the last change that was made on a page, which is then reloaded. A change that failed is `undefined`. */
+/**
+ * Tracks the block height of the last change made on a page, and reloads the page after each change. A failed
+ * change is `undefined`.
+ */
 export function useCommit(reload: () => void): {
   height: number | undefined;
   onDone: (done: { height: number } | undefined) => void;

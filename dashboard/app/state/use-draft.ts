@@ -11,7 +11,7 @@ import { session } from './session.ts';
 /** One attempt to send a form. Sending the same values again gives the same submission, so nothing is stored twice. */
 export interface Submission {
   id: string;
-  /** When these values were first sent. An untouched time field stands for this moment. */
+  /** When these values were first sent. It is the default for a time field that was not edited. */
   nowMs: number;
 }
 
@@ -20,9 +20,12 @@ export interface FormState<V> {
   set: (part: Partial<V>) => void;
   /** The props that tie a text field to the value of the same name. */
   bind: FieldBinder<TextKey<V>>;
-  /** Set when the values came from a stored draft. `mayBeSent`: it was sent, and no answer arrived. */
+  /**
+   * Set when the values came from a stored draft. `mayBeSent` is true if the draft was submitted but no
+   * response arrived.
+   */
   restored: { atMs: number; mayBeSent: boolean } | undefined;
-  /** Call before sending: records in the draft that it may have arrived. */
+  /** Call this before sending. It marks the draft as possibly submitted. */
   sending: () => Promise<Submission>;
   /** Deletes the draft and returns to the initial values. */
   clear: () => void;
@@ -61,7 +64,10 @@ export function useDraft<V extends object>(
 }
 
 const SAVE_DELAY_MS = 300;
-/** Stored beside the fields while a submission has no answer. The first releases stored the key itself as the id. */
+/**
+ * Draft keys that are stored with the fields while a submission is unconfirmed. The first releases stored the
+ * key itself as the id.
+ */
 const SENT_ID = ' sent';
 const SENT_AT = ' sent at';
 
@@ -75,7 +81,10 @@ class Draft<V extends object> {
   readonly restored = signal<FormState<V>['restored']>(undefined);
   readonly name: string | null;
   readonly #edits: Signal<Partial<V>>;
-  /** Who opened the form. Somebody else may sign in at the lock screen, and must not inherit the draft. */
+  /**
+   * The user who opened the form. Somebody else may sign in at the lock screen, and must not inherit the
+   * draft.
+   */
   #owner: string | undefined;
   #isLoaded = false;
   #isEdited: boolean;
@@ -131,7 +140,10 @@ class Draft<V extends object> {
     void this.#store({});
   };
 
-  /** Runs whenever the keys become available: loads the stored draft once, and saves what a lock held back. */
+  /**
+   * Runs whenever the keys become available: loads the stored draft once, and saves any edits that were
+   * deferred by a lock.
+   */
   async resume(upgrade: (stored: DraftValues) => DraftValues): Promise<void> {
     this.#owner ??= signedInId();
     this.flush();
@@ -139,7 +151,7 @@ class Draft<V extends object> {
     const draft = await call('draft.load', { form: this.name }).catch(() => undefined);
     if (draft === undefined) return;
     this.#isLoaded = true;
-    // Somebody who has already started typing keeps what they typed.
+    // Do not overwrite input that the user has already typed.
     if (draft === null || this.#isEdited) return;
     const { [SENT_ID]: id, [SENT_AT]: sentAt } = draft.values;
     if (id !== SENT_ID) this.#submissionId = id;

@@ -7,7 +7,9 @@ import { refreshWorklist, urgentAlerts, worklist } from './worklist.ts';
 
 /** Blocks that arrive within this time trigger a single refresh. */
 const CALM_MS = 2_000;
-/** The person whose tasks were counted last. Tasks that were pending at sign-in are already on her page. */
+/**
+ * The user whose tasks were last counted. Tasks that were pending at sign-in are already shown on the page.
+ */
 let person = '';
 /**
  * Sequence numbers of the last count started and the last applied, so that a slow count cannot restore items
@@ -23,7 +25,8 @@ export async function refreshTaskCounts(): Promise<void> {
   // Skip counting while the page is hidden and notifications are off.
   if (document.hidden && localStorage.getItem(NOTIFY_STORAGE_KEY) !== 'on') return;
   const turn = (begun += 1);
-  // Each count can fail alone, and then keeps its last value: a record that does not open must not hide an alert.
+  // If one count fails, it keeps its last value and the other still updates: an unreadable record must not
+  // hide an alert.
   const [tasks, alerts] = await Promise.all([
     role === 'researcher'
       ? {}
@@ -52,14 +55,14 @@ export async function refreshTaskCounts(): Promise<void> {
 let timer = 0;
 let isFollowed = false;
 
-/** A doctor's worklist is followed in a hidden tab too, for the count in its title. */
+/** A doctor's worklist is refreshed even in a hidden tab, because the tab's title shows the count. */
 function refreshAll(): void {
   timer = 0;
   void refreshWorklist();
   void refreshTaskCounts();
 }
 
-/** Later blocks do not put the timer off: on a busy network it would never fire. */
+/** Do not reset a running timer: on a busy network it would never fire. */
 function soon(): void {
   if (timer === 0) timer = window.setTimeout(refreshAll, CALM_MS);
 }
@@ -72,7 +75,10 @@ function notifyOfNewAlerts(alerts: typeof urgentAlerts.value): void {
   urgentRecords = records;
 }
 
-/** Counts after every block, for as long as the page is open. Not on loading: this script comes with the first page. */
+/**
+ * Recounts tasks after every block while the page is open. Counting starts here rather than on import,
+ * because this module loads with the first page.
+ */
 export function watchTasks(): void {
   void refreshWorklist();
   void refreshTaskCounts();
@@ -89,7 +95,7 @@ export function watchTasks(): void {
   document.addEventListener('visibilitychange', soon);
   urgentAlerts.subscribe(notifyOfNewAlerts);
   session.subscribe(({ kind }) => {
-    // Names and values must not outlast the keys.
+    // Clear patient names and values as soon as the keys are gone.
     if (kind !== 'signed-in') worklist.value = undefined;
     if (kind === 'signed-out') countedTasks.value = {};
     else soon();

@@ -1,6 +1,6 @@
 /**
- * Asks the node whether anything is new while a clinician's page is locked. The page has no keys or session then, only a
- * token from its sign-in. The token is kept in memory, and gets nothing but a count and a flag.
+ * Polls the node for updates while a clinician's page is locked. A locked page has no keys or session, only a
+ * token from its sign-in. The token is kept in memory, and gives access only to a count and a flag.
  */
 import type { CareUpdates } from '#node/api';
 import { t } from '../i18n/translate.ts';
@@ -11,13 +11,13 @@ import { session } from './session.ts';
 import { lockedUpdates } from './tasks.ts';
 
 const REQUEST_MS_MAX = 10_000;
-/** After a request, further blocks wait this long. */
+/** The minimum delay between requests that are triggered by new blocks. */
 const PAUSE_MS = 10_000;
-/** An idle network makes no blocks, and the token can expire meanwhile. */
+/** Also poll on a timer: an idle network produces no blocks, and the token could expire meanwhile. */
 const RECHECK_MS = 60_000;
 
 let token: string | undefined;
-/** The first block time that the page did not see unlocked; undefined while it is not locked. */
+/** The time of the first block that arrived after the page was locked; undefined while it is unlocked. */
 let sinceMs: number | undefined;
 let announced: CareUpdates = { patients: 0, hasUrgent: false };
 let isBusy = false;

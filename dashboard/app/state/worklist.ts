@@ -49,7 +49,10 @@ export const chartPath = ({ patient, grant }: ChartScan): string =>
 let running: Promise<void> | undefined;
 let isAskedAgain = false;
 
-/** One refresh runs at a time; a call during it brings one more afterwards, and resolves after that. */
+/**
+ * Refreshes the worklist, one run at a time. A call during a run queues one more run, and resolves after that
+ * one.
+ */
 export function refreshWorklist(): Promise<void> {
   isAskedAgain = true;
   running ??= (async () => {

@@ -11,7 +11,7 @@ import { phoneCalls } from './phones.ts';
 import { recordCalls } from './record/calls.ts';
 import type { staffCalls } from './staff-calls.ts';
 
-/** The calls of patients, and those that every role makes. */
+/** The patient's calls, and the calls shared by every role. */
 const commonCalls = {
   ...accountCalls,
   ...alertCalls,

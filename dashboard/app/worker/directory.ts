@@ -26,7 +26,7 @@ export const listedName = ({ family, given }: Pick<Profile, 'family' | 'given'>)
  * administrators.
  */
 export interface DirectoryPerson {
-  /** Hex. */
+  /** The hex id. */
   id: string;
   name: string;
   /** Empty, like the other fields, for an unknown id. */
@@ -34,7 +34,7 @@ export interface DirectoryPerson {
   home: string;
 }
 
-/** An id as the ledger has it, or in hex as the pages do. */
+/** An id as bytes (as on the ledger) or as hex (as in the pages). */
 type Id = Uint8Array | string;
 
 /** Describes any of the people who were looked up. */
@@ -42,7 +42,7 @@ export type Directory = (id: Id) => DirectoryPerson;
 
 const hexOf = (id: Id): string => (typeof id === 'string' ? id : toHex(id));
 
-/** Several people and devices, read under one head. Nulls among the ids are skipped. */
+/** Looks up several people and devices at the same ledger head. Null ids are skipped. */
 export async function lookUpPeople(
   client: PhrClient,
   ids: readonly (Id | null)[],
@@ -70,7 +70,7 @@ export async function lookUpPerson(
   return (await lookUpPeople(client, [id], options))(id);
 }
 
-/** A doctor or researcher, under the name that they practise under. */
+/** A doctor or researcher, with their professional name. */
 export interface Professional extends Omit<DirectoryPerson, 'role'> {
   speciality: string;
 }
@@ -112,6 +112,6 @@ export function parseHexId(text: string): Uint8Array {
   return fromHex(text);
 }
 
-/** Whether this is a patient whom others can care for. A suspension stops only her own acts. */
+/** Whether this is a patient whom others can care for. A suspension blocks only the patient's own actions. */
 export const isPresentPatient = (person: Person | undefined): person is Person =>
   person?.role === 'patient' && (person.status === 'active' || person.status === 'suspended');

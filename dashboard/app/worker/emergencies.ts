@@ -57,7 +57,7 @@ export interface EmergencyRow {
 
 export type EmergencyAction = 'countersign' | 'end' | 'justified' | 'not-justified';
 
-/** An emergency, and what the reader may do about it. */
+/** An emergency, with the actions available to the user. */
 interface Concern {
   readonly emergency: Emergency & { phase: EmergencyPhase };
   readonly may: ReturnType<typeof allowedActions>;
@@ -80,7 +80,8 @@ export async function findEmergencies(
     const [doctor, patient] = [readPerson(get, emergency.doctor), readPerson(get, emergency.patient)];
     if (doctor === undefined || patient === undefined) return [];
     const may = allowedActions(reader, emergency, { doctor, patient });
-    // An emergency whose doctor and patient are at the same institution needs a review by any other.
+    // If the doctor and the patient belong to the same institution, a different institution must review the
+    // emergency.
     const isForUs = may.isOurs || (may.review && emergency.reviews.length === 0);
     return init.isEverywhere === true || reader.role === 'doctor' || isForUs ? [{ emergency, may }] : [];
   });
@@ -90,11 +91,11 @@ export async function findEmergencies(
 /** Emergencies as a list shows them. */
 export interface EmergencyRows {
   rows: EmergencyRow[];
-  /** The number of older ones that were not examined. */
+  /** The number of older emergencies that were not examined. */
   older: number;
 }
 
-/** As `findEmergencies`, with the names and reasons that a list shows. */
+/** Like `findEmergencies`, but adds the names and reasons needed for display. */
 export async function emergencyRows(
   client: PhrClient,
   init: { isEverywhere?: boolean; limit: number },

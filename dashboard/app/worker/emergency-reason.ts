@@ -7,7 +7,7 @@ const NAMED = /^([^\n]{1,120}?) \((\d{4}-\d\d-\d\d|\?)\): ([^]*)$/;
 
 /**
  * Prefixes an emergency's reason with the patient's identity, since countersigners and reviewers at another
- * institution do not know her name. The result is still a readable sentence, for the command line and older
+ * institution do not know the name. The result is still a readable sentence, for the command line and older
  * pages.
  */
 export function encodeEmergencyReason(about: PatientIdentityView | undefined, text: string): string {

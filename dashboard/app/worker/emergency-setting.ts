@@ -6,9 +6,9 @@ export interface EmergencySetting {
   kind: 'off' | 'deposit' | 'live';
   /** The block that last turned it on; 0 if it was never on. */
   height: number;
-  /** How many institutions it takes to open it. */
+  /** The number of institutions needed to open the emergency data. */
   threshold: number;
-  /** The network has its key, so turning access on makes it `live`. */
+  /** Whether the network key exists, so that enabling access makes it `live`. */
   canBeLive: boolean;
 }
 

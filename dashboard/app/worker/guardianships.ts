@@ -19,7 +19,7 @@ export interface GuardianshipRow {
   untilMs: number;
   changedHeight: number;
   isEnding: boolean;
-  /** A later end that waits for a second administrator, or then for the patient or her doctor. */
+  /** A proposed extension, awaiting a second administrator and then the patient or a doctor. */
   renewal: { state: 'proposed' | 'confirmed'; untilMs: number } | null;
 }
 

@@ -47,7 +47,7 @@ async function phoneRows(context: WorkerContext, people: readonly Person[]): Pro
   });
 }
 
-/** One number that no node can deliver must not hide the others. */
+/** One phone number that fails to load must not hide the others. */
 function ignoreMissingBlock(error: unknown): undefined {
   if (error instanceof ClientError && error.api?.code === 'block-unavailable') return undefined;
   throw error;

@@ -5,7 +5,7 @@ import { doctorCalls } from './doctor/calls.ts';
 import { researcherCalls } from './researcher/calls.ts';
 import { teamCalls } from './team/calls.ts';
 
-/** The calls that a patient never makes. They are a script of their own, so import this file only for its types. */
+/** The calls that a patient never makes. They are a separate chunk, so import only types from this file. */
 export const staffCalls = {
   ...administratorCalls,
   ...auditorCalls,

@@ -43,14 +43,17 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
     ...shares,
     '/doctor/messages': conversations.reduce((sum, { unread }) => sum + unread, 0),
     '/doctor/requests': requests,
-    // The menu counts these three for Home, whose path is the longest that they begin with.
+    // The menu attributes these three counts to Home, whose path is their longest prefix.
     '/doctor/pending': acts,
     '/doctor/card-patients': notices,
     '/doctor/referrals': referrals,
   };
 }
 
-/** A request and its answer appear in her change lists. Only a new request can raise the count from none. */
+/**
+ * Requests and their answers appear in the doctor's change lists. Only a new request can raise the count from
+ * zero.
+ */
 async function countDoctorRequests(context: WorkerContext): Promise<number> {
   const { client } = context.signedIn();
   const { version, teams } = await careIndex(context);
@@ -68,11 +71,11 @@ async function countDoctorRequests(context: WorkerContext): Promise<number> {
   return count;
 }
 
-/** Counts her new shares, and the unread notes under the shares that she received or gave. */
+/** Counts the doctor's new shares, and the unread notes under received or given shares. */
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {
   const [threads, fresh] = await Promise.all([listConsultThreads(context), newShares(context)]);
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
-  // Her list has only the shares of her present patients, so a reply under another could never be read.
+  // The list shows only the shares of current patients, so a reply under any other share could never be read.
   const ownPatients = await patientsWith(
     context,
     'share',

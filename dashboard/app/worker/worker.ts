@@ -29,7 +29,8 @@ const account = new AccountState(
   (session) => {
     scope.postMessage({ kind: 'session', session });
     if (session.kind !== 'signed-in' || session.person.role === 'patient') return;
-    // Fetched at once, so that the script is there if the network fails later. A call that needs it reports a failure.
+    // Prefetch the script, so that it is available if the network fails later. Errors are reported by the
+    // call that needs it.
     loadStaffHandlers().catch(() => undefined);
     if (['doctor', 'staff'].includes(session.person.role)) void loadFastGroup();
   },

@@ -4,7 +4,7 @@ import { Icon, type IconName } from '../icon.tsx';
 import { Literal } from '../literal.tsx';
 
 interface ChipsProps<V extends string> {
-  /** Names the group for screen readers. */
+  /** The group's label for screen readers. */
   label: string;
   choices: readonly { value: V; label: string; icon?: IconName; isLiteral?: boolean }[];
   value: V | undefined;

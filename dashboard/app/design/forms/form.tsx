@@ -23,7 +23,7 @@ export const FormProblems = createContext<readonly FieldError[]>([]);
 export function Form(props: {
   onSubmit: () => unknown;
   problems?: readonly FieldError[];
-  /** Without the usual gaps between its parts. */
+  /** Removes the usual spacing between fields. */
   isCompact?: boolean;
   children: ComponentChildren;
 }) {
@@ -91,7 +91,7 @@ export function useFieldError(field: { name: string; problems?: readonly FieldEr
   return (field.problems ?? ofForm).find((problem) => problem.field === field.name)?.text;
 }
 
-/** The names of the values that can be any text. */
+/** The keys of the form values whose type is `string`. */
 export type TextKey<V> = { [K in keyof V]: string extends V[K] ? K : never }[keyof V] & string;
 
 /** The props that tie a text field to the value of the same name. */

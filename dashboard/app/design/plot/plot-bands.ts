@@ -3,7 +3,7 @@ import type { PlotLine, PlotSeries, Span } from './plot-series.ts';
 
 /** More points than this merge into a solid block. */
 const POINTS_MAX = 400;
-/** Over this few days, every point is shown. */
+/** Spans of up to this many days show every point. */
 const CLOSE_DAYS = 3;
 /** Longer spans are aggregated by week. */
 const DAYS_MAX = 100;

@@ -12,7 +12,7 @@ const DAY_S = 86_400;
 const AXIS_HEIGHT = 26;
 
 export interface PlotCanvasProps {
-  /** With one line: each quantity has its own scale and its own usual range. */
+  /** A series with a single line, because each quantity has its own scale and reference range. */
   series: PlotSeries;
   spanMs: Span;
   height: number;
@@ -67,13 +67,14 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
   return {
     width: Math.max(1, element.clientWidth),
     height: height + (hasTimeLabels ? AXIS_HEIGHT : 0),
-    // The same margins in every plot, so that their times line up.
+    // Use the same margins in every plot, so that the time axes line up.
     padding: [8, 20, hasTimeLabels ? 0 : 8, 0],
     series: [{}, ...columnStyles(line, color)],
     bands: line.lows === undefined ? [] : [{ series: [2, 1], fill: () => color('--plot-spread') }],
     scales: {
       x: { range: () => [spanMs[0] / 1000, spanMs[1] / 1000] },
-      // From every single value: today's band may lie past the end of the axis, and its marks must still fit.
+      // Compute the range from the raw values: today's band may lie past the end of the axis, but its marks
+      // must still fit.
       y: { range: () => valueRange(series.lines[0] ?? line) },
     },
     axes: [
@@ -173,14 +174,14 @@ function drawReference(plot: UPlot, reference: PlotLine['reference'], fill: stri
   ctx.restore();
 }
 
-/** The day at midnight and the time of day elsewhere, in the browser's zone like every other time on the page. */
+/** Labels midnight ticks with the date and other ticks with the time, in the browser's time zone. */
 function timeLabels(splits: readonly number[]): string[] {
   const step = (splits[1] ?? 0) - (splits[0] ?? 0);
   return splits.map((at) => {
     const clock = clockText(at * 1000).slice(0, 5);
     if (step < DAY_S && clock !== '00:00') return clock;
     const date = dateText(at * 1000);
-    // Months with their year, days without it.
+    // Show the year on month labels, but not on day labels.
     return bidiIsolate(step > 27 * DAY_S ? date.replace(/^\d+\W/, '') : date.replace(/\W\d{4}$/, ''));
   });
 }

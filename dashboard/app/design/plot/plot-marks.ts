@@ -1,4 +1,4 @@
-/** Marks the values that stand out. Shape and size tell the levels apart, so colour is never the only sign. */
+/** Marks abnormal values. Levels differ in shape and size, so colour is never the only indicator. */
 import type UPlot from 'uplot';
 import { LEVEL_URGENT, type PlotSeries } from './plot-series.ts';
 
@@ -11,11 +11,11 @@ export interface Mark {
   level: number;
   /** Negative for "less than", positive for "more than". */
   bound: number;
-  /** Distance from the usual range: negative below it, positive above. */
+  /** Distance from the reference range: negative below it, positive above. */
   excess: number;
 }
 
-/** Of the marks that crowd one column on one side of the usual range, keeps the most severe. */
+/** Keeps only the most severe mark in each column on each side of the reference range. */
 export function thinMarks(marks: readonly Mark[]): Mark[] {
   const mildestFirst = marks.toSorted((a, b) => a.level - b.level || Math.abs(a.excess) - Math.abs(b.excess));
   const cellOf = ({ x, excess, bound }: Mark): string =>
@@ -58,7 +58,7 @@ export function drawMarks(
     textAlign: 'center',
     textBaseline: 'middle',
   });
-  // Urgent marks come last, on top.
+  // Draw urgent marks last, so that they are on top.
   for (const { x, y, level, bound } of thinMarks(marks).toSorted((a, b) => a.level - b.level)) {
     const isUrgent = level === LEVEL_URGENT;
     ctx.fillStyle = isUrgent ? danger : halt;
@@ -79,7 +79,7 @@ interface Polygon {
 const TRIANGLE: Polygon = { corners: 3, radius: 5.5 };
 const OCTAGON: Polygon = { corners: 8, radius: 8 };
 
-/** A regular polygon that stands on one of its sides. */
+/** Fills a regular polygon with a horizontal base. */
 function fillPolygon(
   ctx: CanvasRenderingContext2D,
   x: number,

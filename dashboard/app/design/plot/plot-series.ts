@@ -2,7 +2,7 @@ import { DAY_MS } from '#base';
 import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 
-/** First and last moment, in Unix milliseconds. */
+/** A time range in Unix milliseconds. */
 export type Span = readonly [fromMs: number, toMs: number];
 
 export const LEVEL_URGENT = 2;
@@ -26,12 +26,12 @@ export interface PlotLine {
   reference?: { low: number; high: number };
 }
 
-/** Quantities measured together over time: usually one, or both blood pressures. */
+/** Quantities measured together over time: usually one, or systolic and diastolic pressure. */
 export interface PlotSeries {
   /** Unix milliseconds, ascending. */
   timesMs: Numbers;
   lines: readonly PlotLine[];
-  /** UCUM unit as people write it. */
+  /** The display form of the UCUM unit. */
   unit: string;
   label: string;
   /** The axis range in Unix milliseconds. It is the requested period, however little data was found. */
@@ -60,7 +60,7 @@ export const plotColumns = ({ values, lows, highs, isEntered }: PlotLine): Numbe
     : []),
 ];
 
-/** All columns with an empty row in every gap, times in seconds as uPlot takes them. */
+/** Returns all columns with an empty row inserted in every gap. Times are in seconds, as uPlot expects. */
 export function withGaps({ timesMs, lines, gapMs }: PlotSeries): {
   times: number[];
   columns: (number | null)[][];
@@ -114,7 +114,10 @@ export function nearestValue(timesMs: Numbers, values: Numbers, atMs: number): n
   return atMs - (timesMs[before] ?? 0) <= (timesMs[after] ?? 0) - atMs ? before : after;
 }
 
-/** Four significant digits, so that a troponin of 0.004 is not 0 and a converted value has no long tail. */
+/**
+ * Formats to four significant digits, so that a troponin of 0.004 is not shown as 0 and converted values stay
+ * short.
+ */
 export const measuredText = (value: number): string =>
   Math.abs(value) >= 1000 ? numberText(value, 0) : numberText(Number(value.toPrecision(4)), 8);
 

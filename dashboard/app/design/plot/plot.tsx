@@ -27,7 +27,10 @@ type Canvas = ComponentType<PlotCanvasProps>;
 const HEIGHTS = [240, 150];
 const HEIGHT_MIN = 88;
 
-/** Quantities over time, stacked on one time axis, and the same as tables. Dragging across one plot zooms all of them. */
+/**
+ * Plots quantities on a shared time axis, with an alternative table view. Dragging across one plot zooms all
+ * of them.
+ */
 export function Plot({ series }: { series: readonly PlotSeries[] }) {
   const [isTable, setTable] = useState(false);
   const [drawing, setDrawing] = useState<{ Canvas: Canvas }>();
@@ -43,7 +46,8 @@ export function Plot({ series }: { series: readonly PlotSeries[] }) {
   }, []);
   useEffect(() => setZoom(undefined), [series]);
   const spanMs = useMemo(() => zoom ?? sharedSpan(series), [series, zoom]);
-  // One plot for each line: in a shared one, a diastolic pressure of 125 would lie in the systolic's usual range.
+  // Give each line its own plot. In a shared plot, a diastolic pressure of 125 would fall within the systolic
+  // reference range.
   const rows = useMemo(
     () =>
       series
@@ -95,7 +99,7 @@ export function Plot({ series }: { series: readonly PlotSeries[] }) {
   );
 }
 
-/** One quantity: its name and the value under the pointer, or else the newest, beside its plot. */
+/** One quantity's plot, with its name and the value under the pointer (by default the newest value). */
 function PlotRow({
   Canvas,
   line,
@@ -133,7 +137,7 @@ function PlotRow({
   );
 }
 
-/** What the drawing shows, for screen readers. */
+/** Describes the plot for screen readers. */
 function describe({ unit }: PlotSeries, { values, levels = [] }: PlotLine): string {
   const extremes = minMax(values);
   if (extremes === undefined) return '';

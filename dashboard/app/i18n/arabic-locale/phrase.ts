@@ -37,7 +37,10 @@ const isSigns = (text: string): boolean => !/[\p{L}\d]/u.test(text);
  */
 const isMark = (text: string): boolean => isSigns(text) && /[,;()]|: /.test(text);
 
-/** `120`, `/` and `80` become one string: as three they would be laid out from the right, and read as 80/120. */
+/**
+ * Joins `120`, `/` and `80` into one string. Separate strings would be laid out right to left and read as
+ * 80/120.
+ */
 function runsOf(pieces: readonly Piece[]): Piece[] {
   const isLoose = pieces.map((piece, i) => {
     if (typeof piece !== 'string' || isMark(piece)) return false;
@@ -58,7 +61,7 @@ function runsOf(pieces: readonly Piece[]): Piece[] {
   return runs;
 }
 
-/** `< 5`, `120/80`, `–/60`, `3.5–5.1`, and what follows it. */
+/** Matches a value (`< 5`, `120/80`, `–/60`, `3.5–5.1`) and the text after it. */
 const MEASURE = /^([-–<>=≤≥/ \d.,]*[\d–]) ?(\D.*)$/s;
 /** Messages that end in a number and are followed by its unit. */
 const COUNTED: ReadonlySet<string> = new Set(['readings-range', 'below-limit', 'above-limit']);
@@ -76,7 +79,7 @@ function textOf(run: string, before: readonly Piece[]): Piece[] {
 
 function measureOf(text: string): Piece[] | undefined {
   const [, number, written = ''] = MEASURE.exec(text) ?? [];
-  // Somebody who wrote "3 m" may have meant months.
+  // Single-letter units are ambiguous: "3 m" may mean months.
   const unit = /^(?!g)[a-z]$/i.test(written) ? undefined : arabicUnit(written);
   return number === undefined || unit === undefined ? undefined : [number, ' ', unit];
 }

@@ -44,6 +44,6 @@ const NAMES = new Map(
   }).flatMap(([spellings, name]) => spellings.split('|').map((spelling) => [spelling, name])),
 );
 
-/** Undefined for any other text, which is then shown as written. */
+/** Translates a known speciality. Returns undefined for any other text, which is then shown as written. */
 export const arabicSpeciality = (written: string): string | undefined =>
   NAMES.get(written.trim().toLowerCase());

@@ -59,7 +59,10 @@ const WHOLE = new Map([
   ['Cel', '°م'],
 ]);
 
-/** `mg/dL`, `mg/5 mL`, `×10³/uL`; undefined unless every part is known, since half a unit would be misread. */
+/**
+ * Translates a unit such as `mg/dL`, `mg/5 mL` or `×10³/uL`. Returns undefined unless every part is known,
+ * since a half-translated unit would be misread.
+ */
 export function arabicUnit(written: string): string | undefined {
   const parts = written.split('/').map(partOf);
   return WHOLE.get(written) ?? (parts.includes(undefined) ? undefined : parts.join('/'));

@@ -5,7 +5,10 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { ConfirmButton } from '../team/confirm-button.tsx';
 
-/** What a patient's account has set up. New keys change none of it, so she checks it after a replacement. */
+/**
+ * Lists the access that a patient's account has granted. Replacing keys does not change it, so the patient
+ * should review it afterwards.
+ */
 export function AccessReviewPanel() {
   const access = useCall('account.getAccessReview', undefined);
   return (

@@ -19,7 +19,10 @@ interface Props<Kind extends Alert['kind'] = Alert['kind']> {
   onAsk: (proposal: Proposal) => void;
 }
 
-/** What the user can object to or must decide. This is the only page that a suspended account sees. */
+/**
+ * Lists the alerts that the user can object to or must decide on. This is the only page that a suspended
+ * account sees.
+ */
 export function Page() {
   const state = useCall('account.listAlerts', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Proposal>(() => {
@@ -178,7 +181,7 @@ function Erasure({ alert, isOwn, nameOf, onAsk }: Props<'erasure'>) {
   );
 }
 
-/** What erasing an account does to the duplicate records that were merged into it. */
+/** Explains how erasing an account affects the duplicate records that were merged into it. */
 function Duplicates({ person, name, onAsk }: { person: string; name: string; onAsk: Props['onAsk'] }) {
   const state = useCall('account.listDuplicates', { person });
   return (

@@ -8,7 +8,7 @@ import { ActionStatus } from '../common/action-status.tsx';
 
 type Done = (height: number | null) => void;
 
-/** Gets the former keys back with the recovery code from before a recovery. */
+/** Restores the previous keys using the recovery code from before an account recovery. */
 export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [code, setCode] = useState('');
   const unseal = useAction('account.restoreWithCode');
@@ -37,7 +37,7 @@ export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
   );
 }
 
-/** Gets the former keys back from the institutions. */
+/** Restores the previous keys from the institutions' deposit. */
 export function DepositForm({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [passphrase, setPassphrase] = useState('');
   const unseal = useAction('account.restoreWithDeposit');
@@ -74,7 +74,10 @@ export function DepositForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
 
 type UnsealCall = 'account.restoreWithCode' | 'account.restoreWithDeposit';
 
-/** Starts a new record with what an outdated code or deposit opens, after a warning. */
+/**
+ * After a warning, starts a new record and keeps the older entries that an outdated code or deposit can
+ * decrypt.
+ */
 function KeepOlderRecords(props: { call: UnsealCall; input: InputOf<UnsealCall>; onDone: Done }) {
   const [isAsked, setAsked] = useState(false);
   return (

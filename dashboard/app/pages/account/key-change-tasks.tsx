@@ -8,10 +8,13 @@ import { DepositForm, OldCodeForm } from './former-keys-forms.tsx';
 
 type Kind = KeyChangeView['tasks'][number]['kind'];
 
-/** The tasks that her former keys would settle. */
+/** The tasks that can be resolved by restoring the user's previous keys. */
 const RESTORABLE: ReadonlySet<Kind> = new Set(['record', 'team', 'profile', 'applications']);
 
-/** What is left to do after a change of keys. It shows nothing when nothing is left. `hasForms` offers the former keys. */
+/**
+ * Lists the remaining tasks after a key change, if any. `hasForms` adds the forms that restore the previous
+ * keys.
+ */
 export function KeyChangeTasks({ hasForms = false }: { hasForms?: boolean }) {
   const state = useCall('account.getKeyChangeTasks', undefined);
   const [isRestored, setRestored] = useState(false);

@@ -42,7 +42,7 @@ export function Page() {
           <PasskeyTable
             passkeys={all.filter(({ kind }) => kind === 'passkey')}
             onRemove={(wrap) => {
-              // One question at a time.
+              // Show only one prompt at a time.
               setAdding('no');
               setRemoving(wrap);
             }}

@@ -21,12 +21,12 @@ interface ReauthenticateProps {
 }
 
 /**
- * Asks for a credential again before credentials are changed or shown, because an open window proves nothing.
- * `name` is the account name, if known.
+ * Asks for a credential again before credentials are changed or shown, because the session may have been left
+ * unattended. `name` is the account name, if known.
  */
 export function Reauthenticate(props: ReauthenticateProps) {
   const [typed, setName] = useState('');
-  // It may become known after the form is shown.
+  // The account name may load after the form is shown.
   const name = props.name || typed;
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);

@@ -16,9 +16,12 @@ import './recovery-sheet.css';
 /** The recovery code, to be printed or written down. Its texts are in the `public` catalogue. */
 export function RecoverySheet(props: {
   code: string;
-  /** The number of the account, hex. */
+  /** The account number, in hex. */
   person: string;
-  /** For a page that works signed out. What is not known is left to be filled in by hand. */
+  /**
+   * The holder's details, passed by pages that work signed out. Unknown details are left blank to be filled
+   * in by hand.
+   */
   holder?: { name: string; account: string };
   onDone: () => void;
   doneLabel?: string;

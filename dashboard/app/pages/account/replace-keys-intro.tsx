@@ -9,7 +9,7 @@ import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { openReplaceKeysPage } from './pending-replacement.ts';
 
-/** What a replacement of keys changes, and the confirmation that starts it. */
+/** Explains the effects of replacing keys, and asks for confirmation to start. */
 export function Page() {
   const now = session.value;
   const status = useCall('account.replacementStatus', undefined);

@@ -27,7 +27,10 @@ const ABANDONED_MS = 15 * 60_000;
 
 type Replaced = OutputOf<'account.replaceKeysAndSignIn'>;
 
-/** The new recovery code, then a new passphrase, then the change. Nothing changes before the person has stored the code. */
+/**
+ * Shows the new recovery code, asks for a new passphrase, then replaces the keys. Nothing changes until the
+ * user has stored the code.
+ */
 export function Page() {
   const [replacement, setReplacement] = useState(takePendingReplacement);
   const [isStored, setStored] = useState(false);
@@ -118,7 +121,7 @@ function PassphraseForm(props: {
       {replace.isRunning ? <ProgressBar step={step} label={working} /> : null}
       {error === undefined || isReused ? null : (
         <div role="alert">
-          {/* Not `ErrorMessage`: its texts say that nothing was changed. */}
+          {/* `ErrorMessage` does not fit here, because its texts say that nothing was changed. */}
           <Notice tone="halt" title={t('keys.unfinished')}>
             <p>{error.what}</p>
             <p>{t('keys.unfinished.text')}</p>

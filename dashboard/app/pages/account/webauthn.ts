@@ -52,7 +52,7 @@ export async function createPasskey(salt: Uint8Array, name: string): Promise<Pas
   if (prf?.enabled === false) return { kind: 'unsupported' };
   const first = prf?.results?.first;
   if (first !== undefined) return { kind: 'done', prf: copyAndWipe(first) };
-  // Many authenticators give the PRF only when the passkey is used.
+  // Many authenticators return the PRF output only on authentication, not on creation.
   return requestPasskey(salt, made.rawId);
 }
 

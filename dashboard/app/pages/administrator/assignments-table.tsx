@@ -13,7 +13,7 @@ type Row = OutputOf<'administrator.getPerson'>['care'][number];
 /** Current and past assignments, most recently changed first. */
 export function AssignmentsTable(props: {
   care: readonly Row[];
-  /** Whose list this is; the other party is shown in each row. */
+  /** The role of the person being viewed. Each row shows the other party. */
   of: 'patient' | 'doctor';
   canEnd: boolean;
   onEnded: OnCommitted;

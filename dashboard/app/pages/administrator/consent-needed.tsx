@@ -1,7 +1,10 @@
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 
-/** Says who can consent to a claim or a guardian for an unclaimed patient. An administrator never scans her card. */
+/**
+ * Says who can consent to a claim or a guardian for an unclaimed patient. Administrators never scan the
+ * patient's card.
+ */
 export function ConsentNeeded() {
   const features = useCall('desk.getFeatures', undefined);
   const isOutsideOnly = features.kind === 'ready' && !features.value.hasCardRules;

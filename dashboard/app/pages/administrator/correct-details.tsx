@@ -104,7 +104,8 @@ function PatientForm({ detail, onDone }: Props) {
     const needsCheck = isRenamed || detail.isUnfindable;
     const answer = needsCheck && !isWarned ? (found ?? (await check.ask())) : found;
     if (needsCheck && !isWarned && answer?.matches.length !== 0) return;
-    // An institution has one patient for each name and birth date, so a namesake gets no identifiers.
+    // Name and birth date must be unique within an institution, so a second patient with the same ones gets
+    // no identifiers.
     const isTaken = answer?.matches.some(({ institution }) => institution === detail.home) ?? true;
     const identifiers = isTaken ? [] : (answer?.identifiers ?? []);
     const corrected = { ...profile, ...values, ...more };

@@ -10,7 +10,10 @@ import { shortId } from '../common/person-name.tsx';
 import { DeskAction } from '../desk/desk-action.tsx';
 import { actorLabel } from './actor-name.tsx';
 
-/** Decides a disputed recovery, or a claim or guardian without a card, for somebody of another institution. */
+/**
+ * Lets an administrator decide on a disputed recovery, or on a claim or guardian without a card, for a person
+ * at another institution.
+ */
 export function EndorseRecovery() {
   const [text, setText] = useState('');
   const { asked, ask, height, onClose, onDone } = useConfirmation<Proposal>(() => setText(''));

@@ -105,7 +105,7 @@ export function Page() {
   );
 }
 
-/** A tile for each rarer kind of task, while there is one. */
+/** Tiles for the less common kinds of task. Each is shown only while such a task is pending. */
 function peopleTiles(tasks: OutputOf<'administrator.countPeopleTasks'>): StatTile[] {
   return (['moves', 'guardians', 'recovery', 'reinstatements'] as const).flatMap((kind) => {
     const { due, later, person } = tasks[kind];

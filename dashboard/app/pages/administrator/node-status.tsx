@@ -18,7 +18,7 @@ import { numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 
-/** The administrator's own node, and what the members agreed on in the genesis. */
+/** Shows the status of the administrator's node and the network's genesis settings. */
 export function Page() {
   const settings = useCall('administrator.getSettings', undefined);
   const now = networkStatus.value;

@@ -69,7 +69,7 @@ export function Page() {
   );
 }
 
-/** Those without a name last. */
+/** Sort people without a name last. */
 const byName = (a: Row, b: Row): number =>
   Number(a.name === '') - Number(b.name === '') || a.name.localeCompare(b.name);
 

@@ -32,7 +32,7 @@ import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 type Detail = OutputOf<'administrator.getPerson'>;
 type HistoryEntry = Detail['history'][number];
 
-/** One person of the institution: her details, assignments, past decisions and available actions. */
+/** Shows one person's details, assignments, past decisions and available actions. */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const person = useCall('administrator.getPerson', { id });
@@ -76,7 +76,7 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-/** Suspends or reinstates a person, or ends her sessions, with a reason that only she can decrypt. */
+/** Suspends or reinstates a person, or ends their sessions. Only that person can decrypt the reason. */
 function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
   const [asked, setAsked] = useState<'suspend' | 'reinstate'>();
   const end = useAction('administrator.endSessions');
@@ -184,8 +184,8 @@ function DecisionHistory({ history }: { history: readonly HistoryEntry[] }) {
 }
 
 /**
- * A link that carries the account number to the device of somebody who has lost everything. The number is
- * after the `#`, so no server logs it, and it gives no access.
+ * A link that sends the account number to the device of a user who has lost all credentials. The number is in
+ * the URL fragment, so no server logs it. It grants no access.
  */
 function RecoveryLink({ id }: { id: string }) {
   const [isOpen, setOpen] = useState(false);

@@ -9,7 +9,7 @@ import { actorLabel } from './actor-name.tsx';
 
 type Detail = OutputOf<'administrator.listApplications'>['people'][number];
 
-/** The name of the page's person, once it has loaded. */
+/** The name of the person being viewed, once it has loaded. */
 export function personPageName(state: CallState<Detail>): string {
   if (state.kind !== 'ready') return '';
   const { profile } = state.value;

@@ -24,7 +24,8 @@ import type { OutputOf } from '../../worker/calls.ts';
 const FILE_BYTES_MAX = 64 * 1024;
 
 /**
- * New keys for somebody who lost everything. It takes two administrators, and can be stopped for seven days.
+ * Recovers the account of a user who has lost all credentials. It needs two administrators, and can be
+ * cancelled for seven days.
  */
 export function Page() {
   const open = useCall('administrator.listRecoveries', undefined);

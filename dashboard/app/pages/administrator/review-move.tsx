@@ -22,7 +22,10 @@ import { profileRows } from './profile-rows.tsx';
 
 type Detail = OutputOf<'administrator.getMove'>;
 
-/** One patient's request to move here: her details, the duplicate check and the approval. */
+/**
+ * Shows a patient's request to move to this institution, with the patient's details, the duplicate check and
+ * the approval.
+ */
 export function MovePage({ id }: { id: string }) {
   const [height, setHeight] = useState<number>();
   return (

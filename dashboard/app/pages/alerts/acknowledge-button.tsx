@@ -7,13 +7,13 @@ interface AcknowledgeButtonProps {
   patient: string;
   records: string[];
   text: string;
-  /** Says which of several lines it is for. */
+  /** Identifies the row that this button belongs to. */
   about: string;
   kind?: ButtonKind;
   onDone?: () => void;
 }
 
-/** Stays busy until the line has left the worklist. */
+/** Acknowledges an alert. The button stays busy until the row has been removed from the worklist. */
 export function AcknowledgeButton({
   patient,
   records,

@@ -7,7 +7,7 @@ import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { textFor } from '../patient/ward-text.ts';
 
-/** The patient's switch for e-mails about urgent values. `patient` is empty for her own record. */
+/** The patient's setting for e-mails about urgent values. `patient` is empty for the user's own record. */
 export function AlertEmailsPanel({ patient = '' }: { patient?: string }) {
   const state = useCall('alerts.getAlertEmails', { patient });
   return (

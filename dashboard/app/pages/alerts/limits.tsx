@@ -34,7 +34,7 @@ const SILENCE = 'silence';
 const SIGNS = URGENT_MEASURES.filter(({ code }) => vitalSignOf(code) !== undefined);
 const LAB_TESTS = URGENT_MEASURES.filter((measure) => !SIGNS.includes(measure));
 
-/** What is typed, by field name. */
+/** The form's input, keyed by field name. */
 type Typed = Readonly<Record<string, string>>;
 
 const fieldOf = (code: string, side: UrgentSide): string => `${side}-${code}`;
@@ -51,7 +51,10 @@ const typedOf = (limits: PatientLimits): Typed =>
     ),
   );
 
-/** An empty field is no limit. Only what differs from the defaults is kept, so the rest goes on following her age. */
+/**
+ * Parses the limits; an empty field means no limit. Only values that differ from the defaults are kept, so
+ * the others still adjust with the patient's age.
+ */
 function parseLimits(
   typed: Typed,
   defaults: PatientLimits,
@@ -76,7 +79,7 @@ function parseLimits(
   return { limits: Object.fromEntries(changed), problems };
 }
 
-/** A doctor adjusts the values at which one patient's readings raise an alert. */
+/** The form in which a doctor sets a patient's alert thresholds. */
 export function LimitsForm(props: ChartFormProps) {
   const limits = useCall('alerts.getLimits', { patient: props.chart.chartRef.patient });
   return <CallResult state={limits}>{(view) => <Limits {...props} view={view} />}</CallResult>;
@@ -93,7 +96,7 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
   const { limits, problems } = parseLimits(typed, defaults);
   const silenceHours = parseTypedNumber(typed[SILENCE] ?? '');
   const isSilenceWrong = !Number.isInteger(silenceHours) || silenceHours > SILENCE_HOURS_MAX;
-  // Limits that were changed, or that a restored draft changes, must not be folded away.
+  // Expand the section if it has custom limits, whether saved or from a restored draft.
   const hasOwnLabLimits = LAB_TESTS.some(
     ({ code }) => Object.hasOwn(own, code) || Object.hasOwn(limits, code),
   );

@@ -20,13 +20,13 @@ interface PatientAlertsProps {
 }
 
 /**
- * A patient's urgent values: what to do, who has been told, and who has seen them. It also invites her to turn on alert e-mails
- * until she has decided. It renders nothing when there is nothing to say.
+ * Shows a patient's urgent values: what to do, who has been notified, and who has seen them. It also offers
+ * alert e-mails until the patient has accepted or declined them. Renders nothing if there is nothing to show.
  */
 export function PatientAlerts({ patient = '', name, records }: PatientAlertsProps) {
   const state = useCall('chart.getPatientAlerts', { patient });
   if (state.kind === 'loading') return null;
-  // Her own home page explains this once, with the remedy.
+  // The patient's home page already explains the lockout and how to fix it.
   if (isLockedOut(state) && patient === '' && records === undefined) return null;
   if (state.kind === 'failed')
     return state.error.code === 'no-access' ? null : (
@@ -71,7 +71,7 @@ export function PatientAlerts({ patient = '', name, records }: PatientAlertsProp
   );
 }
 
-/** After a form was sent, the advice may be above the part of the page that is on the screen. */
+/** After a form is submitted, the advice may be scrolled out of view. */
 const reveal = (box: HTMLElement | null): void => box?.scrollIntoView({ block: 'center' });
 
 const factsOf = ({ id, name, timeMs }: DoctorAt) => ({
@@ -100,7 +100,10 @@ function AlertRows({ alerts }: { alerts: View['alerts'] }) {
   );
 }
 
-/** An e-mail counts as sent only when the doctor's institution has said so on the ledger. */
+/**
+ * Shows who has been notified. An e-mail counts as sent only once the doctor's institution has recorded it on
+ * the ledger.
+ */
 function Told({ patient, view: { hasDoctor, isRaised, mailed } }: { patient: string; view: View }) {
   if (!hasDoctor) return <p>{textFor(patient, 'urgent.told.no-doctor')}</p>;
   if (!isRaised) return <p>{textFor(patient, 'urgent.told.off')}</p>;

@@ -12,9 +12,13 @@ import { ResourceTags, ResourceTitle, ResourceValue } from '../record/resource-r
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago } from './alert-value.tsx';
 
-/** One patient's results to review. They are opened only on request, because each opening is in her access history. */
+/**
+ * One patient's results to review. They are opened only on request, because each read appears in the
+ * patient's access history.
+ */
 export function ReviewRow({ chart, review }: { chart: ChartScan; review: NonNullable<ChartScan['review']> }) {
-  // Fixed when the row is opened, so that a result which arrives later is not marked unseen.
+  // Captured when the row is opened, so that a result arriving later is not marked as reviewed without being
+  // seen.
   const [opened, setOpened] = useState<string[]>();
   const name = patientNameText(chart.person, chart.patient);
   const toggle = t(opened ? 'urgent.review.hide' : 'urgent.review.show');

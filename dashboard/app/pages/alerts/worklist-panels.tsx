@@ -29,7 +29,7 @@ const unchecked = (): WatchedChart[] => [
 
 const isEverybodyChecked = (): boolean => unchecked().length === 0;
 
-/** An outage can leave thousands unchecked. */
+/** Limits the names shown, because an outage can leave thousands of patients unchecked. */
 const UNCHECKED_NAMES_MAX = 12;
 
 function Unchecked() {
@@ -40,7 +40,7 @@ function Unchecked() {
   return <Notice tone="halt" text={t('urgent.unchecked', { names: listText(names) })} />;
 }
 
-/** "None" is said only when every record was searched and the list is current. */
+/** The empty state. It says "None" only if every record was searched and the list is up to date. */
 function Nothing({ text }: { text: string }) {
   const list = worklist.value;
   if (list?.isStale === true || connectionState.value === 'lost') return null;
@@ -75,7 +75,10 @@ export function UrgentPanel() {
   );
 }
 
-/** It has no "Acknowledge": that would take the value off the lists of the doctors who can see it. */
+/**
+ * This notice has no "Acknowledge" button, because acknowledging would remove the alert for the doctors who
+ * can see the value.
+ */
 function HiddenNotice({ alert }: { alert: HiddenAlert }) {
   return (
     <Notice tone="halt" title={t('urgent.hidden', { name: nameOf(alert) })}>

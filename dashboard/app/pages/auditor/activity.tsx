@@ -20,7 +20,8 @@ import { actorLabel, ActorName } from '../administrator/actor-name.tsx';
 type Activity = OutputOf<'auditor.getReaderActivity'>['people'][number];
 
 /**
- * Recent reading activity by person, with outliers marked, which a list of thousands of events would hide.
+ * Summarises recent read activity by person and marks outliers, which are hard to spot among thousands of
+ * events.
  */
 export function Page() {
   const state = useCall('auditor.getReaderActivity', undefined);

@@ -15,7 +15,7 @@ export const FILTER_GROUPS = [
 export interface FilterForm {
   groups: EventGroup[];
   concerning: string;
-  /** The patient's name, if she was searched for by name. */
+  /** The patient's name, if the user searched by name. */
   name: string;
   isSigner: boolean;
   institution: string;

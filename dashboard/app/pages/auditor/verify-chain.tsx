@@ -151,7 +151,9 @@ function Nodes({ report }: { report: Report }) {
   );
 }
 
-/** A node's current status. Being behind is not a fault, and a silent node is shown as silent. */
+/**
+ * A node's current status. A lagging node is not shown as faulty, and an unresponsive node has its own label.
+ */
 function NodeStatusTag({ heard, isIn, height }: { heard: number | null; isIn: boolean; height: number }) {
   if (!isIn || heard === null) return <Tag tone="halt">{t('auditor.nodes.silent')}</Tag>;
   return heard >= height ? (

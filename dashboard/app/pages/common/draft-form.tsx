@@ -12,7 +12,10 @@ interface DraftFormProps<N extends CallName, V> {
   /** The worker call that sends the form. */
   call: N;
   check: () => FieldError[];
-  /** Both arguments stay the same when unchanged values are sent again. `nowMs` stands for an untouched time. */
+  /**
+   * Builds the call's input. Both arguments stay the same when unchanged values are resubmitted. `nowMs` is
+   * the default for a time field that was not edited.
+   */
   input: (submission: string, nowMs: number) => InputOf<N>;
   onSent: (output: OutputOf<N>, input: InputOf<N>) => void;
   /** The label of the submit button. */

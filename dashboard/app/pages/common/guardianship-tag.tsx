@@ -18,7 +18,7 @@ export function GuardianshipTag({ state, fromMs }: { state: GuardianshipState; f
 export const guardianshipEndText = (untilMs: number): string =>
   t('ties.guardian.until', { date: dateText(untilMs) });
 
-/** Says that a guardianship ends soon, or how far its renewal has come. */
+/** Says that a guardianship ends soon, or shows the status of its renewal. */
 export function RenewalTag({ isEnding, renewal }: Pick<GuardianshipRow, 'isEnding' | 'renewal'>) {
   if (renewal === null) return isEnding ? <Tag tone="wait">{t('ties.guardian.ending')}</Tag> : null;
   return (

@@ -3,7 +3,7 @@ import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 
-/** Names the limit that refused a search or check by name, and says when it ends. */
+/** Explains which rate limit blocked a search or check by name, and when it resets. */
 export function LimitText({ limit: { name, max, untilMs } }: { limit: IdentityLimit }) {
   return (
     <p>
@@ -13,7 +13,7 @@ export function LimitText({ limit: { name, max, untilMs } }: { limit: IdentityLi
   );
 }
 
-/** The same for a check that failed; nothing if it failed for another reason. */
+/** Shows `LimitText` if a check failed because of a rate limit, and nothing otherwise. */
 export function FailedLimitText({ error }: { error: CallError | undefined }) {
   const { limit: name, max, untilMs } = error?.code === 'no-access' ? error.facts : {};
   return name === undefined ? null : <LimitText limit={{ name, max, untilMs } as IdentityLimit} />;

@@ -5,7 +5,7 @@ import { t } from '../../i18n/translate.ts';
 export const patientNameText = ({ name }: PatientIdentityView, id: string): string =>
   personNameText(name, id);
 
-/** Somebody by name, or by the first digits of the account when the name is not known here. */
+/** A person's name, or the start of the account number if the name is unknown. */
 export const personNameText = (name: string, id: string): string => (name === '' ? unnamed(id) : name);
 
 const unnamed = (id: string): string => t('clinical.unnamed', { id: id.slice(0, 8) });

@@ -18,7 +18,7 @@ export function NowField(props: {
   const { name, label, value, onChange, withTime = false } = props;
   const [nowMs, setNowMs] = useState(Date.now);
   useEffect(() => {
-    // The clock stands still while the field has the focus, or it would overwrite half-typed digits.
+    // Pause the clock while the field has the focus, so that it does not overwrite the user's typing.
     const timer = setInterval(() => document.activeElement?.id !== name && setNowMs(Date.now()), TICK_MS);
     return () => clearInterval(timer);
   }, [name]);

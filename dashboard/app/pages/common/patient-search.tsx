@@ -10,7 +10,7 @@ import { LimitText } from './identity-limit.tsx';
 import { ActionStatus } from './action-status.tsx';
 
 /**
- * Finds an unknown patient by the details on her identity document. It is used inside forms, so it is not a
+ * Finds an unknown patient by the details on an identity document. It is used inside forms, so it is not a
  * form itself.
  */
 export function PatientSearch({

@@ -5,13 +5,17 @@ import { outbox } from '../../state/outbox.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PendingWrite } from '../../worker/record/outbox.ts';
 
-/** The notice that a form shows in place of "saved" when its entry went to the outbox. It follows the entry until it leaves. */
+/**
+ * Replaces a form's "saved" notice when the entry was queued in the outbox. It tracks the entry until it
+ * leaves the outbox.
+ */
 export function PendingWriteNotice({ id, pending }: PendingWrite) {
-  // The list as it was when the form was sent does not have the entry yet.
+  // The outbox snapshot from the time of submission does not contain the entry yet.
   const isListed = useRef(outbox.value).current !== outbox.value;
   const content = (isListed ? outbox.value.find((item) => item.id === pending.id) : pending)?.content;
   const box = useRef<HTMLDivElement>(null);
-  // Below a long form it would be out of sight, and the emptied fields would suggest that all is well.
+  // Scroll into view. Below a long form the notice could be missed, and the cleared fields would suggest
+  // success.
   useEffect(() => {
     box.current?.scrollIntoView({ block: 'center' });
   }, []);
@@ -28,7 +32,7 @@ export function PendingWriteNotice({ id, pending }: PendingWrite) {
   );
 }
 
-/** An entry also leaves the outbox when it is deleted, so the ledger is asked. */
+/** Checks the ledger for the record, because an entry also leaves the outbox when it is deleted. */
 function Outcome({ record }: { record: string }) {
   const state = useCall('outbox.isStored', { record });
   return state.kind === 'ready' && state.value ? <Notice tone="good" title={t('outbox.stored')} /> : null;

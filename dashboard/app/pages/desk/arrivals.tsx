@@ -42,7 +42,10 @@ const nameOf = ({ family, given, number }: Arrival): string =>
 const identityOf = ({ birthDate, number }: Arrival): string =>
   listText([birthDate && formatPhrase({ date: birthDate }), number].filter(Boolean));
 
-/** The people whom the hospital's systems have put on the team's ward. Each is admitted by her card, or enrolled and given one. */
+/**
+ * Lists the people whom the hospital's systems have placed on the team's ward. Each one is either admitted by
+ * card, or enrolled and given a card.
+ */
 export function Page() {
   return (
     <PageLayout title={t('desk.arrivals.title')} lead={t('desk.arrivals.lead')}>

@@ -2,7 +2,7 @@ import { Link, Notice } from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import type { ClaimStep } from '../../worker/desk/claim.ts';
 
-/** Leads a patient who has claimed her account to her next step. */
+/** Shows the next step to a patient who has claimed an account. */
 export function ClaimNotice({ step }: { step: ClaimStep }) {
   if (step === null) return null;
   const isOpen = step === 'new-card';

@@ -12,7 +12,7 @@ function claimInput(text: string) {
   return person === '' ? { card: text } : { person };
 }
 
-/** A patient who was enrolled at a desk makes the keys with which she claims her account. */
+/** Lets a patient who was enrolled at a desk create keys and claim the account. */
 export function Page() {
   const [made, setMade] = useState<OutputOf<'desk.requestClaim'>>();
   return (

@@ -15,7 +15,10 @@ export interface RegistrationProps {
   onDone: OnCommitted;
 }
 
-/** A doctor asks to close a record after a death or as a duplicate, or to reopen it. An administrator must approve. */
+/**
+ * Lets a doctor request closing a record (after a death or as a duplicate) or reopening it. An administrator
+ * must approve.
+ */
 export function CloseRecord({ view, ...action }: RegistrationProps) {
   const { patient, closure, home } = view;
   const [isComparing, setComparing] = useState(false);

@@ -21,7 +21,7 @@ import { DeskAction } from './desk-action.tsx';
 
 type Awaited = OutputOf<'desk.listAwaitedConsents'>['rows'][number];
 
-/** The desk scans a patient's card to confirm her claim or her guardian. */
+/** Lets desk staff scan a patient's card to confirm an account claim or a guardian. */
 export function Page() {
   const features = useCall('desk.getFeatures', undefined);
   const [card, setCard] = useState<string>();

@@ -12,7 +12,10 @@ const JOBS = [
   { to: '/doctor/confirm', label: 'desk.confirm.title', about: 'desk.job.confirm.about' },
 ] as const;
 
-/** The reception desk's jobs. It is a receptionist's home page, and doctors and nurses have it in their menu. */
+/**
+ * The reception desk's tasks. This is the receptionists' home page; doctors and nurses reach it from their
+ * menu.
+ */
 export function Page() {
   const teams = useCall('team.listOwnTeams', undefined);
   const hasNoJobs = teams.kind === 'ready' && teams.value.some(({ hasRoster }) => !hasRoster);

@@ -33,7 +33,10 @@ const randomRoot = (): string =>
     '',
   );
 
-/** The enrolment form. It looks for a duplicate first, and goes straight on only if every institution has none. */
+/**
+ * The enrolment form. It checks for duplicates first, and continues automatically only if no institution has
+ * one.
+ */
 export function EnrolForm({
   teams,
   initial,
@@ -69,7 +72,7 @@ export function EnrolForm({
     setProblems(errors);
     if (!team || stay === undefined || emergency === undefined || errors.length > 0) return;
     const found = accepted ?? (await check.run(profile));
-    // An answer that was changed during the check must not be lost.
+    // Stop if the user edited the form during the check, so that the edit is not lost.
     if (found === undefined || latest.current !== values) return;
     const { matches, unchecked, failure, identifiers } = found;
     if (!accepted && (matches.length + unchecked.length > 0 || failure !== null)) setWarning(found);

@@ -24,7 +24,7 @@ import { PrintableCard } from './printable-card.tsx';
 
 const nameOf = ({ profile }: Enrolment): string => `${profile.given} ${profile.family}`;
 
-/** Enrols a patient who has no account, and prints her card. */
+/** Enrols a patient who has no account, and prints the card. */
 export function Page() {
   const teams = useCall('desk.listHomeTeams', undefined);
   const [current, setCurrent] = useState<Enrolment>();
@@ -57,7 +57,7 @@ export function Page() {
   );
 }
 
-/** Sends the enrolment, which is safe to repeat, and shows the card until the patient has it. */
+/** Submits the enrolment (idempotent), and shows the card until it has been handed to the patient. */
 export function HandOver({
   enrolment,
   onLeave,
@@ -88,7 +88,8 @@ export function HandOver({
     );
   const name = nameOf(enrolment);
   const { team, stay = false } = enrolment;
-  // After a stay, a ward's name alone would not tell her where to turn.
+  // For a single stay, include the institution: the ward's name alone would not tell the patient whom to
+  // contact later.
   const contact = stay ? teamText({ home: '', ...team }) : team.name;
   return (
     <div class="stack">

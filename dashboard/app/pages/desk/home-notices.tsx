@@ -21,7 +21,9 @@ interface Props<Kind extends Row['kind']> {
   onDone: OnCommitted;
 }
 
-/** Admissions, emergencies and cards of the home patients who cannot check their own access history. */
+/**
+ * Lists admissions, emergencies and card events for home patients who cannot check their own access history.
+ */
 export function HomeNotices() {
   const state = useCall('desk.listHomeNotices', undefined);
   const seen = useAction('desk.markHomeNoticesSeen');

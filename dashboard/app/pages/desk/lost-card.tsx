@@ -5,7 +5,7 @@ import { personNameText } from '../common/name-text.ts';
 import { PatientPicker } from '../doctor/patient-picker.tsx';
 import { Registration } from './registration.tsx';
 
-/** The desk finds a patient and cancels her card, without opening her record. */
+/** Lets desk staff find a patient and cancel a lost card without opening the record. */
 export function Page() {
   const [found, setFound] = useState<{ id: string; name: string }>();
   return (

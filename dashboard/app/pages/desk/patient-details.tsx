@@ -11,7 +11,7 @@ import { valueOf } from '../doctor/use-patients.ts';
 import { ConfirmButton } from '../team/confirm-button.tsx';
 import { Registration } from './registration.tsx';
 
-/** What a receptionist sees at a chart's address: the patient's registration. It opens no record. */
+/** The receptionist's view of a chart URL. It shows the patient's registration and opens no record. */
 export function Page({ parameters: { patient = '' } }: PageProps) {
   return (
     <PageLayout

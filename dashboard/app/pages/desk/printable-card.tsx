@@ -10,9 +10,9 @@ export function PrintableCard(props: {
   name: string;
   /** The institution or team to contact if the card is lost. */
   home: string;
-  /** Adds how to claim the account. */
+  /** Adds instructions for claiming the account. */
   isUnclaimed?: boolean;
-  /** Adds what the card means for a patient who has no home team. */
+  /** Adds an explanation for a patient who has no home team. */
   isForStay?: boolean;
   /** The check letters of a card that an administrator has yet to approve. */
   letters?: string;

@@ -39,7 +39,7 @@ export function Registration({
     state.reload();
     onChange?.();
   });
-  // The card is shown only once, so it is kept here, where a failed reload does not lose it.
+  // The card is shown only once, so keep it in this component, where it survives a failed reload.
   const [printed, setPrinted] = useState<{ patient: string; card: IssuedCard }>();
   const issued = printed?.patient === patient ? printed.card : undefined;
   const onIssued = (card: IssuedCard | undefined): void => {
@@ -137,7 +137,7 @@ function cardText({ card, home, closure, stay, account, isCardPending }: Registr
   return t(account === 'own' ? 'desk.card.own' : 'desk.card.none', { home });
 }
 
-/** Whether the card that was just printed works yet. */
+/** Says whether the newly printed card is active yet. */
 function IssuedNotice({
   view: { card, home },
   letters,

@@ -7,7 +7,10 @@ import { CardField, TeamField, teamText } from '../team/team-fields.tsx';
 import type { RegistrationProps } from './close-record.tsx';
 import { DeskAction } from './desk-action.tsx';
 
-/** A patient who was enrolled for one stay: waking the dormant team after a lost card, and naming her first home team. */
+/**
+ * Actions for a patient enrolled for a single stay: reactivating the dormant team after a lost card, and
+ * choosing the first home team.
+ */
 export function Stay({ view, name, onDone, onWake }: RegistrationProps & { onWake: () => void }) {
   const { patient, stay } = view;
   if (stay === null || view.closure !== null) return null;

@@ -37,11 +37,11 @@ const DAYS_MAX = 90;
 
 type Terms = Pick<Arrangement, 'doctor' | 'untilMs'>;
 
-/** One sheet on which a doctor arranges, resumes and ends cover for all her patients. */
+/** Lets a doctor arrange, resume and end cover for all patients at once. */
 export function Page() {
   const state = useCall('team.getCoverOverview', undefined);
   const [arrange, end] = [useAction('team.arrangeCover'), useAction('team.endAllCover')];
-  /** The last run knows why it left a patient out; the ledger only knows that it did. */
+  /** Keep the result of the last run: it says why a patient was skipped, which the ledger does not record. */
   const [result, setResult] = useState<Arrangement>();
   const [ended, setEnded] = useState<{ doctor: string; leftOut: LeftOut[] }>();
   const isBusy = arrange.isRunning || end.isRunning;

@@ -23,7 +23,10 @@ import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messag
 import type { PageProps } from '../../router/route.ts';
 import { backToChart, chartLocation } from '../record/chart-location.ts';
 
-/** The shares that this doctor gave or, below a chart, all shares of that patient. She can stop each. */
+/**
+ * Lists the shares that this doctor created or, under a chart, all shares of that patient. Each one can be
+ * stopped.
+ */
 export function Page({ parameters: { patient } }: PageProps) {
   const state = useCall('doctor.listDelegations', patient === undefined ? undefined : { patient });
   const words = patient === undefined ? 'doctor.delegations' : 'doctor.shares';

@@ -122,7 +122,8 @@ function Questions({ values, onChange, onChecked }: Asked) {
     const found = problemsOf(values);
     setProblems(found);
     if (found.length > 0) return;
-    // Without a deposit nothing could be opened, so say so before anybody is asked to countersign.
+    // Without an emergency deposit there is nothing to open, so report that before anybody is asked to
+    // countersign.
     const availability = await checkAvailability.run({ patient: values.patient });
     if (availability?.isShared === true) onChecked(aboutText(availability.person, values));
     if (availability?.isShared === false)
@@ -168,7 +169,10 @@ function Questions({ values, onChange, onChecked }: Asked) {
   );
 }
 
-/** Checked as soon as the patient is chosen, so that nobody fills in the form in vain. */
+/**
+ * Warns that there is no emergency summary as soon as the patient is chosen, before the user fills in the
+ * rest of the form.
+ */
 function NoSummaryNotice({ patient }: { patient: string }) {
   const state = useCall('doctor.getEmergencyAvailability', { patient });
   if (state.kind !== 'ready' || state.value.isShared) return null;
@@ -182,7 +186,7 @@ function NoSummaryNotice({ patient }: { patient: string }) {
 const reasonText = (reason: (typeof REASONS)[number]): string =>
   reason === 'DISASTER' ? t('doctor.emergency.reason.disaster') : purposeName(reason);
 
-/** The patient as the request will name her. */
+/** The description of the patient that goes into the request. */
 function aboutText(known: PatientIdentityView | undefined, typed: Values): string {
   const { name, born } = known ?? { name: typed.name.trim(), born: '' };
   return listText([

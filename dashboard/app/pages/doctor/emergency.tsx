@@ -49,7 +49,7 @@ export function Page() {
   const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
   const mine = rows.filter(({ doctor }) => doctor === me);
   const [lastOpened, setOpened] = useState<{ id: string; content: EmergencyOpened }>();
-  // The summary leaves the screen when its access ends.
+  // Hide the summary when its emergency access ends.
   const opened = mine.some((row) => isOpen(row) && row.id === lastOpened?.id) ? lastOpened : undefined;
   const asked = rows.find(({ requestedHeight }) => requestedHeight === height);
   const list = (title: string, some: readonly EmergencyRow[]) =>
@@ -147,7 +147,7 @@ const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 interface EmergencyItemProps {
   row: EmergencyRow;
   isMine: boolean;
-  /** Its summary is at the top of the page. */
+  /** Whether this access's summary is shown at the top of the page. */
   isShown: boolean;
   onOpened: (content: EmergencyOpened | undefined) => void;
   onEnded: (height?: number) => void;
@@ -223,10 +223,10 @@ function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyIte
   );
 }
 
-/** The summary, and anything else that the patient keeps for an emergency. */
+/** Shows the summary and any other entries that the patient has made available for emergencies. */
 function Opened({ opened }: { opened: EmergencyOpened }) {
   const { summary, gap, records, livePatient } = opened;
-  // A summary that is behind comes after the entries that it may lack.
+  // An outdated summary is shown after the entries that it may be missing.
   const sheet = summary === null ? null : <PatientSummarySheet summary={summary} />;
   return (
     <div class="stack">

@@ -6,7 +6,9 @@ import type { PatientRow } from '../../worker/doctor/patients.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { patientNameText } from '../common/name-text.ts';
 
-/** A patient's account was recovered: the doctor decides whether its new holder gets the record. */
+/**
+ * Lets a doctor decide whether to give the record's keys to the new holder of a recovered patient account.
+ */
 export function GiveKeys({ row, onDone }: { row: PatientRow; onDone: OnCommitted }) {
   const [isAsked, setAsked] = useState(false);
   const name = patientNameText(row.person, row.id);

@@ -32,13 +32,13 @@ import { isStaff } from '../../state/session.ts';
 /** The software writes these automatically, so they are not news to a doctor. */
 const UPKEEP_CATEGORIES: ReadonlySet<string> = new Set(['emergency', 'administrative']);
 
-/** The worklist, the most pressing first. */
+/** The worklist, with the most urgent items first. */
 export function Page() {
   return isStaff() ? <StaffWorklist /> : <DoctorWorklist />;
 }
 
 function StaffWorklist() {
-  // A shift begins with the ward list, so its code is fetched while the worklist loads.
+  // Prefetch the ward list's code while the worklist loads, because that page is usually opened next.
   useEffect(() => void import('./patients.tsx').catch(() => undefined), []);
   const teams = useOwnTeams();
   const count = jobsToChoose(teams);
@@ -65,7 +65,7 @@ function StaffWorklist() {
   );
 }
 
-/** Empty until they are loaded, so that they never hold up the urgent values. */
+/** The user's teams. Returns an empty list while loading, so that urgent values are never delayed. */
 function useOwnTeams(): readonly OwnTeamRow[] {
   const teams = useCall('team.listOwnTeams', undefined);
   return teams.kind === 'ready' ? teams.value : [];
@@ -105,7 +105,7 @@ function ClinicalPanels() {
   );
 }
 
-/** Warns a clinician without an email address that she gets no notifications while she is signed out. */
+/** Warns a clinician without an email address that no notifications arrive while signed out. */
 function EmailHint() {
   const mail = useCall('mail.getSettings', undefined);
   if (mail.kind !== 'ready' || mail.value.address !== undefined) return null;

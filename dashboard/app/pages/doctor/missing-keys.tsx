@@ -9,7 +9,7 @@ import { KeyHelperList } from '../record/key-helpers.tsx';
 /** Each patient costs a few requests, and the worklist names all of them. */
 const PATIENTS_SHOWN_MAX = 8;
 
-/** Patients of whom the doctor lacks some keys, and whom she can ask for them. */
+/** Lists the patients for whom the doctor is missing keys, and who can provide them. */
 export function MissingKeys({ work }: { work: readonly ActivityRow[] | null }) {
   const checked = (worklist.value?.charts ?? []).flatMap((chart) =>
     chart.grant === null && !chart.isCarer ? { ...chart, id: chart.patient } : [],

@@ -22,7 +22,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { PatientPicker } from './patient-picker.tsx';
 
-/** Asks a patient, or one of her doctors, to share something. */
+/** Asks a patient, or one of the patient's doctors, to share records. */
 export function Page() {
   const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
   const [name, setName] = useState('');
@@ -58,7 +58,7 @@ export function Page() {
 
 interface About {
   patient: string;
-  /** The name that the doctor enters for somebody known only from a card. */
+  /** The name that the doctor enters for a patient identified only by a card. */
   name: string;
   onSent: (height: number) => void;
 }

@@ -1,4 +1,7 @@
-/** The one list of patients: everybody whom the user cares for, reads under a share or has asked for in an emergency. */
+/**
+ * A row of the combined patient list, which covers the user's care relationships, shares and emergency
+ * requests.
+ */
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { matchesName } from '../../i18n/name-match.ts';
@@ -68,11 +71,11 @@ export function isInFilter(row: ListedPatient, filter: PatientFilter): boolean {
 export const matchesPatient = ({ person }: ListedPatient, query: string): boolean =>
   matchesName(`${person.name} ${person.born} ${person.number ?? ''}`, query);
 
-/** Her date of birth and number, as far as they are known. */
+/** The patient's date of birth and number, where known. */
 export const identityText = ({ born, number }: PatientRow['person']): string =>
   listText([born && formatPhrase({ date: born }), number].flatMap((one) => one || []));
 
-/** The widest view of her record that the user has; undefined if there is none. */
+/** The path of the fullest view of the record that the user can open; undefined if there is none. */
 export function recordPath(row: ListedPatient): string | undefined {
   if (hasChart(row)) return `/doctor/patients/${row.id}`;
   const share = runningShare(row);
@@ -80,7 +83,10 @@ export function recordPath(row: ListedPatient): string | undefined {
   return row.emergency && '/doctor/emergency';
 }
 
-/** The team that has all of these patients, if most of them are there for a stay. Its staff start on its ward list. */
+/**
+ * The team that cares for all of these patients, if most of them are inpatients. Its ward list is then the
+ * default view.
+ */
 export function onlyWard(rows: readonly ListedPatient[]): string | undefined {
   const current = rows.filter(isCurrent);
   const team = current[0]?.teams[0]?.team;

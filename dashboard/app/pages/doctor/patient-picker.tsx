@@ -15,8 +15,8 @@ const WHOLE_CARD = /^PHR1\w{112}$/i;
 export const isWholeCard = (text: string): boolean => WHOLE_CARD.test(text.replaceAll(/[\s-]/g, ''));
 
 /**
- * A form's field for a patient. It searches the one list of patients, takes a card, and offers the network search as a second step.
- * `patient`: hex, empty while nobody is chosen.
+ * A form field for choosing a patient. It searches the user's patient list, accepts a card, and falls back to
+ * a network search. `patient` is a hex id, or empty until one is chosen.
  */
 export function PatientPicker(props: {
   patient: string;
@@ -102,7 +102,7 @@ export function PatientPicker(props: {
   );
 }
 
-/** Looks up whose card was scanned. This gives no access. */
+/** Looks up the holder of a scanned card. This grants no access. */
 export function CardHolder({ card, onFound }: { card: string; onFound: (patient: string) => void }) {
   const state = useCall('desk.getCardHolder', { card });
   useEffect(() => {

@@ -67,7 +67,7 @@ export function Page({ parameters }: PageProps) {
   );
   return (
     <div class="page is-wide">
-      {/* The header names the patient, so the title shows only when there is none. */}
+      {/* The header already names the patient, so the title is visible only if the header failed to load. */}
       <h1 tabIndex={-1} class={banner.kind === 'failed' ? undefined : 'hidden'}>
         {t('doctor.patient.title')}
       </h1>

@@ -33,7 +33,7 @@ interface PatientTableProps {
   rows: readonly ListedPatient[];
   teams: readonly OwnTeamRow[];
   filter: PatientFilter;
-  /** False while the user searches, which opens nobody's record, and while the rows may still change. */
+  /** False during a search, which must not open any records, and while the rows may still change. */
   mayOpenRecords: boolean;
   isSearching: boolean;
 }
@@ -133,14 +133,16 @@ export function PatientTable({ rows, teams, filter, mayOpenRecords, isSearching 
   );
 }
 
-/** Reads these patients' rows. What was read stays on the page while another order or page is being read. */
+/**
+ * Loads the ward details of these patients. Loaded rows stay visible while another sort order or page loads.
+ */
 function useWardRows(rows: readonly ListedPatient[], withObservations: boolean) {
   const patients = rows.map(({ id }) => id).toSorted();
   const banners = useCall('team.getWardList', { patients });
   const { current: read } = useRef(new Map<string, WardRow>());
   for (const row of valueOf(banners) ?? [])
     if (row.banner.gap !== 'coming' || !read.has(row.id)) read.set(row.id, row);
-  // The allergies come first, and their call unlocks the patients.
+  // Allergies load first, and that call unlocks the patients' keys.
   const unlocked = patients.every((id) => read.has(id) && read.get(id)?.banner.gap !== 'coming');
   const latest = useCall('team.getLatestObservations', {
     patients: withObservations && unlocked ? patients : [],

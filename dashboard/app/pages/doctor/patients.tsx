@@ -37,7 +37,7 @@ import { useRefresh } from './use-refresh.ts';
 
 const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
 
-/** The one list of patients and the one search box, for doctors, nurses and receptionists. */
+/** The combined patient list and search box for doctors, nurses and receptionists. */
 export function Page() {
   const patients = usePatients();
   const { rows, sources, isWhole } = patients;
@@ -110,7 +110,10 @@ export function Page() {
   );
 }
 
-/** Only filters that would narrow the list. A team is always offered, because its rows show more detail. */
+/**
+ * Offers only the filters that would narrow the list. Team filters are always offered, because their rows
+ * show more detail.
+ */
 function filterChoices(rows: readonly ListedPatient[], teams: readonly OwnTeamRow[]) {
   const some = (filter: 'own' | 'shared' | 'former') =>
     rows.some((row) => isInFilter(row, filter)) &&
@@ -156,7 +159,7 @@ function MissingNames({ rows, teams }: { rows: readonly ListedPatient[]; teams: 
   );
 }
 
-/** The second step: the rationed search of the whole network. */
+/** The fallback search across the whole network, which is rate-limited. */
 function Strangers({ query, accountNumber }: { query: string; accountNumber: string }) {
   return (
     <section class="stack" aria-labelledby="strangers">

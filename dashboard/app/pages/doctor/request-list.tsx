@@ -8,7 +8,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 
-/** Requests for records. The open ones to this doctor can be answered here. */
+/** Lists requests for records. Open requests to this doctor can be answered here. */
 export function RequestList({
   requests,
   onRefused,

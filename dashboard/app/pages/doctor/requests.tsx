@@ -7,7 +7,9 @@ import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { RequestList } from './request-list.tsx';
 
-/** The history of a doctor's requests, in both directions. The open ones to her are on her worklist too. */
+/**
+ * The history of a doctor's sent and received requests. Open incoming requests also appear on the worklist.
+ */
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const state = useCall('doctor.listDoctorRequests', { limit });

@@ -23,7 +23,7 @@ export function Page({ parameters }: PageProps) {
   const share = state.kind === 'ready' ? state.value : undefined;
   return (
     <div class="page is-wide">
-      {/* While the share runs, the chart's header names the patient. */}
+      {/* While the share is active, the chart's header names the patient. */}
       <h1 tabIndex={-1} class={share?.state === 'running' ? 'hidden' : undefined}>
         {share === undefined ? t('doctor.granted.title') : patientNameText(share.person, share.patient)}
       </h1>

@@ -1,4 +1,7 @@
-/** The part of a doctor's worklist that other people wait for. Each list is loaded only once it has been counted. */
+/**
+ * The tasks on a doctor's worklist that other people are waiting for. Each list is loaded only after its
+ * count is known.
+ */
 import { useRef } from 'preact/hooks';
 import { CommitNotice, Icon, List, ListRow, Literal, Panel, Tag } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
@@ -15,13 +18,15 @@ import { RequestList } from './request-list.tsx';
 
 interface TaskProps {
   home: CallState<DoctorHome>;
-  /** Members of her teams whose job she has to choose. */
+  /** The number of team members who still need the doctor to assign a job. */
   jobs: number;
 }
 
 const counted = (page: string): number => taskCounts.value[page] ?? 0;
 
-/** Stays true, so that a panel can confirm its last task instead of vanishing. */
+/**
+ * Stays true once `isTrue` has been true, so that a panel can confirm its last task instead of disappearing.
+ */
 function useEverTrue(isTrue: boolean): boolean {
   const ever = useRef(false);
   return (ever.current ||= isTrue);
@@ -48,7 +53,7 @@ function Tasks({ view, jobs }: { view: DoctorHome; jobs: number }) {
     { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealedOut },
     { to: '/doctor/patients?filter=shared', icon: 'share', text: 'doctor.home.shared', count: shared },
     { to: '/doctor/emergency', icon: 'emergency', text: 'doctor.home.emergencies', count: emergencies },
-    // These counts arrive later, so they come last: no link moves while somebody is about to click it.
+    // These counts load later, so they go last. Otherwise links would shift just as the user clicks.
     { to: ALERTS_PATH, icon: 'warning', text: 'alerts.title', count: counted(ALERTS_PATH) },
     {
       to: '/doctor/delegations',
@@ -75,7 +80,9 @@ function Tasks({ view, jobs }: { view: DoctorHome; jobs: number }) {
   );
 }
 
-/** One row for each patient. Until they are named, one row leads to all conversations. */
+/**
+ * One row per patient with unread messages. Until the names load, a single row links to all conversations.
+ */
 function UnreadRows({ count }: { count: number }) {
   const state = useCall('doctor.listUnreadConversations', undefined);
   if (state.kind !== 'ready')

@@ -4,14 +4,14 @@ import { mergePatients, type ListedPatient } from './patient-list.ts';
 
 export interface Patients {
   rows: ListedPatient[];
-  /** The calls behind the list. Each can fail alone, and the others' patients are still listed. */
+  /** The calls that supply the list. If one fails, the patients from the others are still listed. */
   sources: CallState<unknown>[];
-  /** Every source has answered, so a patient who is not listed is not in the user's care. */
+  /** Whether every source has loaded, so that an unlisted patient is definitely not in the user's care. */
   isWhole: boolean;
   reload: () => void;
 }
 
-/** Loads the one list of patients, for its page and for every form that asks for a patient. */
+/** Loads the combined patient list, for the patients page and for every form that asks for a patient. */
 export function usePatients({ isHurried = false } = {}): Patients {
   const inCare = useCall('doctor.listPatients', { isHurried });
   const shares = useCall('doctor.listSharedWithMe', undefined);

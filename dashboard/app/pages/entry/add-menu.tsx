@@ -3,7 +3,7 @@ import { t } from '../../i18n/translate.ts';
 import { formPath, type ChartLocation } from '../record/chart-location.ts';
 import { CHART_FORMS, mayUseForm, type ChartForm, type ChartFormKind } from './chart-forms.ts';
 
-/** Everything that the reader can add to a chart. */
+/** The menu of entry types that the user can add to a chart. */
 export function AddMenu({ chart }: { chart: ChartLocation }) {
   const items = (Object.entries(CHART_FORMS) as [ChartFormKind, ChartForm][]).flatMap(([kind, form]) =>
     form.menu === undefined || !mayUseForm(form, chart)

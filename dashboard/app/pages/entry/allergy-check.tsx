@@ -8,12 +8,15 @@ import { t } from '../../i18n/translate.ts';
 const FIELD = 'allergy-confirmed';
 
 export interface AllergyCheck {
-  /** Keeps the form from being saved until a warning is confirmed. */
+  /** Errors that block saving until the warning is confirmed. */
   problems: FieldError[];
   warning: ComponentChildren;
 }
 
-/** Compares a medicine's name with the recorded allergies. A confirmation holds only for the name that it was given for. */
+/**
+ * Checks a medicine's name against the recorded allergies. Changing the name invalidates an earlier
+ * confirmation.
+ */
 export function useAllergyCheck(
   patient: string,
   medicine: string,

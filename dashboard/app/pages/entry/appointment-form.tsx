@@ -19,7 +19,7 @@ const MINUTES_MAX = 24 * 60;
 
 /** The form for a new or existing appointment. */
 export function AppointmentForm(props: ChartFormProps) {
-  // A doctor usually books her own appointments.
+  // Doctors usually book their own appointments.
   const who = lastPerson.value?.role === 'doctor' ? lastPerson.value.name : '';
   return props.record === '' ? (
     <Form {...props} initial={{ what: '', start: '', minutes: '30', who, place: '', note: '' }} />
@@ -60,7 +60,7 @@ function problemsOf({ what, start, minutes }: Typed, before: string): FieldError
   ];
 }
 
-/** `stored`: the start as it was written, which is kept unless somebody changes it. */
+/** `stored` is the original start value, which is kept unless the user changes it. */
 function Form({
   chart,
   record,

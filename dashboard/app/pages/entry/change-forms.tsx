@@ -31,7 +31,7 @@ function EntryChange(props: Props) {
   return <CallResult state={state}>{(entry) => <ChangeForm {...props} entry={entry} />}</CallResult>;
 }
 
-/** Without `entry` it asks for the name of a medicine that only a document lists. */
+/** Without `entry`, the form asks for the medicine's name, for medicines that appear only in a document. */
 function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?: RecordView }) {
   const { patient } = chart.chartRef;
   const form = useDraft(`change:${patient}:${record}:${action}`, {
@@ -56,7 +56,8 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.change.date.wrong')),
       ]}
       input={(_, nowMs) => {
-        // Today's change has a time, so that a medicine which is started again later today does not contradict it.
+        // A change dated today includes the time, so that restarting the medicine later today does not
+        // conflict with it.
         const date = when === null || when === dateOrToday(null, nowMs) ? timeOrNow(null, nowMs) : when;
         return { patient, record, action, name, dose, reason, date };
       }}

@@ -19,19 +19,19 @@ export interface ChartForm {
   /** The title when the form edits an existing record. */
   editTitle?: TranslationKey;
   load: () => Promise<ComponentType<ChartFormProps>>;
-  /** Its entry in the Add menu, which follows the order of the registry. */
+  /** The form's entry in the Add menu. Entries appear in registry order. */
   menu?: { label: TranslationKey; icon: IconName };
-  /** Who may use it; by default everybody who can write to the chart. */
+  /** Who may use the form. Defaults to everybody who can write to the chart. */
   isFor?: (chart: ChartLocation) => boolean;
-  /** Its confirmation offers "Add another". */
+  /** Whether the confirmation offers "Add another". */
   isRepeatable?: true;
-  /** It replaces the chart, which is not loaded meanwhile. */
+  /** Whether the form replaces the chart. The chart is not loaded while such a form is open. */
   isFullPage?: true;
 }
 
 const isClinician = ({ reader }: ChartLocation): boolean => reader === 'doctor';
 
-/** For a form that uses the texts in `i18n/en/staff/`. */
+/** Loads the texts in `i18n/en/staff/` along with a form that uses them. */
 const withStaffTexts = async <T>(module: Promise<T>): Promise<T> =>
   (await Promise.all([module, loadStaffTexts()]))[0];
 
@@ -134,7 +134,7 @@ export const CHART_FORMS = {
     title: 'entry.import.title',
     load: async () => (await import('../patient/import/import-file.tsx')).ImportFile,
     menu: { label: 'entry.menu.import', icon: 'upload' },
-    // Its tables need the width, and a chart beside it would be read again after every batch.
+    // The import tables need the full width, and a visible chart would reload after every batch.
     isFullPage: true,
   },
   limits: {

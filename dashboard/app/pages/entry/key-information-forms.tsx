@@ -41,7 +41,7 @@ export const AllergyForm = formOf('allergy');
 export const ConditionForm = formOf('condition');
 export const MedicineForm = formOf('drug');
 
-/** Nobody may state that there are no allergies while one is, or may be, on record. */
+/** Records "no known allergies". This is blocked while an allergy is, or may be, on record. */
 export function NoAllergiesForm(props: ChartFormProps) {
   const has = useCall('entry.hasEntries', { patient: props.chart.chartRef.patient, kind: 'allergy' });
   return (
@@ -127,7 +127,7 @@ function NoneKnown({ patient, form: { values, set } }: { patient: string; form: 
   const has = useCall('entry.hasEntries', { patient, kind });
   const hasEntries = has.kind === 'ready' && has.value;
   useEffect(() => {
-    // An entry may have been added since this draft was ticked.
+    // An entry may have been added since "none known" was ticked in this draft.
     if (hasEntries && isNone) set({ isNone: false });
   }, [hasEntries, isNone]);
   if (!isNone && (has.kind !== 'ready' || hasEntries)) return null;

@@ -31,7 +31,7 @@ export const EMPTY_OBSERVATIONS = Object.fromEntries(
 
 const isPressure = (field: Field): boolean => field === 'systolic' || field === 'diastolic';
 
-/** The measures that were filled in. One part of a blood pressure requires the other. */
+/** The measures that were filled in. Systolic and diastolic pressure must be entered together. */
 function filledMeasures(fields: ObservationFields) {
   const hasPressure = (fields.systolic + fields.diastolic).trim() !== '';
   return MANUAL_MEASURES.filter(({ field }) =>

@@ -121,7 +121,7 @@ function Confirmation(props: {
 const valueText = ({ code, value }: ObservationValue): string =>
   listText([measurementName(code), formatPhrase(value)], ' ');
 
-/** Repeats the values to a clinician, and names those that are outside the patient's alert limits. */
+/** Shows the saved values to a clinician, and highlights those outside the patient's alert limits. */
 function Assessment({ input }: { input: ObservationsInput }) {
   const state = useCall('record.assessObservations', input);
   return (

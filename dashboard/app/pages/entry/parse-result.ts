@@ -11,8 +11,8 @@ export const parseLimit = (text: string): number | undefined =>
   text.trim() === '' ? undefined : parseNumber(text);
 
 /**
- * A result as typed: "4,2", "<5" or words. Returns undefined for a blank and for a malformed number such as "7.2 mmol",
- * which as text would escape every check against limits.
+ * Parses a typed result such as "4,2", "<5" or free text. Returns undefined for a blank, and for a malformed
+ * number such as "7.2 mmol", which would bypass all limit checks if stored as text.
  */
 export function parseResultValue(
   typed: string,

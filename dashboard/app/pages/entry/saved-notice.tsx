@@ -5,11 +5,11 @@ import { useCall } from '../../state/use-call.ts';
 import type { FormResult } from '../../worker/record/write-records.ts';
 import { PendingWriteNotice } from '../common/pending-write.tsx';
 
-/** The confirmation of a chart form: the entry is saved, or it waits in the outbox. */
+/** The confirmation of a chart form. It says whether the entry was saved or queued in the outbox. */
 export function SavedNotice(props: {
   written: FormResult;
   title?: string;
-  /** The patient, if the entry belongs in her emergency summary. */
+  /** The patient's id, if the entry belongs in the emergency summary. */
   summaryOf?: string;
   /** Shown only once the entry is saved. */
   children?: ComponentChildren;

@@ -18,7 +18,7 @@ import {
   type ChartFormProps,
 } from './chart-forms.ts';
 
-/** The form that the address names. */
+/** The form selected by the URL. */
 export interface OpenForm {
   /** Differs for each form and edited record. */
   key: string;
@@ -43,7 +43,7 @@ export function useOpenForm(chart: ChartLocation): OpenForm | undefined {
     if (key === '' && before.key !== '') returnFocus(visit.current.opener);
   }, [key]);
   if (!isChartFormKind(kind)) return undefined;
-  // Closing undoes the step that opened the form, so that Back then leaves the chart.
+  // Closing pops the history entry that opened the form, so that Back then leaves the chart.
   const close = (): void =>
     visit.current.isFromChart ? history.back() : navigate(chartPath(chart), 'replace');
   return { key, form: CHART_FORMS[kind], record, close };
@@ -68,7 +68,7 @@ export function Workspace(props: {
   const Heading = isSheet ? 'h1' : 'h2';
   const heading = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {
-    // After the router, which focuses the heading of a new page.
+    // Run after the router has focused the heading of a new page.
     queueMicrotask(() => {
       if (isSheet) window.scrollTo(0, 0);
       heading.current?.focus({ preventScroll: true });
@@ -76,7 +76,7 @@ export function Workspace(props: {
   }, []);
   const onKeyDown = (event: KeyboardEvent): void => {
     const isInDialog = event.target instanceof Element && event.target.closest('dialog') !== null;
-    // A full-page form holds chosen files, which no draft can keep.
+    // Escape does not close a full-page form, because its selected files cannot be saved in a draft.
     if (event.key !== 'Escape' || event.isComposing || isInDialog || form.isFullPage) return;
     if (!event.defaultPrevented && !event.repeat) close();
   };

@@ -11,7 +11,7 @@ import { MessageThread, type ThreadMessage } from './message-thread.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 
-/** As `ADVICE_LENGTH_MAX`. */
+/** Must match `ADVICE_LENGTH_MAX`. */
 const LENGTH_MAX = 4_000;
 
 interface ConsultProps {
@@ -19,7 +19,7 @@ interface ConsultProps {
   /** The other party's name. */
   name: string;
   isRunning: boolean;
-  /** The hex id of the patient to whose record the user, as her doctor, may save a reply. */
+  /** The patient's hex id, if the user is the patient's doctor and may save a reply to the record. */
   record?: string;
 }
 

@@ -91,7 +91,7 @@ function marginOf(spare: number): string {
 const percentOf = ({ done, all }: { readonly done: number; readonly all: number }): number =>
   Math.floor((100 * done) / Math.max(1, all));
 
-/** A warning about missing copies of records; empty if all are there. */
+/** A warning about missing replicas of records; empty if none is missing. */
 function copiesOf({ copies }: NodeStatus): string {
   if (copies === undefined || copies.short === 0) return '';
   const { records, short, away, lost } = copies;
@@ -104,7 +104,7 @@ function numberWord(count: number): string {
   return known === undefined ? String(count) : t(`network.number.${known}`);
 }
 
-/** Whether a member is connected and votes, as far as this node can tell. */
+/** Whether a member is connected and voting, as far as this node can tell. */
 export function isVoting({
   self,
   connected,

@@ -4,7 +4,10 @@ import { navigate } from '../../router/location.ts';
 import { openIdStatus, refreshOpenIdStatus } from '../../state/openid.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
-/** Links on first use. It shows both names first: on a shared computer, a colleague may have signed in at the provider. */
+/**
+ * Links the account on first use. It shows both names first, because on a shared computer a colleague may be
+ * signed in at the provider.
+ */
 export function LinkDialog({ account }: { account: string }) {
   const [isOpen, setOpen] = useState(false);
   useEffect(() => void refreshOpenIdStatus().then(() => setOpen(true)), []);

@@ -27,11 +27,12 @@ const titleOf = ({ name }: File): string => name.slice(0, TITLE_LENGTH_MAX);
 const fieldOf = (index: number): string => (index === 0 ? 'title' : `title-${index}`);
 
 export function AddDocument({ chart }: { chart: ChartLocation }) {
-  /** Counts up to empty the file input. */
+  /** Incremented to reset the file input. */
   const [round, setRound] = useState(0);
   const [files, setFiles] = useState<File[]>([]);
   const [fileDate, setFileDate] = useState<string | null>(null);
-  // Files cannot be kept in a draft. `titles` has what was typed, by the position of the file; the default is its name.
+  // Files cannot be saved in a draft. `titles` holds the typed titles by file index; each defaults to the
+  // file's name.
   const form = useDraft(`document:${chart.chartRef.patient}`, {
     titles: {} as Readonly<Record<number, string>>,
     date: null as string | null,

@@ -9,7 +9,7 @@ import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { patientBase } from '../../router/profile-paths.ts';
 import { textFor } from './ward-text.ts';
 
-/** Each is below the profile's base, except the reader's own account. */
+/** Paths are relative to the profile's base path, except that of the user's own account. */
 const REMEDY_PAGES = {
   account: '/account',
   emergency: '/emergency',
@@ -40,7 +40,7 @@ function remedyFor({
   return actorRole === 'doctor' && grant === '' ? ['doctor', 'team'] : [];
 }
 
-/** What a patient can do about an entry that she does not recognise. */
+/** Explains what a patient can do about an unrecognised audit entry. */
 export function AuditConcern({ row }: { row: AuditEntryView }) {
   const { ward } = row;
   const remedies = [...remedyFor(row), 'message' as const].filter(

@@ -131,7 +131,10 @@ function AuditEntryList(props: {
   );
 }
 
-/** One team's automatic checks. The ledger cannot tell why a member got the keys, so the text claims no more than it shows. */
+/**
+ * One team's automatic checks. The ledger does not record why a member got the keys, so the text does not
+ * give a reason.
+ */
 function Checks({ rows }: { rows: readonly AuditEntryView[] }) {
   const [newest] = rows;
   if (newest === undefined) return null;
@@ -165,7 +168,7 @@ function Entries({ rows }: { rows: readonly AuditEntryView[] }) {
   );
 }
 
-/** Roles whose names do not say where they work. */
+/** Roles whose label does not include the institution. */
 const ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 
 /** One audit entry, or a visit's entries under their summary. */

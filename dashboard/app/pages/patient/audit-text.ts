@@ -6,7 +6,7 @@ import { textFor } from './ward-text.ts';
 
 type ActKey = Extract<TranslationKey, `patient.act.${string}`>;
 
-/** Acts in which somebody viewed or searched the content. */
+/** Transaction kinds in which somebody viewed or searched the content. */
 const SEEING = new Set([
   'access.request',
   'access.search',

@@ -24,7 +24,7 @@ import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { textFor } from './ward-text.ts';
 
-/** A patient's wearables, for herself, her guardian or her doctor. */
+/** Lists a patient's wearables, for the patient, a guardian or a doctor. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;

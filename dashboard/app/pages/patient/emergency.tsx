@@ -117,7 +117,7 @@ function Choice({ patient, view, reload }: SectionProps) {
       <ErrorMessage error={error} />
       <CommitNotice height={height} />
       <div class="actions">
-        {/* An access that is already open uses what was prepared before. */}
+        {/* An emergency access that is already open keeps using the previously prepared data. */}
         {kind === 'live' ||
         (isOn && view.accesses.some(({ phase }) => phase === 'waiting' || phase === 'open')) ? null : (
           <Button

@@ -24,8 +24,8 @@ const WRITABLE = ['vital-signs', 'laboratory', 'device', 'other'];
 const AHEAD = ['1', '3', '6', '12'] as const;
 
 /**
- * Enrols a device: shows it a code, takes its answer, and sets what it may write. Both texts are passed by
- * hand or by camera.
+ * Enrols a device: shows a code for it, accepts its response, and sets what it may write. The code and the
+ * response are typed or scanned.
  */
 export function EnrolDevice({ patient, onDone }: { patient: string; onDone: () => void }) {
   const invite = useAction('patient.createDeviceInvitation');

@@ -18,7 +18,7 @@ import { LatestReadings, LatestResults } from './home-measurements.tsx';
 
 const ACTIVITY_SHOWN = 3;
 
-/** One error stands for all cards and the alerts above them, so a retry must reload them all. */
+/** A single error message covers all cards and the alerts above them, so a retry must reload them all. */
 function reloadRecord(): void {
   recordsRevision.value += 1;
 }
@@ -41,7 +41,7 @@ export function HomeCards({ ward, view }: { ward: string; view: PatientHome }) {
           <Dependants />
         </>
       ) : null}
-      {/* A record that does not open is reported once. */}
+      {/* Report a failure to open the record only once. */}
       <CallResult state={cards}>
         {({ banner: { gap }, sections }) => (
           <div class="grid home-cards">
@@ -81,10 +81,13 @@ export function HomeCards({ ward, view }: { ward: string; view: PatientHome }) {
   );
 }
 
-/** What a newcomer has not done yet. Somebody who turned emergency access off is not asked again. */
+/**
+ * Lists the setup steps that a new user has not completed. A user who turned emergency access off is not
+ * asked again.
+ */
 function FirstSteps({ hasNoReadings, hasProposal }: { hasNoReadings: boolean; hasProposal: boolean }) {
   const emergency = useCall('patient.getEmergencySettings', undefined);
-  // It has `hasDoctor` from the table of rights, so a team's doctors count.
+  // This call derives `hasDoctor` from the rights table, so a team's doctors count.
   const care = useCall('alerts.getAlertEmails', { patient: '' });
   const isUndecided = emergency.kind === 'ready' && emergency.value.setting.height === 0;
   const hasNoDoctor = care.kind === 'ready' && !care.value.hasDoctor && !hasProposal;

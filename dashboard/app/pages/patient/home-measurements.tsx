@@ -7,7 +7,7 @@ import { measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** Unflagged results beyond this number are left to the record; flagged ones are always shown. */
+/** The maximum number of unflagged results shown. Flagged results are always shown. */
 const RESULTS_SHOWN = 4;
 
 export function LatestReadings({

@@ -4,7 +4,7 @@ import { session } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 
 /**
- * A slip to print and carry, with which a doctor can find a patient who cannot give her name. It gives no
+ * A slip to print and carry, so that a doctor can identify a patient who is unable to speak. It grants no
  * access.
  */
 export function Page() {

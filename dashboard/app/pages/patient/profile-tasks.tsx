@@ -4,7 +4,7 @@ import { patientBase } from '../../router/profile-paths.ts';
 import { taskCounts } from '../../state/tasks.ts';
 import { textFor } from './ward-text.ts';
 
-/** Each row has the path under which the worker counts it, and the page where it is done. */
+/** Each row has the worker's key for the task count, and the page where the task is done. */
 const TASKS = [
   ['/requests', '/requests', 'patient.home.waiting.requests'],
   ['/doctors', '/sharing', 'patient.home.waiting.doctors'],
@@ -16,13 +16,13 @@ const TASKS = [
 interface ProfileTasksProps {
   /** Empty for the reader's own profile. */
   ward: string;
-  /** The pending tasks of one profile. */
+  /** The name of the profile's owner. */
   name?: string;
-  /** Counts that the page has before the menu does, by path. */
+  /** Task counts, by path, that the page has loaded before the menu has. */
   known?: Partial<Record<(typeof TASKS)[number][0], number>>;
 }
 
-/** What waits for an answer in one profile. */
+/** Lists the pending tasks of one profile. */
 export function ProfileTasks({ ward, name, known }: ProfileTasksProps) {
   const base = patientBase(ward);
   const tasks = TASKS.flatMap(([counted, page, key]) => {

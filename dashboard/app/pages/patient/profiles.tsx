@@ -13,7 +13,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { guardianshipEndText, GuardianshipTag, RenewalTag } from '../common/guardianship-tag.tsx';
 import { personNameText } from '../common/name-text.ts';
 
-/** The reader's own profile, and those of the people for whom she acts. */
+/** Lists the user's own profile and the profiles of the user's wards. */
 export function Page({ parameters: { patient: current = '' } }: PageProps) {
   const state = useCall('patient.listGuardians', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);

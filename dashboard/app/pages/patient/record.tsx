@@ -8,7 +8,7 @@ import { chartLocation } from '../record/chart-location.ts';
 import { textFor } from './ward-text.ts';
 import { WhoCanReadLink } from './who-can-read-link.tsx';
 
-/** The user's own record or her ward's, as their doctors see it. */
+/** The user's own record or a ward's record, in the same view that doctors see. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const ward = chart.chartRef.patient;

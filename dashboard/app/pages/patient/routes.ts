@@ -1,7 +1,7 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
 import { loadEncryptedViewPage, loadMessagesPage, loadRecordPage, loadSeriesPage } from '../record/routes.ts';
 
-/** The pages of one profile: the patient's own, or below `under` those of somebody for whom she acts. */
+/** The routes of one profile: the patient's own, or a ward's below `under`. */
 function profileRoutes(under: '' | '/wards/:patient'): PageRoute[] {
   const page = routeFactory('patient', `/patient${under}`);
   const isOwn = under === '';

@@ -5,7 +5,10 @@ import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ProfileTasks } from './profile-tasks.tsx';
 
-/** The urgent values of a guardian's wards, about which she is mailed, and her pending tasks. */
+/**
+ * Shows a guardian the urgent values and pending tasks of each ward. The urgent values are also sent by
+ * e-mail.
+ */
 export function WardNews() {
   const state = useCall('patient.listGuardians', undefined);
   if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;

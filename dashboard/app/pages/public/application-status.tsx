@@ -3,7 +3,7 @@ import { navigate } from '../../router/location.ts';
 import { t } from '../../i18n/translate.ts';
 import { UnlockForm } from './unlock-form.tsx';
 
-/** Lets an applicant sign in to see her application's status. A closed account is reported here. */
+/** Lets an applicant sign in to see the application's status. A closed account is reported here. */
 export function Page() {
   return (
     <PageLayout title={t('public.application.title')} lead={t('public.application.lead')}>

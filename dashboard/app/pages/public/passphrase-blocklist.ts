@@ -7,7 +7,7 @@ import { adjacencyGraphs, dictionary } from '@zxcvbn-ts/language-common';
  */
 const GUESSES_LOG10_MIN = 10;
 
-/** The time that an estimate takes grows with the square of the length. */
+/** Limits the length checked, because the estimate takes quadratic time. */
 const LOOKED_AT_LENGTH_MAX = 128;
 
 const zxcvbn = new ZxcvbnFactory({ dictionary, graphs: adjacencyGraphs, maxLength: LOOKED_AT_LENGTH_MAX });

@@ -55,7 +55,7 @@ export function isCommonPassphrase(passphrase: string, context: readonly string[
   return [plain, disguised].some((text) => ownLetters(text, context) < OWN_LETTERS_MIN);
 }
 
-/** Letters that are left when everything common is taken out. */
+/** Counts the letters that remain after all common patterns are removed. */
 function ownLetters(text: string, context: readonly string[]): number {
   const near = context.flatMap((name) => name.toLowerCase().split(/[^\p{L}\p{N}]+/u));
   const parts = [...near.filter((part) => part.length >= RUN_LETTERS_MIN - 1), ...RUNS, ...WORDS];

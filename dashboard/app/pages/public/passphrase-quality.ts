@@ -8,7 +8,7 @@ export const PASSPHRASE_LENGTH_MIN = 12;
  */
 export type PassphraseProblem = 'short' | 'name' | 'repeats' | 'common';
 
-/** @param context words that anybody would try here, such as the institution's name */
+/** @param context words that an attacker would try first, such as the institution's name */
 export function passphraseProblem(
   passphrase: string,
   name: string,

@@ -25,8 +25,8 @@ import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number
 type NewKeys = OutputOf<'account.requestRecovery'>;
 
 /**
- * New keys for somebody who lost everything. The institution checks her identity, two administrators approve,
- * and seven days pass.
+ * Creates new keys for a user who has lost all credentials. Recovery needs an identity check at the
+ * institution, approval by two administrators and a seven-day wait.
  */
 export function Page() {
   const [made, setMade] = useState<NewKeys>();
@@ -49,7 +49,10 @@ export function Page() {
   );
 }
 
-/** The account number in the link from the office, which may be followed while this page is already open. */
+/**
+ * Reads the account number from the institution's recovery link, which may be opened while this page is
+ * already showing.
+ */
 function useLinkedNumber(): string {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {

@@ -66,7 +66,7 @@ function CodeForm({
     if (found.length > 0) return;
     const opened = await unlock.run({ code, person: number });
     if (opened?.kind === 'replace') openReplaceKeysPage({ ...opened.replacement, isByCode: true });
-    // No passphrase for an applicant: it would let her go on with the keys of this code after the approval.
+    // Do not offer an applicant a passphrase: it would allow this code's keys to stay in use after approval.
     else if (opened?.obstacle === 'not-active') redirectAfterSignIn(opened);
     else onResult(opened);
   };
@@ -80,7 +80,7 @@ function CodeForm({
         onInput={setCode}
         lengthMax={120}
       />
-      {/* Shown only if the institution does not know which account a recovery gave these keys to. */}
+      {/* Shown only if the institution cannot tell which account these recovered keys belong to. */}
       {result?.kind !== 'unknown' && person === '' ? null : (
         <TextField
           name="number"

@@ -37,7 +37,7 @@ export function RegisterPage({ kind }: { kind: RegistrationKind }) {
   return <Questions kind={kind} node={node.value} beginning={beginning} />;
 }
 
-/** Asks the applicant to save her recovery code before anything else. */
+/** Asks the applicant to save the recovery code before continuing. */
 export function Registered({ made }: { made: OutputOf<'account.submitRegistration'> }) {
   return (
     <FocusOnMount>

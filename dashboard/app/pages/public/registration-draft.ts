@@ -13,7 +13,7 @@ const KEY = 'phr-application-key';
 const AGE_MAX_MS = 15 * MINUTE_MS;
 const IV_BYTES = 12;
 
-/** Where the form begins. */
+/** The form's initial values and step. */
 export interface RegistrationStart {
   initial: RegistrationValues;
   startAt: number;
@@ -31,7 +31,10 @@ function serialized(work: () => unknown): void {
   queue.run(work).catch(() => undefined);
 }
 
-/** Keeps the answers for a reload of this tab; the account name and the passphrase never leave the page. */
+/**
+ * Saves the answers so that they survive a reload of this tab. The account name and the passphrase are never
+ * saved.
+ */
 export function saveRegistrationDraft(kind: RegistrationKind, application: RegistrationValues): void {
   const { name: _, passphrase: __, again: ___, ...answers } = application;
   // After a reload, the step in the history state shows that the form is in progress.

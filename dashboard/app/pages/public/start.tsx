@@ -20,7 +20,7 @@ const LINKS = [
   ['/application', 'application', 'survey'],
 ] as const;
 
-/** The node's start page, with the sign-in form. Somebody who is signed in goes straight on. */
+/** The node's start page, with the sign-in form. Signed-in users are redirected. */
 export function Page() {
   const now = session.value;
   useEffect(() => {

@@ -3,7 +3,9 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { PatientBanner } from '../../design/index.ts';
 import type { BannerView } from '../../worker/record/key-information.ts';
 
-/** A taller header scrolls with the page, or it would hide the chart. */
+/**
+ * A header taller than this share of the viewport scrolls with the page, so that it does not hide the chart.
+ */
 const VIEWPORT_SHARE_MAX = 0.25;
 
 /** The patient and the chart's actions, fixed to the top of the window. */

@@ -5,7 +5,10 @@ import type { PageProps } from '../../router/route.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
 import type { ChartRef } from '../../worker/record/resolve-access.ts';
 
-/** Whose record a page shows, to whom, and where the other pages of it are. A colleague reads under a share. */
+/**
+ * Identifies the record shown, the reader's role and the base path of the record's pages. A `colleague` reads
+ * under a share.
+ */
 export interface ChartLocation {
   readonly reader: 'patient' | 'guardian' | 'doctor' | 'colleague';
   readonly chartRef: ChartRef;

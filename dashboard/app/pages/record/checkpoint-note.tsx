@@ -5,12 +5,15 @@ import { PersonName } from '../common/person-name.tsx';
 
 interface CheckpointNoteProps {
   checkpoint: KeyInformationView['checkpoint'];
-  /** The reader has asked for every record to be opened. */
+  /** Whether the reader has asked to open every record. */
   isWhole: boolean;
   onCheck: () => void;
 }
 
-/** Says whose table of contents chose the older entries of a long record, and offers to open all of them instead. */
+/**
+ * Says who wrote the checkpoint that was used to select the older entries of a long record, and offers to
+ * open all entries instead.
+ */
 export function CheckpointNote({ checkpoint, isWhole, onCheck }: CheckpointNoteProps) {
   if (checkpoint === undefined)
     return isWhole ? (

@@ -1,4 +1,4 @@
-/** The clinical actions on an entry, as the key information and the entry's own page offer them. */
+/** The clinical actions on an entry, used by the key information and by the entry's own page. */
 import { useState } from 'preact/hooks';
 import { Button, Link } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
@@ -9,14 +9,14 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { CHART_FORMS, mayUseForm } from '../entry/chart-forms.ts';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
-/** The chart in which the reader acts, and what she may do there. */
+/** The current chart and the reader's permissions in it. */
 export interface ActionScope extends EntryRights {
   chart: ChartLocation;
 }
 
 const FORMS = { medicine: ['stop', 'dose'], problem: ['resolve', 'refute'] } as const;
 
-/** `name` tells the links of one line from those of the next, for a screen reader. */
+/** `name` lets screen reader users distinguish the links of different rows. */
 export function ChangeLinks(props: {
   scope: ActionScope;
   kind: EntryKind;
@@ -78,7 +78,10 @@ export function CorrectionAnswers(props: {
   );
 }
 
-/** `seen`: the entries on the screen. They are fixed when the dialog opens, so that a newer one is not confirmed unseen. */
+/**
+ * `seen` lists the entries on screen. It is captured when the dialog opens, so that a newer entry is not
+ * confirmed without being seen.
+ */
 export function ConfirmMedication({ scope, seen }: { scope: ActionScope; seen: string[] }) {
   const [asked, setAsked] = useState<string[]>();
   return (

@@ -10,7 +10,7 @@ import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
 
-/** Shows what erasing an entry takes and leaves, and then erases it or requests that. */
+/** Shows what erasing an entry will and will not remove, then erases it or requests its erasure. */
 export function EraseRecord({
   chart,
   view,
@@ -68,7 +68,7 @@ export function EraseRecord({
   );
 }
 
-/** Replaces the record, which must not stay on the screen. */
+/** Shown in place of an erased record, which must not stay on screen. */
 export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result: ErasureView }) {
   const isRequest = result.waiting.includes('version');
   return (
@@ -83,7 +83,7 @@ export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result
   );
 }
 
-/** The copies that wait, stay or may not have been found. */
+/** Lists the copies that are awaiting deletion, are retained, or may not have been found. */
 function Remainder({ view: { waiting, fromMs, kept, isComplete } }: { view: ErasureView }) {
   return (
     <>

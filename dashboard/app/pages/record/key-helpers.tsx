@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { KeyHelpers } from '../../worker/record/key-helpers.ts';
 import { personNameText } from '../common/name-text.ts';
 
-/** Says who can restore the keys that the reader lacks, for the notice of a gap. */
+/** Says who can restore the reader's missing keys. Shown in a `GapNotice`. */
 export function KeyHelp({ patient }: { patient: string }) {
   const state = useCall('record.getKeyHelpers', { patient });
   return state.kind === 'ready' && state.value !== null ? <KeyHelperList {...state.value} /> : null;

@@ -18,7 +18,7 @@ import { RemovedEntries } from './removed-entries.tsx';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
 const SHOWN_FIRST = 8;
-/** The sections in the order shown, with their icons. Any other follows them. */
+/** The sections in display order, with their icons. Unlisted sections come last. */
 const SECTION_ICONS = new Map<string, IconName>([
   ['directives', 'urgent'],
   ['allergies', 'allergy'],
@@ -41,7 +41,7 @@ const SECTION_ICONS = new Map<string, IconName>([
 const ORDER = [...SECTION_ICONS.keys()];
 const rankOf = ({ section }: KeyInformationSectionView): number =>
   ORDER.includes(section) ? ORDER.indexOf(section) : ORDER.length;
-/** The sections whose content could cause harm at the next contact. */
+/** The safety-critical sections, where missing an entry could harm the patient. */
 const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-disputed'];
 
 /** The form that an empty section offers. */
@@ -63,7 +63,10 @@ interface KeyInformationProps {
   names?: Readonly<Record<string, string>> | undefined;
 }
 
-/** The key information of an open chart. The authors' names follow, so that the lines do not wait for them. */
+/**
+ * The key information of an open chart. Authors' names load separately, so that they do not delay the
+ * entries.
+ */
 export function ChartKeyInformation(props: {
   chart: ChartLocation;
   view: KeyInformationView;
@@ -90,7 +93,8 @@ export function ChartKeyInformation(props: {
 
 /** The key information of any date, grouped by section. */
 export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInformationProps) {
-  // Each empty section says so itself. For a share, which omits most sections, one line covers them all.
+  // Each empty section normally has its own message. A share omits most sections, so one message covers them
+  // all.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
   const seen = sections.flatMap(({ records = [] }) => records);
@@ -123,7 +127,7 @@ function Section({
   const isGrave = GRAVE.includes(section);
   const [isExpanded, setExpanded] = useState(false);
   const items = lines.filter(({ isItem }) => isItem);
-  // Warnings and counts stay visible however long the list is; a gap replaces only the word that there is nothing.
+  // Warnings and counts stay visible however long the list is. A gap replaces only the empty-state message.
   const remarks = lines.filter(({ isItem, kind }) => !isItem && (gap === null || kind !== 'absence'));
   const shown =
     isExpanded || isGrave || section === 'drugs' || section === 'drugs-quoted' ? items.length : SHOWN_FIRST;
@@ -185,7 +189,7 @@ function Section({
   );
 }
 
-/** A line with who stated it and what the reader can do about it. */
+/** One entry, with its author and the actions available to the reader. */
 function Line(
   props: LineContext & { line: KeyInformationSectionView['lines'][number]; isMedicine: boolean },
 ) {

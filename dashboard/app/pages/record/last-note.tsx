@@ -7,7 +7,7 @@ import { resourceTitleText } from './resource-row.tsx';
 
 const EXCERPT_LENGTH = 400;
 
-/** The beginning of the newest note. `record`: its id. */
+/** An excerpt of the newest note. `record` is the note's id. */
 export function LastNote({ chart, record }: { chart: ChartLocation; record: string }) {
   const state = useCall('record.recordView', { ...chart.chartRef, record });
   const open = <Link to={`${chart.base}/records/${record}`}>{t('record.note.open')}</Link>;

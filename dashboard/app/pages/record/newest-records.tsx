@@ -6,7 +6,7 @@ import type { ProgressStep } from '../../worker/rpc/protocol.ts';
 import { t } from '../../i18n/translate.ts';
 import { RecordsByDay } from './records-by-day.tsx';
 
-/** With fewer records left to read, the full list arrives just as quickly. */
+/** If fewer records than this remain to be read, the full list loads just as quickly. */
 const LONG = 200;
 
 /** Whether the page's call is waiting for a long log to be read. */

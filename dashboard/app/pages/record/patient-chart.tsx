@@ -41,7 +41,7 @@ interface PatientChartProps {
   actions?: ComponentChildren;
 }
 
-/** A patient's record, the same for herself, her doctor, her guardian and a colleague with a share. */
+/** A patient's chart. The same view serves the patient, doctors, guardians and colleagues with a share. */
 export function PatientChart(props: PatientChartProps) {
   const { chart } = props;
   const open = useOpenForm(chart);
@@ -134,7 +134,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
 function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformation: KeyInformationView }) {
   const { reader, chartRef, base } = chart;
   const { sections, lastNote } = keyInformation;
-  // The header has the blood group; a card is only worth its room when there is more to say.
+  // The header already shows the blood group, so its card appears only if it has more information.
   const cards = sections.filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1);
   const isShared = reader === 'colleague';
   const latest = useCall('record.getLatestMeasurements', chartRef);

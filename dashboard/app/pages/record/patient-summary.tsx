@@ -4,7 +4,10 @@ import { t } from '../../i18n/translate.ts';
 import { KeyInformationSections } from './key-information.tsx';
 import { ResourceRow } from './resource-row.tsx';
 
-/** A patient summary: the patient (unless the page already names her), its date, and the key information. */
+/**
+ * A patient summary: the patient's identity (unless the page already shows it), its date, and the key
+ * information.
+ */
 export function PatientSummarySheet({
   summary,
   isAlone = true,

@@ -132,7 +132,7 @@ function Opened({
   );
 }
 
-/** Leads from a clinician's entry to the patient's correction, and back. */
+/** Links a clinician's entry to the patient's correction, and the correction back to the entry. */
 function CorrectionNotice({
   read: { corrects, correction },
   base,
@@ -183,7 +183,7 @@ function Finding({ read }: { read: ResourceDisplayView }) {
   );
 }
 
-/** A value stands out beside its name, and a text keeps its lines. */
+/** Highlights a value beside its name, and preserves line breaks in text. */
 function FindingPart({ part }: { part: ResourceDisplayView['parts'][number] }) {
   const [name, value] = [formatPhrase(part.name), formatPhrase(part.value)];
   const isText = value.length > GLANCE_LENGTH_MAX || value.includes('\n');
@@ -202,7 +202,7 @@ function FindingPart({ part }: { part: ResourceDisplayView['parts'][number] }) {
   );
 }
 
-/** Each result of a report has a page with its trend, and each message can be read as it was received. */
+/** Links to each result of a report, with its trend, and to each source message as it was received. */
 function ReportParts({ rows, base }: { rows: RecordView['behind']; base: string }) {
   return rows.length === 0 ? null : (
     <Panel title={t('record.behind')}>

@@ -111,7 +111,7 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
   );
 }
 
-/** An empty list. It says that there is nothing only when nothing can have been missed. */
+/** The empty state. It says that there are no records only if the result is known to be complete. */
 function NothingFound({
   list,
   chart,

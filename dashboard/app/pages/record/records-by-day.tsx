@@ -97,7 +97,9 @@ function Group(props: { title: ComponentChildren; rows: readonly RecordListRow[]
   );
 }
 
-/** Who wrote the record according to the ledger, after the laboratory or doctor that it names as its source. */
+/**
+ * The source that the record names (a laboratory or doctor), followed by its author according to the ledger.
+ */
 function sourceText({ read, isOwn, isByPatient, writerName }: RecordListRow): string {
   const source = formatPhrase(read?.by ?? '');
   const { kind = isByPatient ? 'patient' : undefined, isImported = false } = read?.author ?? {};

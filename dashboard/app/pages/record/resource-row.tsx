@@ -64,7 +64,7 @@ export function ResourceTags({
 export const hasSeveralResults = ({ type, parts }: ResourceDisplayView): boolean =>
   type === 'DiagnosticReport' && parts.length > 1;
 
-/** Value and parts in one line. */
+/** Formats the value and its components on one line. */
 export function resourceValueText(read: ResourceDisplayView): string {
   const { value, parts } = read;
   const isMarked = hasSeveralResults(read);

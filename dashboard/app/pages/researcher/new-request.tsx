@@ -124,7 +124,7 @@ const studyStep = (known: readonly Study[]): WizardStep<RequestValues> => ({
   ],
 });
 
-/** A study that has participants is chosen by its name. */
+/** Lets the researcher select a study that already has participants by name. */
 function KnownStudy(props: { known: readonly Study[]; study: Study; onChoose: (study: Study) => void }) {
   const { known, study } = props;
   if (known.length === 0) return null;
@@ -197,7 +197,7 @@ const whoStep = (): WizardStep<RequestValues> => ({
   ],
 });
 
-/** The patient, a guardian, or one of her doctors by name. */
+/** The fields for choosing the recipient: the patient, a guardian, or one of the patient's doctors. */
 function RecipientFields(props: {
   patient: string;
   doctor: RequestValues['doctor'];

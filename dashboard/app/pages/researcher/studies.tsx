@@ -6,7 +6,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 type Study = OutputOf<'researcher.listStudies'>[number];
 
-/** The researcher's studies, derived from the purposes of her shares. */
+/** The researcher's studies, derived from the purposes of the shares received. */
 export function Page() {
   const studies = useCall('researcher.listStudies', undefined);
   return (
@@ -70,7 +70,7 @@ function StudyItem({ study }: { study: Study }) {
   );
 }
 
-/** v3-ActReason in words. */
+/** The display name of a v3-ActReason code. */
 export function purposeText(code: string) {
   if (code === 'HRESCH') return t('researcher.purpose.HRESCH');
   return code === '' ? t('design.unknown') : <Literal isCode>{code}</Literal>;

@@ -6,7 +6,7 @@ import { listText } from '../../i18n/locale.ts';
 
 const STATUSES = ['open', 'refused', 'granted'] as const;
 
-/** Keeps a request's message visible while the patient or her doctor answers it. */
+/** Keeps a request's message visible while the patient or a doctor answers it. */
 export function RequestMessage({ id }: { id: string }) {
   const request = useCall('patient.getPatientRequest', { id });
   if (request.kind !== 'ready' || request.value.message === '') return null;

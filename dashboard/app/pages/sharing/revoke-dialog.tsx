@@ -4,7 +4,7 @@ import type { ShareRow } from '../../worker/sharing/share-calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
-/** Lets the patient or her doctor end a share. `name` is the recipient's. */
+/** Lets the patient or a doctor end a share. `name` is the recipient's name. */
 export function RevokeDialog<N extends 'patient.revokeShare' | 'doctor.revokeShare'>({
   name,
   ...question

@@ -39,7 +39,7 @@ import { StudyWarning } from './study-warning.tsx';
 
 /** The capacity of twelve grants; more would take minutes. */
 const COMPARTMENTS_MAX = 12 * 64;
-/** As `LETTER_MESSAGE_LENGTH_MAX`. */
+/** Must match `LETTER_MESSAGE_LENGTH_MAX`. */
 const MESSAGE_LENGTH_MAX = 700;
 const DAYS_MAX = 366;
 
@@ -48,7 +48,7 @@ interface ShareFormProps {
   /** The patient's hex id. Empty for a patient's own record, and while a doctor has not chosen one. */
   patient: string;
   recipients: readonly ShareRecipient[];
-  /** Names or asks for the patient, when the record is not the sharer's own. */
+  /** Shows or asks for the patient, when the user is sharing somebody else's record. */
   children?: ComponentChildren;
   /** Resolves to whether the share was made. */
   onShare: (input: ShareInput) => Promise<boolean>;
@@ -58,7 +58,10 @@ interface ShareFormProps {
   cancelTo: string;
 }
 
-/** The whole share on one page. The query may name the recipient (`to`) and the request that is answered (`request`). */
+/**
+ * The single-page form for creating a share. The query may give the recipient (`to`) and the request being
+ * answered (`request`).
+ */
 export function ShareForm(props: ShareFormProps) {
   const { sharer, recipients } = props;
   const query = new URLSearchParams(currentQuery.value);
@@ -155,7 +158,7 @@ function Presets(props: {
   nowMs: number;
 }) {
   const { sharer, values, set, nowMs } = props;
-  // A doctor arranges cover for all her patients at once, on the Cover page.
+  // Cover is not offered here: doctors arrange it for all patients at once on the Cover page.
   const offered = PRESET_NAMES.filter((name) => name !== 'cover' || sharer === 'patient');
   return (
     <div class="share-presets">

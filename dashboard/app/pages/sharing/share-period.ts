@@ -49,7 +49,10 @@ export function sharePeriodText(
   return listText(parts, '; ');
 }
 
-/** The months of a given share: a line for those of all its categories, then one for each group that has more. */
+/**
+ * Describes an existing share's months: one line for the months common to all categories, then one for each
+ * group with extra months.
+ */
 export function recordedPeriodLines(terms: ShareTerms): string[] {
   const { scope } = terms;
   const common = (scope[0]?.months ?? []).filter((month) =>

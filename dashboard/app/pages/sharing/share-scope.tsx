@@ -99,7 +99,7 @@ export function ShareScopeFields(props: {
   );
 }
 
-/** `isNamed`: the recipient is told the patient's name and date of birth. */
+/** `isNamed` is true if the recipient will see the patient's name and date of birth. */
 export function ShareSummary(props: { values: ShareValues; nowMs: number; isNamed: boolean }) {
   const { values, nowMs, isNamed } = props;
   const { categories, includeNew, purpose, until } = values;

@@ -1,4 +1,4 @@
-/** The values of the share form, its presets, and the call that they become. */
+/** The share form's values and presets, and their conversion to a call's input. */
 import { DAY_MS } from '#base';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 
@@ -10,12 +10,14 @@ export interface ShareValues {
   from: string;
   to: string;
   withUndated: boolean;
-  /** Whether the other months with an entry that still applies are included. */
+  /** Whether to also include other months that contain a still-active entry. */
   includeCurrent: boolean;
   purpose: string;
   /** The last day of access, such as `2026-12-22`. */
   until: string;
-  /** Whether records written until then are included. It counts only where `includesCurrentMonth`. */
+  /**
+   * Whether to include records written before access ends. Applies only if `includesCurrentMonth` is true.
+   */
   includeNew: boolean;
   message: string;
 }
@@ -77,7 +79,7 @@ export function presetScope(name: PresetName | 'research', nowMs: number): Share
   };
 }
 
-/** The preset that shares exactly these records, if there is one. The end date is free. */
+/** The preset that shares exactly these records, if there is one. The end date is ignored. */
 export function matchingPreset(values: ShareValues, nowMs: number): PresetName | undefined {
   const keyOf = ({
     categories,

@@ -4,7 +4,7 @@ import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 
-/** Warns, before a share is given, that its months leave a study without the records that it asked for. */
+/** Warns, before a share is created, that the chosen months exclude the records that the study asked for. */
 export function StudyWarning({ patient, input }: { patient: string; input: ShareInput }) {
   const { categories, months, includeEarlier = false, includeCurrent = false } = input;
   const state = useCall('share.previewShare', {

@@ -8,7 +8,7 @@ import { PatientDetails } from '../desk/patient-details.tsx';
 import { OwnTeam } from './own-team.tsx';
 import { CardField } from './team-fields.tsx';
 
-/** Admits a patient by her card. The card's text is a key, so the form keeps no draft. */
+/** Admits a patient by card. The card's text is a key, so the form keeps no draft. */
 export function Page() {
   return (
     <PageLayout title={t('team.admit.title')} lead={t('team.admit.lead')}>
@@ -30,7 +30,7 @@ function AdmitForm({ team, isReceptionist }: { team: string; isReceptionist: boo
     setAdmitted(undefined);
     if (found.length > 0) return;
     const patient = await admit.run({ team, card });
-    // A scanner would type the next card after this one.
+    // Clear the field, or a scanner would append the next card to this one.
     setCard('');
     if (isReceptionist) setAdmitted(patient);
     else if (patient !== undefined) navigate(`/doctor/patients/${patient}`);

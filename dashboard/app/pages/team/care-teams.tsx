@@ -104,7 +104,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
   );
 }
 
-/** Each referral behind her care, with its letter and who has accepted it. */
+/** The referrals that led to the patient's care, each with its letter and who accepted it. */
 function ChartReferrals({ care: { patient, periods } }: { care: Care }) {
   const state = useCall('team.listChartReferrals', { patient });
   return (

@@ -6,7 +6,7 @@ import { useCall } from '../../state/use-call.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 
-/** The administrator's list of her institution's teams. */
+/** Lists the teams of the administrator's institution. */
 export function Page() {
   const state = useCall('team.listInstitutionTeams', undefined);
   const actions =

@@ -15,7 +15,10 @@ interface JobProps {
   onDone: () => void;
 }
 
-/** Lets a lead add a member of staff with a job, or change her job. No job is preselected for somebody who has none. */
+/**
+ * Lets a lead add a member of staff with a job, or change a member's job. Nothing is preselected for a member
+ * who has no job yet.
+ */
 export function JobButton(props: JobProps) {
   const [isOpen, setOpen] = useState(false);
   const { name, job } = props.person;

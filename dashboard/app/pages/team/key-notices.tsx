@@ -4,7 +4,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { personNameText } from '../common/name-text.ts';
 
-/** What a team's keys need that the signed-in person cannot do, and whom to ask. */
+/** Lists the key maintenance that a team needs but the user cannot perform, and whom to ask. */
 export function KeyNotices({
   renewal,
   earlierKeyHolders,

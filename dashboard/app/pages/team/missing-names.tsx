@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { ConfirmButton } from './confirm-button.tsx';
 
-/** Tells a member how many patients the team cannot find by name, and lets her add them. */
+/** Shows how many patients the team cannot find by name, and lets a member add the names. */
 export function MissingNames({ team }: { team: string }) {
   const state = useCall('team.countMissingNames', { team });
   const [isTried, setTried] = useState(false);

@@ -8,7 +8,10 @@ import { CallResult } from '../common/call-result.tsx';
 
 const chosen = signal('');
 
-/** Shows a page for one of the user's teams, and keeps her choice between pages. A visit repairs her teams' keys. */
+/**
+ * Shows a page for one of the user's teams, and remembers the selected team across pages. Opening it also
+ * repairs the teams' keys.
+ */
 export function OwnTeam({
   children,
 }: {

@@ -26,7 +26,7 @@ import { teamText } from './team-fields.tsx';
 type Act = OutputOf<'team.listPendingActs'>[number];
 type TeamChange = Extract<Act, { proposed: object }>;
 
-/** The administrator's page. A doctor has the same list on her worklist. */
+/** The administrator's page of pending approvals. Doctors see the same list on their worklist. */
 export function Page() {
   return (
     <PageLayout title={t('team.pending.title')} lead={t('team.pending.lead')}>
@@ -35,7 +35,10 @@ export function Page() {
   );
 }
 
-/** The joint acts that the user can approve, and those for which she is waiting. On the worklist, nothing shows while there are none. */
+/**
+ * Lists the joint actions that the user can approve or is waiting on. On the worklist, an empty list is
+ * hidden.
+ */
 export function PendingActs({ isOnWorklist = false }) {
   const state = useCall('team.listPendingActs', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Act>(state.reload);
@@ -141,7 +144,7 @@ function detailsOf(act: Act): (SummaryRow | false)[] {
   ];
 }
 
-/** Every setting, with the present value below those that change. */
+/** Lists every setting, with the current value shown below each one that changes. */
 function teamRows({ proposed, present }: TeamChange): SummaryRow[] {
   const row = (label: string, text: (settings: TeamChange['proposed']) => string): SummaryRow => ({
     label,

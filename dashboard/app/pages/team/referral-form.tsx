@@ -22,7 +22,7 @@ import { CallResult } from '../common/call-result.tsx';
 import type { ChartFormProps } from '../entry/chart-forms.ts';
 import { CardField, TeamField } from './team-fields.tsx';
 
-/** Refers a patient to a team, or hands her over to a new home team. */
+/** Refers a patient to a team, or transfers the patient to a new home team. */
 export function ReferralForm({ chart, onSaved }: ChartFormProps) {
   const { patient } = chart.chartRef;
   const [care, teams] = [useCall('team.getCare', { patient }), useCall('team.listAllTeams', undefined)];

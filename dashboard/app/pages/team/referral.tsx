@@ -6,7 +6,7 @@ import { useAction } from '../../state/use-action.ts';
 import type { Referral } from '../../worker/team/referral-records.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 
-/** Who referred, and who has accepted. */
+/** Shows who made a referral and who has accepted it. */
 export function ReferralStatus({ referral: { from, isUrgent, accepted, sentMs } }: { referral: Referral }) {
   return (
     <>

@@ -37,7 +37,7 @@ export function Observations(props: { latest: LatestObservations | undefined; is
   );
 }
 
-/** As in the chart's banner, a record that was not read in full never says "none". */
+/** Like the chart's banner, this never says "none" unless the record was read in full. */
 export function Allergies({ banner }: { banner: WardBanner | undefined }) {
   if (banner === undefined) return <Loading />;
   const { allergies, allergyNotes, noAllergies, omittedAllergies, gap } = banner;

@@ -6,7 +6,7 @@ import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { alertsAmong, type Alert } from './alerts.ts';
 
-/** Ids and keys are hex; `person` is whom the decision is about. */
+/** Ids and keys are hex. `person` is the subject of the decision. */
 export type Decision = { person: string } & (
   | { act: 'stop-recovery' | 'hold-recovery' | 'cancel-erasure' }
   /** Whether it concerns the whole account. */
@@ -32,7 +32,7 @@ export const alertCalls = {
   'account.decide': transaction(decide),
 };
 
-/** Loaded on demand, because it brings the care index, which patients do not need. */
+/** Loaded on demand, because it imports the care index, which patients do not need. */
 const loadDoctorAlerts = () => import('../doctor/security-alerts.ts');
 
 async function alertsOf(context: WorkerContext): Promise<Alert[]> {
@@ -66,7 +66,8 @@ async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promis
     for (const one of await client.guardians.of(parseHexId(person), options)) {
       const guardian = toHex(one.guardian);
       if (person !== user.id && guardian !== user.id) continue;
-      // The administrators store this name, and must not be able to hide an alert by withholding it.
+      // Tolerate a missing name. Administrators store it, and must not be able to hide an alert by
+      // withholding it.
       names[person === user.id ? guardian : person] = await client.guardians
         .otherName(one, options)
         .catch(() => '');

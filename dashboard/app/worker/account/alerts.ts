@@ -25,7 +25,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { erasureWindowMs, followState, listGuardianships } from '#client/sdk';
 import { isRenewalDue } from '../guardianships.ts';
 
-/** Ids and keys are hex. `person` is whom the alert is about. */
+/** Ids and keys are hex. `person` is the subject of the alert. */
 export type Alert = { person: string } & (
   | {
       kind: 'recovery';
@@ -34,14 +34,17 @@ export type Alert = { person: string } & (
       fingerprint: string;
       fromMs: number;
       state: 'open' | 'disputed' | 'endorsed';
-      /** `hold`: the user is suspended or dismissed, so an objection only holds the recovery for somebody else's decision. */
+      /**
+       * `hold` means that the user is suspended or dismissed, so an objection only pauses the recovery until
+       * somebody else decides.
+       */
       objection: 'stop' | 'hold' | 'none';
       mayEndorse: boolean;
     }
   | {
       kind: 'guardianship';
       guardian: string;
-      /** `active`: it has started, and the guardian has no keys. */
+      /** `active` means that the guardianship has started but the guardian has no keys. */
       state: 'proposed' | 'waiting' | 'active';
       fromMs: number;
       mayObject: boolean;
@@ -52,7 +55,7 @@ export type Alert = { person: string } & (
       guardian: string;
       /** `due`: the guardianship ends soon, and administrators have not confirmed a renewal. */
       state: 'due' | 'confirmed';
-      /** The present end if it is due, and otherwise the new one. */
+      /** The current end time if renewal is due, and otherwise the new end time. */
       untilMs: number;
       mayAccept: boolean;
     }
@@ -67,7 +70,7 @@ export type Alert = { person: string } & (
   | { kind: 'suspension'; height: number }
 );
 
-/** The proven state about one person, and what the user is to that person. */
+/** The verified state of one person, and the user's relationship to that person. */
 interface Subject {
   get: Get;
   now: Moment;
@@ -129,7 +132,8 @@ async function findAlerts(context: WorkerContext, around: readonly Uint8Array[])
     ...[id, me, ...guardiansOf(id)].flatMap((holder) => readerKeys(id, holder)),
   ]);
   const from = await client.read([stateKeys.rules(), stateKeys.person(me), ...details], options);
-  // An idle network makes no blocks, and the next one will carry the time of the clocks.
+  // Use the later of the block time and the clock: an idle network produces no blocks, and the next one will
+  // have the current time.
   const now = { timeMs: Math.max(from.header?.time ?? 0, Date.now()), height: from.height };
   const rules = rulesAt(from.get, now.height + 1);
   const alertsAbout = (get: Get, id: Uint8Array): Alert[] => {
@@ -167,7 +171,7 @@ function recoveryAlert({ get, id, acts, rules }: Subject): Alert[] {
   ];
 }
 
-/** Whether the user can accept a guardian for herself, or vouch for one. */
+/** Whether the user can accept their own guardian, or vouch for somebody else's. */
 function mayAgree({ get, id, isSelf, acts, rules }: Subject): boolean {
   const person = readPerson(get, id);
   return person !== undefined && isCaredFor(person, rules) && acts.has(isSelf ? 'read' : 'vouch');
@@ -178,7 +182,7 @@ function guardianshipAlerts(subject: Subject): Alert[] {
   return listGuardianships(get, id, now.timeMs).flatMap(({ guardian, status, fromMs, untilMs, agreedBy }) => {
     if (status === 'ended' || now.timeMs >= untilMs || equalBytes(guardian, me)) return [];
     if (status === 'active' && standing(get, id, guardian, now).hasKeys) return [];
-    // As `mayObject` in the ledger's rules.
+    // Mirrors `mayObject` in the ledger's rules.
     const isHerChoice = agreedBy !== null && equalBytes(agreedBy, id);
     const mayEnd = isSelf
       ? agreedBy === null || (isHerChoice && amActive)
@@ -232,7 +236,10 @@ function erasureAlerts({ get, now: { timeMs: nowMs }, id, me, amActive }: Subjec
   });
 }
 
-/** Only for other people, since a suspended user sees nothing but the page that says so. */
+/**
+ * Suspension alerts are only about other people. A suspended user already sees a page that explains the
+ * suspension.
+ */
 function suspensionAlert({ get, id, isSelf }: Subject): Alert[] {
   const person = readPerson(get, id);
   if (isSelf || person?.status !== 'suspended') return [];

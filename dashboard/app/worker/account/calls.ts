@@ -21,7 +21,7 @@ import { checkUploadedProof } from './verify-proof.ts';
 
 export const accountCalls = {
   ...restartCalls,
-  /** The network as the node describes it, for forms and the page about the node. */
+  /** The node's description of the network, for forms and the About page. */
   'account.describeNode': async ({ signal }: WorkerContext) => {
     const status = await cachedNodeStatus(signal);
     return {
@@ -62,7 +62,7 @@ export const accountCalls = {
    */
   'account.wrapSession': wrapSession,
 
-  /** Resumes from what another page of this browser saved. */
+  /** Resumes the session that another page of this browser saved. */
   'account.restoreSession': restoreSession,
 
   'account.submitRegistration': submitRegistration,
@@ -88,7 +88,10 @@ export const accountCalls = {
     { reason }: { reason: 'ended' | 'closed' | 'switch' },
   ): Promise<void> => account.lock(reason),
 
-  /** Wipes the keys at once, and then reports the drafts that stay in this browser. The page ends the session at the node. */
+  /**
+   * Wipes the keys immediately, then reports the drafts that remain in this browser. The page ends the
+   * session at the node.
+   */
   'account.signOut': async ({ account }: WorkerContext) => {
     const drafts =
       account.view.kind === 'signed-in' ? findUnsentDrafts(account.signedIn.client.keys) : undefined;

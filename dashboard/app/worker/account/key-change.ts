@@ -1,4 +1,4 @@
-/** What is left to do after a change of keys, and getting the former keys back after a recovery. */
+/** Lists the remaining tasks after a key change, and restores the previous keys after a recovery. */
 import { rootFromRecoveryCode, toHex } from '#crypto';
 import type { KeyChangeTask } from '#client/sdk';
 import { lookUpPeople, type DirectoryPerson } from '../directory.ts';
@@ -9,7 +9,7 @@ const HELPERS_SHOWN_MAX = 6;
 export interface KeyChangeView {
   /** One row for each kind of task. `helpers` has only people whose names the reader knows. */
   tasks: { kind: KeyChangeTask['kind']; total: number; helpers: DirectoryPerson[] }[];
-  /** Whether she stored a recovery key that she can use now. */
+  /** Whether the user has deposited a recovery key that can be used now. */
   hasDeposit: boolean;
 }
 
@@ -29,7 +29,10 @@ export async function getKeyChangeTasks(context: WorkerContext): Promise<KeyChan
   return { tasks, hasDeposit: await client.recoveries.isDeposited(client.keys.id, options) };
 }
 
-/** The block in which her own record was sealed to the new keys: null when there was nothing to seal. */
+/**
+ * `height` is the block in which the user's record was re-encrypted for the new keys; null if there was
+ * nothing to re-encrypt.
+ */
 export interface RestoreResult {
   height: number | null;
 }
@@ -50,8 +53,8 @@ export async function restoreWithCode(
 }
 
 /**
- * Restores the former keys with the key that she deposited with the institutions. An empty passphrase means
- * that it has none.
+ * Restores the previous keys with the key that the user deposited with the institutions. Pass an empty
+ * passphrase if the deposit has none.
  */
 export async function restoreWithDeposit(
   context: WorkerContext,

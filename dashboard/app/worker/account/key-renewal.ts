@@ -7,7 +7,7 @@ const AFTER_MS = 10_000;
 /**
  * Runs key maintenance shortly after sign-in: hardens a legacy passphrase, finishes a pending key change, and
  * renews the keys of every patient whose keys the user holds. A patient's devices keep writing with their old
- * keys until somebody in charge of her does this.
+ * keys until somebody in charge of that patient runs this.
  */
 export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): void {
   const { client, person } = account.signedIn;
@@ -28,10 +28,11 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
   setTimeout(() => void renew().catch(() => undefined), AFTER_MS);
 }
 
-/** Brings details that an administrator corrected into the record. */
+/** Copies an administrator's correction of the patient's details into the record. */
 async function copyCorrection(client: PhrClient): Promise<void> {
   const { entries } = await client.people.acts(client.keys.id);
-  // The one that follows a recovery only seals the same details to her new keys, and must not undo a newer name in the record.
+  // Ignore the profile update that follows a recovery. It only re-encrypts the same details, and must not
+  // overwrite a newer name in the record.
   const isCorrected = entries.some(
     ({ kind }, i) => kind === 'person.correct' && entries[i + 1]?.kind !== 'recovery.finish',
   );
@@ -45,8 +46,8 @@ async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void
     try {
       await client.care.renewKeys(patient);
     } catch (error) {
-      // One patient's failure must not stop the others. A right may have ended, or the keys may be encrypted
-      // to former ones.
+      // One patient's failure must not stop the others. Access may have ended, or the keyring may be
+      // encrypted to the user's previous keys.
       if (!(error instanceof ClientError)) throw error;
     }
   }
@@ -56,7 +57,7 @@ async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void
 async function renewTeamKeys(client: PhrClient): Promise<void> {
   for (const { id } of await client.teams.mine()) {
     await client.teams.renewKey(id).catch((error: unknown) => {
-      // The team's page says what is left to do.
+      // Ignore the failure; the team's page lists the remaining tasks.
       if (!(error instanceof ClientError)) throw error;
     });
   }

@@ -21,11 +21,14 @@ import { teamRow, type TeamRow } from '../team/teams.ts';
 import { getServingNode } from './serving-node.ts';
 import { wipeKeys } from './state.ts';
 
-/** A replacement that is about to happen. Nobody is signed in meanwhile, because it ends every session of the old keys. */
+/**
+ * A prepared key replacement. Nobody is signed in while it runs, because it ends every session of the old
+ * keys.
+ */
 export interface PreparedReplacement {
   /** Account number, hex. */
   person: string;
-  /** The present account name; empty when there is none. */
+  /** The current account name; empty if there is none. */
   name: string;
   oldCode: string;
   newCode: string;
@@ -33,12 +36,13 @@ export interface PreparedReplacement {
 
 export type RecoveryCodeResult =
   | { kind: 'replace'; replacement: PreparedReplacement }
-  /** `obstacle`: why a patient keeps the keys of this code. */
+  /** `obstacle` is the reason why the patient's keys cannot be replaced now. */
   | (UnlockResult & { obstacle?: ReplacementObstacle });
 
 /**
- * Opens an account with its recovery code. A patient's code may come from a registrar, and nothing proves that it does
- * not: the registrar can have replaced the keys itself. So a patient gets new keys before she is let in, unless a record is still locked.
+ * Opens an account with its recovery code. A registrar may know a patient's code, even after a key
+ * replacement, because the registrar could have done that replacement. A patient therefore gets new keys
+ * before signing in, unless a record is still locked.
  */
 export async function unlockWithRecoveryCode(
   context: WorkerContext,
@@ -53,7 +57,7 @@ export async function unlockWithRecoveryCode(
   if (refusal !== undefined) return refusal;
   const chart = await client.people.myself({ signal });
   if (chart?.role !== 'patient') return await activateAccount(context, client.keys, {}, 'running session');
-  // Another change of keys would stop a recovered guardian's old code or deposit from restoring her wards.
+  // Another key change would prevent a recovered guardian from restoring wards with the old code or deposit.
   const hasLockedWard = (await client.rotation.remaining({ signal })).some(({ kind }) => kind === 'record');
   const obstacle =
     (await client.rotation.obstacle({ signal })) ?? (hasLockedWard ? 'record-sealed' : undefined);

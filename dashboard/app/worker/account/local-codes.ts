@@ -4,7 +4,7 @@ import { parseLocalCodes, type LocalCodes } from '#client/clinical';
 import { localCodesSchema, parseAnswer, type CallOptions } from '#client/sdk';
 import { fetchFromNode } from './node-status.ts';
 
-/** A ward's page stays open for days, and must follow a change of the limits. */
+/** The cache lifetime. A ward's page stays open for days, and must pick up changes to the limits. */
 const KEPT_MS = 10 * MINUTE_MS;
 
 let known: { readonly local: LocalCodes | undefined; readonly untilMs: number } | undefined;

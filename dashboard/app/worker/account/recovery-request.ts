@@ -4,7 +4,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { getServingNode } from './serving-node.ts';
 
 /**
- * The file that a user who lost her keys takes to the institution: her new public keys, with proof that their
+ * The file that a user who lost all keys takes to the institution: the new public keys, with proof that their
  * holder requests the recovery.
  */
 export interface RecoveryRequestFile {
@@ -19,13 +19,13 @@ export interface PreparedRecovery {
   request: RecoveryRequestFile;
   /** The new keys as a recovery code. There is no other copy until the recovery is finished. */
   recoveryCode: string;
-  /** The start of the new keys' id, to compare with what the office sees. */
+  /** The start of the new keys' id, to compare with the one that the administrator sees. */
   fingerprint: string;
 }
 
 /**
- * Generates new keys for the account of somebody who lost everything. The institution starts the recovery
- * with the file.
+ * Generates new keys for a user who has lost all credentials. The institution starts the recovery with the
+ * resulting file.
  */
 export async function requestRecovery(
   { signal }: WorkerContext,

@@ -21,7 +21,7 @@ export interface RegistrationInput {
 export interface RegistrationResult {
   result: UnlockResult;
   recoveryCode: string;
-  /** Number of the new account, hex. */
+  /** The new account's number, in hex. */
   person: string;
 }
 

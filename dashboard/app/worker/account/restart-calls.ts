@@ -35,7 +35,10 @@ export const restartCalls = {
   },
 };
 
-/** Names everybody but the reader herself; by the start of the account number where she may not know the name. */
+/**
+ * Looks up the names of everybody except the user. Falls back to the start of the account number if the user
+ * may not see a name.
+ */
 async function namesIn(
   context: WorkerContext,
   items: readonly (LostRecord | UndoneChange)[],

@@ -41,7 +41,10 @@ export async function unlockKeys(
   return unlock.person === undefined || unlock.person === '' ? keys : { ...keys, id: fromHex(unlock.person) };
 }
 
-/** A client that refuses an older state, or another history of members, than this browser has verified in any visit. */
+/**
+ * Creates a client that rejects any state older than, or any member history different from, what this browser
+ * has verified before.
+ */
 export async function createWorkerClient(
   context: Pick<WorkerContext, 'signal'>,
   keys: PersonKeys,
@@ -99,7 +102,10 @@ export async function activateAccount(
   return { kind: 'in', person };
 }
 
-/** Opens a session, or says why the node gives none. New keys whose replacement was interrupted finish it first. */
+/**
+ * Opens a session, or returns the reason why the node refuses one. An interrupted key replacement is finished
+ * first.
+ */
 export async function openAccountSession(
   client: PhrClient,
   signal: AbortSignal,
@@ -124,7 +130,7 @@ export async function openAccountSession(
   }
 }
 
-/** An account that waits for approval cannot read its own application yet. */
+/** An account that is awaiting approval cannot read its own application yet. */
 async function profileName(
   client: PhrClient,
   chart: Person,
@@ -135,14 +141,17 @@ async function profileName(
   return profile === undefined ? undefined : fullName(profile);
 }
 
-/** This only chooses her menu and home page; the ledger decides what she may do. */
+/**
+ * Whether the user is a receptionist. This only selects the menu and home page; the ledger enforces
+ * permissions.
+ */
 async function worksOnlyAtDesk(client: PhrClient, person: Person, signal: AbortSignal): Promise<boolean> {
   if (person.role !== 'staff' || person.status !== 'active') return false;
   const teams = await client.teams.mine({ signal }).catch(() => []);
   return teams.length > 0 && teams.every(({ job }) => job === 'receptionist');
 }
 
-/** The label of the passphrase. A suspended account cannot list its credentials. */
+/** The account name, which is the passphrase's label. A suspended account cannot list its credentials. */
 async function accountName(
   client: PhrClient,
   chart: Person,

@@ -59,9 +59,9 @@ export class AccountState {
     this.#announce(this.view);
   }
 
-  /** Forgets the keys; the page stays where it is and asks for the passphrase again. */
+  /** Wipes the keys. The page stays open and asks for the passphrase again. */
   lock(reason: LockReason = 'idle'): void {
-    // Keys may be on their way from another tab.
+    // Abort any restore of keys from another tab that is still in progress.
     if (this.#signedIn === undefined) return this.#stopWork();
     this.#locked = { name: this.#signedIn.person.name, reason };
     this.#forget();
@@ -82,7 +82,7 @@ export class AccountState {
     await saveVerifiedHeight(toHex(client.chainId), client.vault);
   }
 
-  /** Whether these keys are those of the person who is signed in. */
+  /** Whether these keys belong to the signed-in user. */
   isSelf(keys: PersonKeys): boolean {
     return (
       toHex(keys.id) === this.signedIn.person.id && toHex(keys.root) === toHex(this.signedIn.client.keys.root)

@@ -14,7 +14,10 @@ export const workerBackend: Backend = {
   },
 };
 
-/** Switches to the WebAssembly group that nodes use, which pays for its download when somebody opens or imports many records. */
+/**
+ * Switches to the WebAssembly group implementation that nodes use. The download is worthwhile when opening or
+ * importing many records.
+ */
 export async function loadFastGroup(): Promise<void> {
   try {
     const { createLibsodiumGroup } = await import('#crypto/wasm');

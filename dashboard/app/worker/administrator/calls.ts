@@ -62,7 +62,7 @@ export const administratorCalls = {
       declaredHeight: declared?.height ?? 0,
     };
   },
-  /** What the members agreed on in the genesis. */
+  /** The network settings from the genesis. */
   'administrator.getSettings': async (context: WorkerContext) => {
     const { client } = context.signedIn();
     const institutions = currentInstitutions(client);

@@ -20,13 +20,13 @@ export interface InstitutionGuardianshipRow extends GuardianshipRow {
   guardianName: string;
   /** The proposer cannot cast the second vote. */
   isProposedByMe: boolean;
-  /** The patient is unclaimed, and neither her card nor another institution has consented. */
+  /** The patient is unclaimed, and no consent has been given by card or by another institution. */
   needsConsent: boolean;
 }
 
 export interface InstitutionGuardianshipsView {
   rows: InstitutionGuardianshipRow[];
-  /** Whether the rules in force renew a guardianship while it runs. */
+  /** Whether the current rules allow renewing an active guardianship. */
   canRenew: boolean;
   /**
    * The institution's patients, who may be wards or guardians. Patients of other institutions are entered by

@@ -25,7 +25,7 @@ export interface AdministratorHome {
   active: Readonly<Record<string, number>>;
   suspended: number;
   refusedLogins: number;
-  /** Patients who were enrolled without a duplicate check. */
+  /** The number of patients who were enrolled without a duplicate check. */
   untagged: number;
 }
 

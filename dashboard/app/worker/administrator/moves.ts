@@ -25,7 +25,7 @@ export interface MoveRow {
   /** 0 if the block is unavailable. */
   askedMs: number;
   receiveFromMs: number;
-  /** The three-day waiting period is over, or her institution has left the network. */
+  /** The three-day waiting period is over, or the patient's institution has left the network. */
   isDue: boolean;
 }
 
@@ -77,16 +77,16 @@ export async function listPendingMoves(context: WorkerContext): Promise<MovesVie
   return { coming: timed(coming), leaving: timed(leaving) };
 }
 
-/** A patient who wants to move here, with the details that she sent to this institution. */
+/** A patient who wants to move here, with the details sent to this institution. */
 export interface MoveDetail extends ApplicantRow {
   askedHeight: number;
   receiveFromMs: number;
   isDue: boolean;
-  /** Her institution has suspended her or is recovering her account; either blocks the move. */
+  /** Whether the patient is suspended or has an account recovery in progress. Either blocks the move. */
   isStopped: boolean;
 }
 
-/** @throws ClientError `not-found` if she has not asked to move here */
+/** @throws ClientError `not-found` if the patient has not asked to move here */
 export async function getMove(context: WorkerContext, { id: text }: { id: string }): Promise<MoveDetail> {
   const { client, options } = callerOf(context);
   const id = parseHexId(text);
@@ -109,7 +109,7 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
 
 /** The institutions' answers to a duplicate check of an identity. */
 export interface IdentityMatches {
-  /** This institution's tags, by which all institutions can find her later. */
+  /** This institution's identity tags, which let all institutions find the patient later. */
   identifiers: Uint8Array[];
   matches: { id: string; institution: string }[];
   /** Institutions whose patients could not all be searched. */
@@ -141,8 +141,8 @@ export async function findIdentityMatches(
 }
 
 /**
- * Accepts a move, by one administrator who has checked an identity document. Without `identifiers` the
- * patient cannot be found by her identity.
+ * Accepts a move, signed by one administrator who has checked an identity document. Without `identifiers`,
+ * identity searches will not find the patient.
  */
 export const acceptMove = transaction(
   ({ client, options }, input: { id: string; identifiers: Uint8Array[] }) =>

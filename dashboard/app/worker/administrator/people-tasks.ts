@@ -13,7 +13,7 @@ import { listRecoveries } from './recovery.ts';
 interface PeopleTask {
   /** How many the signed-in administrator can decide now. */
   due: number;
-  /** How many wait for a date or for somebody else. */
+  /** The number of tasks that are waiting for a date or for somebody else. */
   later: number;
   /** Hex id of the first person concerned, where only a person's own page offers the decision. */
   person?: string | undefined;

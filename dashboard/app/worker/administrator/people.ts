@@ -68,19 +68,22 @@ export interface PastDecision {
 
 export interface PersonDetail extends ApplicantRow {
   isSelf: boolean;
-  /** The reader's institution decides about this person. */
+  /** Whether the user's institution has authority over this person. */
   isOurs: boolean;
-  /** An active patient of the reader's institution, or the reader as a founding administrator. */
+  /** True for an active patient of the user's institution, and for a founding administrator's own entry. */
   mayCorrect: boolean;
-  /** A patient for whom others can act now. */
+  /** Whether this is a patient for whom others can currently act. */
   isInCare: boolean;
   /** Under rules before version 5, nobody can write to a suspended patient's record or open it in an emergency. */
   suspensionStopsCare: boolean;
   care: AssignmentRow[];
   devices: number;
-  /** A patient without identity tags, or with tags of a lost node key: only her card finds her. */
+  /**
+   * Whether the patient can be found only by card, because the identity tags are missing or belong to a lost
+   * node key.
+   */
   isUnfindable: boolean;
-  /** Decisions about or by her, newest first. */
+  /** Decisions about or by this person, newest first. */
   history: PastDecision[];
   recovery: { status: string; finishFromMs: number; fingerprint: string; isStartedByMe: boolean } | null;
 }
@@ -240,8 +243,8 @@ async function careOf(
 export type AccountDecision = 'approve' | 'refuse' | 'suspend' | 'reinstate';
 
 /**
- * Casts one administrator's vote; the reason is sealed to the person concerned. The `identifiers` from
- * `findIdentityMatches` let an approved patient be recognised if she applies again.
+ * Casts one administrator's vote; the reason is encrypted for the person concerned. The `identifiers` from
+ * `findIdentityMatches` let a repeat application by an approved patient be recognised.
  */
 export async function voteOnAccount(
   { signedIn, signal }: WorkerContext,
@@ -267,7 +270,7 @@ export async function voteOnAccount(
   return { height, remaining, state: after?.status ?? 'unknown' };
 }
 
-/** Without `identifiers`, the patient keeps those that she has. */
+/** Corrects a patient's details. If `identifiers` is omitted, the existing ones are kept. */
 export const correctDetails = transaction(
   (
     { client, options },
@@ -293,7 +296,7 @@ export async function listAssignableDoctors(
   }));
 }
 
-/** Nothing changes until the patient accepts and encrypts her keys to the doctor. */
+/** Proposes a doctor. Nothing changes until the patient accepts and encrypts the keys for the doctor. */
 export const proposeDoctor = transaction(({ client, options }, input: { patient: string; doctor: string }) =>
   client.care.assign(parseHexId(input.patient), parseHexId(input.doctor), options),
 );

@@ -10,7 +10,7 @@ import {
 import { findInstitution } from '../institutions.ts';
 import { displayName, institutionDisplayName } from '../directory.ts';
 
-/** The number of acts searched for a person's first one. */
+/** The number of a person's transactions that are searched for the first one. */
 const FIRST_ACTS = 8;
 
 /** A person in a list. Ids are hex. */
@@ -41,13 +41,13 @@ export async function appliedAtMs(
   options: CallOptions,
 ): Promise<number> {
   if (registeredHeight === 0) return client.genesis.timeMs;
-  // The application is a person's first act, and most people have only a few.
+  // The application is a person's first transaction, and most people have only a few.
   const { entries } = await client.people.acts(id, { ...options, limit: FIRST_ACTS });
   const applied = entries.find(({ height }) => height === registeredHeight);
   return applied?.timeMs ?? (await client.chain.block(registeredHeight, options)).header.time;
 }
 
-/** A person with the time of her application. */
+/** A person with their application time. */
 export type AppliedPerson = Person & { timeMs: number };
 
 /**
@@ -83,8 +83,8 @@ export async function peopleAt(
 }
 
 /**
- * The people of an institution who have ever had an event of this kind. Its outcome must be read from the
- * state.
+ * The people of an institution who have ever had an event of this kind. The event's outcome must be read from
+ * the state.
  */
 export async function peopleWithEvent(
   client: PhrClient,

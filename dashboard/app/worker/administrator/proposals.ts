@@ -61,7 +61,7 @@ export async function listProposals(context: WorkerContext): Promise<ProposalRow
         const { institution, change, finishFromMs, objectedBy } = proposal.update;
         const isAboutUs = equalBytes(institution, home.id);
         const [proposer] = proposal.voters;
-        // A node key is finished on the command line, together with the operator who installs it.
+        // A node key change is finished on the command line, together with the operator who installs the key.
         if (missing === 0 && !proposal.isWaiting && change.kind !== 'node-key') actions.push('finish');
         if (isAboutUs || (proposer && equalBytes(proposer, client.keys.id))) actions.push('object');
         const addresses = change.kind === 'addresses' ? change.addresses : [];

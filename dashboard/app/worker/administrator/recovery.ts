@@ -70,11 +70,11 @@ export async function readRecoveryFile(
 /** A recovery in progress at the user's institution. */
 export interface RecoveryRow extends RecoveryFile {
   finishFromMs: number;
-  /** The administrator who started it cannot finish it. */
+  /** The administrator who started a recovery cannot finish it. */
   isStartedByMe: boolean;
-  /** It cannot be finished until a doctor in charge or another institution endorses it. */
+  /** A disputed recovery cannot be finished until a doctor in charge or another institution endorses it. */
   isDisputed: boolean;
-  /** It is a claim to which neither the patient's card nor another institution has consented. */
+  /** Whether this is a claim that still needs consent by card or from another institution. */
   needsConsent: boolean;
   /** The new signing key, hex. */
   key: string;

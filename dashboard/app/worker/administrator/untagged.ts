@@ -18,13 +18,16 @@ export async function listUntagged(context: WorkerContext) {
   return { rows, more: ids.length - rows.length };
 }
 
-/** `institutions` are those with a match, or for `done` those that could not be checked. */
+/** `institutions` lists the institutions with a match or, for `done`, the ones that could not be checked. */
 export type CheckOutcome =
   | { kind: 'done' | 'match'; institutions: string[] }
   | { kind: 'unreadable' }
   | { kind: 'limit'; limit: IdentityLimit };
 
-/** Saves the patient's tags unless somebody with her name and date of birth exists, which needs a person's decision. */
+/**
+ * Saves the patient's tags, unless somebody with the same name and date of birth exists. That case needs a
+ * manual decision.
+ */
 export async function finishCheck(context: WorkerContext, input: { id: string }): Promise<CheckOutcome> {
   const { client, options } = callerOf(context);
   const id = parseHexId(input.id);

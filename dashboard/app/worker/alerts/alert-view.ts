@@ -3,13 +3,13 @@ import { isReplaced, type Alert } from '#client/sdk';
 import { createRecordContext } from '#client/clinical';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 
-/** An alert as a page prints it. Ids are hex. */
+/** An alert prepared for display. Ids are hex. */
 export interface AlertView {
   /** The record with the worst value. */
   id: string;
   read: ResourceDisplayView;
   timeMs: number;
-  /** All records of the run, and when the first and the last of them were written. */
+  /** All records in this run of urgent values, and when the first and last were written. */
   records: string[];
   firstMs: number;
   lastMs: number;

@@ -8,10 +8,10 @@ import { requireReadAccess, requireWriteAccess, type ChartRef } from '../record/
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 
-/** The patient sees for this long who acknowledged a value. */
+/** How long the patient can see who acknowledged a value. */
 const SEEN_SHOWN_MS = 3 * 24 * 3_600_000;
 
-/** A doctor and when she was e-mailed, or acknowledged. */
+/** A doctor, with the time of the e-mail or acknowledgement. */
 export interface DoctorAt {
   id: string;
   name: string;
@@ -20,7 +20,7 @@ export interface DoctorAt {
 
 export interface AlertEmails {
   isOn: boolean;
-  /** She has turned them on or off at some time. */
+  /** Whether the patient has ever turned alert e-mails on or off. */
   isChosen: boolean;
   hasDoctor: boolean;
 }
@@ -28,7 +28,7 @@ export interface AlertEmails {
 /** A patient's recent alerts and their outcomes. */
 export interface PatientAlerts extends AlertEmails {
   alerts: (AlertView & { seenBy: DoctorAt | null })[];
-  /** The nodes were told of at least one of the open ones. */
+  /** Whether the nodes were notified of at least one open alert. */
   isRaised: boolean;
   mailed: DoctorAt[];
 }
@@ -47,7 +47,8 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
     acknowledgedSinceMs: Date.now() - SEEN_SHOWN_MS,
   };
   const [{ alerts }, notices] = await Promise.all([
-    // As on a doctor's worklist, looking for alerts is no search in the patient's access history.
+    // As on a doctor's worklist, checking for alerts is not logged as a search in the patient's access
+    // history.
     client.alerts.list(query, { ...options, reports: 'openings' }),
     client.alerts.notices(patient, options),
   ]);
@@ -78,18 +79,18 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
 }
 
 export interface LimitsView {
-  /** The defaults for her age. */
+  /** The default limits for the patient's age. */
   defaults: PatientLimits;
   own: PatientLimits;
   silenceHours: number;
   isAgeKnown: boolean;
-  /** Devices that have not been given the limits. */
+  /** The number of devices that have not received the limits. */
   unreached: number;
 }
 
 async function getLimits(context: WorkerContext, input: { patient: string }): Promise<LimitsView> {
   const { client, patient, options } = await requireInCharge(context, input.patient);
-  // This changes nothing, so each entry of the state needs to be proven only once.
+  // This call is read-only, so each state entry needs to be proven only once.
   const once = { ...options, known: new Map() };
   const { limits, birthDate, local, silenceHours, unreached } = await client.alerts.limits(patient, once);
   const defaults = defaultLimits(birthDate, Date.now(), local);
@@ -102,7 +103,10 @@ async function getLimits(context: WorkerContext, input: { patient: string }): Pr
   };
 }
 
-/** Urgent values: the doctor's worklist, what the patient sees of them, and her limits. */
+/**
+ * The worker calls for urgent values: the doctor's worklist, the patient's view of alerts, and the patient's
+ * limits.
+ */
 export const alertCalls = {
   // Loaded on demand, because patients have no worklist.
   'alerts.getWorklist': async (context: WorkerContext) =>
@@ -113,7 +117,7 @@ export const alertCalls = {
     return true;
   },
   'chart.getPatientAlerts': getPatientAlerts,
-  /** For a guardian who is mailed before she has been given the keys. */
+  /** Used for a guardian who gets an alert e-mail before receiving the keys. */
   'ward.hasOpenAlerts': async (context: WorkerContext, input: { patient: string }) => {
     const { client, patient, options } = await requireWriteAccess(context, input.patient);
     return (await client.alerts.notices(patient, options)).open.length > 0;

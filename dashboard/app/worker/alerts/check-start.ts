@@ -1,6 +1,7 @@
 /**
- * From when a chart's records are checked. A team's patient must be unlocked for that, so the check begins seven days before
- * the team's last one. The ledger keeps that time, for a member who is new, was away, or has lost her saved list.
+ * Determines how far back a chart's records are checked. Checking a team's patient requires unlocking, so the
+ * check starts only seven days before the team's last check. The ledger stores that time for members who are
+ * new, were away, or lost their saved list.
  */
 import { DAY_MS, HOUR_MS } from '#base';
 import { fromHex } from '#crypto';
@@ -18,13 +19,16 @@ const BOOKED_AHEAD_MS = 53 * WEEK_MS;
 const RESEND_MS = HOUR_MS;
 
 export interface CheckStart {
-  /** For a chart that this clinician has not checked. */
+  /** The start time for a chart that this clinician has never checked. */
   readonly firstMs: number;
-  /** Colleagues have found nothing open before this, and she has looked for appointments up to it herself. */
+  /**
+   * Before this time, colleagues found no open alerts and this clinician has already searched for
+   * appointments.
+   */
   readonly settledMs: number;
 }
 
-/** The time that each team has recorded, by team. Undefined before version 5 of the rules. */
+/** The last check time that each team has recorded. Undefined before rules version 5. */
 const recordedChecks = (client: PhrClient, { teams }: CareIndex) =>
   reuse(client, { name: 'team checks', mark: teams.map(({ id }) => id).join() }, () =>
     followState(client, (get, { height }) => {
@@ -33,7 +37,10 @@ const recordedChecks = (client: PhrClient, { teams }: CareIndex) =>
     }),
   );
 
-/** A chart whose keys the clinician holds, or that is shared with her, is checked from its first record. */
+/**
+ * Reads the start time of each check. A chart that is shared with the clinician, or whose keys the clinician
+ * holds, is checked from its first record.
+ */
 export async function readCheckStarts(
   client: PhrClient,
   index: CareIndex,
@@ -53,7 +60,10 @@ export async function readCheckStarts(
   };
 }
 
-/** The time before which a booking for a team's patient may not have been seen, while that can still matter. */
+/**
+ * Appointments booked for a team's patient before this time may have been missed. Undefined once that no
+ * longer matters.
+ */
 export function appointmentsKnownSince(index: CareIndex): number | undefined {
   const sinceMs = index.teamsSinceMs - WEEK_MS;
   const hasOlderCare = index.patients.some((one) =>
@@ -65,8 +75,8 @@ export function appointmentsKnownSince(index: CareIndex): number | undefined {
 const sentAtMs = mapPerClient<number>();
 
 /**
- * Records a whole check. The team's time moves a week at once, lags by another week, and waits while anything older is open,
- * so it points to no record.
+ * Records a completed check. The team's check time advances in whole weeks, lags by another week, and does
+ * not pass any open alert, so it does not identify a record.
  */
 export async function finishCheck(
   client: PhrClient,
@@ -89,7 +99,7 @@ export async function finishCheck(
     if (isHeld && last !== undefined) continue;
     const throughMs = isHeld ? Math.floor(openMs / WEEK_MS) * WEEK_MS : checkedMs - WEEK_MS;
     sentAtMs(client).set(id, Date.now());
-    // The list does not wait for a block, and a failure only makes colleagues look further back.
+    // Do not make the list wait for the commit. A failure only makes colleagues search further back.
     void client.alerts.recordTeamCheck(fromHex(id), throughMs).then(
       () => recorded.set(id, throughMs),
       () => undefined,

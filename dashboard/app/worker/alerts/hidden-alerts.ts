@@ -1,4 +1,7 @@
-/** Urgent values that a doctor is mailed about and cannot open. Nodes mail every responder, because they cannot tell who can. */
+/**
+ * Urgent values that a doctor is e-mailed about but cannot open. Nodes e-mail every responder, because they
+ * cannot tell who has access.
+ */
 import { fromHex, toHex } from '#crypto';
 import { mapConcurrently, type PhrClient } from '#client/sdk';
 import { reuse } from '../cache/reuse.ts';

@@ -6,17 +6,17 @@ import { requireReadAccess, type ChartRef } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** The most results that somebody can read before marking them all at once. */
+/** The maximum number of results shown for review at once, since they are all marked together. */
 export const RESULTS_SHOWN_MAX = 20;
 
 export interface ResultsToReview {
   /** Newest first. `id` is the record's, in hex. */
   results: { id: string; read: ResourceDisplayView }[];
-  /** How many more there are, including those that could not be opened. */
+  /** The number of further results, including any that could not be opened. */
   left: number;
 }
 
-/** Opens those of `records` that still wait for review. The patient sees each opening in her access history. */
+/** Opens the `records` that are still awaiting review. Each read appears in the patient's access history. */
 export async function openResultsToReview(
   context: WorkerContext,
   { records, ...chartRef }: ChartRef & { records: readonly string[] },

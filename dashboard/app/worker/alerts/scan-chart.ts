@@ -1,4 +1,4 @@
-/** Looks through one patient's record for a doctor's worklist. Only urgent values and appointments are opened. */
+/** Scans one patient's record for a doctor's worklist. Only urgent values and appointments are opened. */
 import { DAY_MS } from '#base';
 import { fromHex, toHex, utf8 } from '#crypto';
 import { buildDisplayContext, isReplaced, type OpenedRecord } from '#client/sdk';
@@ -7,16 +7,16 @@ import type { ChartAccess } from '../record/chart-access.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 
-/** A scan overlaps the one before by this much, since the browser's clock is not the ledger's. */
+/** Consecutive scans overlap by this much, to allow for skew between the browser's clock and the ledger's. */
 const OVERLAP_MS = 2 * DAY_MS;
 
 /** A patient whom the doctor is in charge of, covers for, or reads under the share `grant`. Ids are hex. */
 export interface WatchedChart {
   patient: string;
   grant: string | null;
-  /** The doctor was named as cover. */
+  /** Whether the doctor is covering for this patient. */
   isCovering?: boolean;
-  /** The patient is her team's. */
+  /** Whether the patient is in the care of one of the clinician's teams. */
   isCarer?: boolean;
   person: PatientIdentityView;
 }
@@ -26,24 +26,30 @@ interface ChartWork {
   silent: { record: string; lastMs: number }[];
   /** Records that are out of range or were not checked, that raised no alert and that no doctor has reviewed. */
   review: { records: string[]; categories: string[]; newestMs: number } | null;
-  /** Those of today and tomorrow, and any later one in the same months. */
+  /** Appointments for today and tomorrow, and any later ones in the same months. */
   appointments: { what: Phrase; aside?: Phrase; start: string }[];
-  /** There may be more than was found. */
+  /** Whether the scan may have missed something. */
   isIncomplete: boolean;
-  /** No earlier record is an open alert or a team patient's coming appointment, so the next scan starts here. */
+  /**
+   * The start time of the next scan. No earlier record is an open alert or a team patient's upcoming
+   * appointment.
+   */
   sinceMs: number;
-  /** The scan holds until then if nothing is written. */
+  /** The scan is valid until this time, unless a record is written. */
   untilMs: number;
 }
 
 /** A scan that found nothing. */
 export interface ChartCheck extends Pick<ChartWork, 'sinceMs'> {
-  /** The clinician's tie and the chart's newest record when the scan began; empty if the chart needs a scan. */
+  /**
+   * Identifies the care relationship and the chart's newest record when the scan began; empty if the chart
+   * needs a scan.
+   */
   token: string;
   untilMs?: number;
 }
 
-/** `revision` and `erasures` are the chart's when the scan was last brought up to date. */
+/** `revision` and `erasures` are the chart's values when the scan was last updated. */
 export type ChartScan = WatchedChart & ChartWork & ChartCheck & { revision?: string; erasures?: string };
 
 export const NO_WORK: ChartWork = {
@@ -78,7 +84,8 @@ export async function scanChart(
   const review = outside.hits.filter(({ recordId }) => !urgent.has(toHex(recordId)));
   return {
     alerts: alerts.map(alertView),
-    // Acknowledging the silence would acknowledge the urgent value in the same record, so that comes first.
+    // Acknowledging a silent device would also acknowledge an urgent value in the same record, so the urgent
+    // value takes priority.
     silent: silent
       .map(({ record, lastMs }) => ({ record: toHex(record), lastMs }))
       .filter(({ record }) => !urgent.has(record)),
@@ -106,9 +113,10 @@ export async function scanChart(
 const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
 /**
- * Opens only those of the present months. `nextMs` is when a later month that has one comes into view, and `bookedMs` is when
- * the first of all these was written.
- * @param sinceMs leaves out what was written earlier, so that a ward does not download ten years of each patient's log
+ * Finds upcoming appointments, opening only those of the current months. `nextMs` is when a later month with
+ * an appointment comes into range, and `bookedMs` is when the earliest of them all was booked.
+ * @param sinceMs skips records written earlier, so that a ward does not download ten years of each patient's
+ * log
  */
 async function appointmentsAhead(
   { client, patient, options }: ChartAccess,

@@ -1,4 +1,7 @@
-/** Brings a scan up to date without the patient's keys, so that an acknowledgement does not make every colleague unlock her. */
+/**
+ * Updates a scan without the patient's keys, so that an acknowledgement does not force every colleague to
+ * unlock the patient.
+ */
 import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
 import { readAcknowledgement, readRecord } from '#consensus/ledger';
@@ -8,7 +11,7 @@ import type { ChartScan } from './scan-chart.ts';
 
 const REVIEW_MS = 7 * DAY_MS;
 
-/** Drops what was acknowledged, erased or has passed. If only a new scan can say what remains, `untilMs` is 0. */
+/** Removes items that were acknowledged, erased or have expired. `untilMs` is 0 if a new scan is needed. */
 export async function settleScan(
   client: PhrClient,
   last: ChartScan,
@@ -36,7 +39,7 @@ export async function settleScan(
   const needsScan =
     scan.isIncomplete ||
     scan.silent.length > 0 ||
-    // An urgent value hides the silence of the device that sent it.
+    // An urgent value suppresses the silence warning for the device that sent it.
     (open.length < scan.alerts.length && hasDevice === true) ||
     (mayBeErased && scan.appointments.length > 0) ||
     [reviewed, ...open.map((alert) => alert.records)].some(isPartlyClosed);

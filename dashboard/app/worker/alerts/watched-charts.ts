@@ -1,4 +1,4 @@
-/** The charts on a clinician's worklist: of her own patients, her teams', those she covers for, and those of her running shares. */
+/** The charts on a clinician's worklist: own patients, team patients, covered patients and active shares. */
 import { fromHex, toHex } from '#crypto';
 import { listCountKey, readAuditCount, readRunningGrants, stateKeys } from '#consensus/ledger';
 import { receivedShares, type PhrClient } from '#client/sdk';
@@ -9,13 +9,16 @@ import { personOf } from '../care/patient-names.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { WatchedChart } from './scan-chart.ts';
 
-/** A share of neither has no values to watch, and searching it would only fill the patient's audit log. */
+/**
+ * A share without these categories has no values to watch, and searching it would only fill the patient's
+ * audit log.
+ */
 const WATCHED_CATEGORIES: ReadonlySet<string> = new Set(['vital-signs', 'laboratory']);
 
 export interface Candidate {
   readonly chart: WatchedChart;
   readonly facts: ChartFacts;
-  /** The clinician has the keys, or a share that can hold values. */
+  /** Whether the clinician has the keys, or a share that can contain values. */
   readonly isReadable: boolean;
   /** Undefined for a share. */
   readonly entry?: CarePatient;
@@ -40,7 +43,7 @@ interface RunningShare extends Pick<Candidate, 'chart' | 'isReadable'> {
   readonly expiresAtMs: number;
 }
 
-/** A delegate has no change list, so each shared chart costs two entries after every block. */
+/** A delegate has no change list, so each shared chart costs two state reads after every block. */
 async function sharedCharts(
   client: PhrClient,
   index: CareIndex,

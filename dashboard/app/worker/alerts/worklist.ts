@@ -1,6 +1,7 @@
 /**
- * A clinician's worklist: what needs her attention, for every patient in her care. It is refreshed after every block, and
- * searches only the charts that have new records. The care index remembers the charts in which nothing was found.
+ * A clinician's worklist: the items that need attention, across all patients in the clinician's care. It is
+ * refreshed after every block, and searches only the charts that have new records. The care index remembers
+ * the charts in which nothing was found.
  */
 import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
@@ -17,10 +18,15 @@ import { hasWork, NO_WORK, scanChart, type ChartScan, type WatchedChart } from '
 import { settleScan } from './settle-scan.ts';
 import { watchedCharts, type Candidate } from './watched-charts.ts';
 
-/** Cache key of the scans that found something, and those of shares. Increase its number if a stored scan would mislead. */
+/**
+ * The cache key for scans with findings and scans of shares. Increment its number whenever stored scans
+ * become invalid.
+ */
 const CACHE_KEY = 'worklist 2';
 const SCANS_CONCURRENT = 24;
-/** Charts whose state is proven together, and after which progress is saved. */
+/**
+ * The number of charts per batch. A batch's state is proven together, and progress is saved after each batch.
+ */
 const BATCH_CHARTS = 192;
 /** A scan that failed is tried again after this long. */
 const RETRY_MS = 20_000;
@@ -33,11 +39,11 @@ const RECENT_MS = 21 * DAY_MS;
 export interface Worklist {
   /** Only the charts that have something to show. */
   charts: ChartScan[];
-  /** Known only once the list is whole. */
+  /** Set only once the list is complete. */
   hidden?: HiddenAlert[];
-  /** The doctor's own patients whose keys she has not been given. */
+  /** The doctor's own patients whose keys have not been handed over. */
   withoutKeys?: WatchedChart[];
-  /** Appointments that were booked for her teams' patients before this time may be missing. */
+  /** Appointments that were booked for team patients before this time may be missing. */
   appointmentsSinceMs?: number | undefined;
   /** False while charts are still being searched. */
   isWhole: boolean;
@@ -101,7 +107,7 @@ class Scans {
   readonly #context: WorkerContext;
   readonly #index: CareIndex;
   readonly #byKey = new Map<string, ChartScan>();
-  /** Checks in the index that this refresh has changed. */
+  /** The number of index checks that this refresh has changed. */
   #checks = 0;
 
   constructor(context: WorkerContext, index: CareIndex) {
@@ -131,7 +137,9 @@ class Scans {
     if (isLast) this.#checks = 0;
   }
 
-  /** The index never calls a chart with work checked, so a scan that gets lost is repeated. */
+  /**
+   * Stores a scan. A chart with findings is never marked as checked in the index, so a lost scan is repeated.
+   */
   keep({ chart, entry }: Candidate, scan: ChartScan): void {
     const { token, sinceMs, untilMs } = scan;
     const isListed = entry === undefined || hasWork(scan);
@@ -145,7 +153,7 @@ class Scans {
     this.#checks += 1;
   }
 
-  /** Undefined if the chart has nothing that was not checked. */
+  /** Plans a chart's search. Returns undefined if the chart has no unchecked records. */
   plan(candidate: Candidate, { firstMs, settledMs }: CheckStart): Search | undefined {
     const { chart, facts, entry } = candidate;
     const tie = chart.isCarer ? 'team/' : chart.isCovering ? 'cover/' : 'own/';
@@ -188,7 +196,7 @@ class Scans {
     const access = listChartAccess(context, chart.patient, entry && known);
     const work = await scanChart(access, chart, sinceMs).catch((error: unknown) => {
       if (!(error instanceof ClientError) || context.signal.aborted) throw error;
-      // One patient must not hide the others, and what was urgent before stays on the list.
+      // One patient's failure must not hide the others. Earlier urgent values stay on the list.
       return { ...NO_WORK, ...before, sinceMs, isIncomplete: true, untilMs: Date.now() + RETRY_MS };
     });
     let { person } = chart;

@@ -7,7 +7,7 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 const EVENT_SCAN_LIMIT = 1_000;
 /** The kinds of event in which somebody reads, searches or requests access. */
 const SEEING = /^(access\.|emergency\.request$)/;
-/** A reader is an outlier if she reads this many times the usual amount, for more than a few patients. */
+/** A reader is an outlier after reading this many times the usual amount, across more than a few patients. */
 const TIMES_COMMON = 4;
 const PATIENTS_FEW = 5;
 const [NIGHT_BEGINS, NIGHT_ENDS] = [22, 6];
@@ -16,7 +16,7 @@ export interface ReaderActivity {
   person: DirectoryPerson;
   patients: number;
   records: number;
-  /** Acts at night, by the clock of this browser. */
+  /** The number of accesses at night, in this browser's time zone. */
   atNight: number;
   emergencies: number;
   standsOut: boolean;

@@ -19,11 +19,11 @@ export const EVENT_GROUPS = {
 export type EventGroup = keyof typeof EVENT_GROUPS;
 
 export interface EventFilter {
-  /** Empty: all. */
+  /** An empty list matches all groups. */
   groups: EventGroup[];
   /** The id or id prefix of anybody or anything involved, or a name. Empty for all. */
   concerning: string;
-  /** Only what that person signed, not what others did about them. */
+  /** Matches only events that the person signed, not events about the person. */
   isSigner?: boolean;
   institution: string;
   fromMs: number | null;
@@ -127,7 +127,7 @@ export async function allMatchingEvents(
   return { rows: rows.toReversed(), height };
 }
 
-/** A patient's audit list covers all her events, however old, except added records. */
+/** A patient's audit list covers all of that patient's events, however old, except added records. */
 async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOptions): Promise<EventRange> {
   const { groups, fromMs, toMs } = filter;
   const times = { ...(fromMs === null ? {} : { fromMs }), ...(toMs === null ? {} : { toMs }) };

@@ -114,8 +114,8 @@ async function exportProof(
 }
 
 /**
- * Finds a patient by her full number, or by the prefix that the events show. @throws ClientError `not-found`
- * unless exactly one matches
+ * Finds a patient by full account number, or by the prefix that the events show.
+ * @throws ClientError `not-found` unless exactly one matches
  */
 async function patientOf(client: PhrClient, text: string, options: CallOptions): Promise<Uint8Array> {
   if (!/^[0-9a-f]{8,63}$/.test(text)) return parseHexId(text);

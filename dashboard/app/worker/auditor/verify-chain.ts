@@ -19,11 +19,11 @@ export interface ChainReport {
   quorum: number;
   laterRounds: number;
   nodes: NodeReport[];
-  /** How long this browser worked on it. */
+  /** How long verification took in this browser. */
   tookMs: number;
 }
 
-/** One institution as the certificates show it. */
+/** One institution's activity according to the certificates. */
 export interface NodeReport {
   id: string;
   name: string;

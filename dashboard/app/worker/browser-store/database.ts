@@ -4,7 +4,7 @@ import type { MemberTrust } from '#client/sdk';
  * The data that this browser stores between visits. It is either encrypted for an account or not sensitive.
  */
 export interface SealedRow {
-  /** Hex; it does not reveal which form it belongs to. */
+  /** The row's hex key, which does not reveal which form it belongs to. */
   slot: string;
   /** Hex; the same for all drafts of one person. */
   owner: string;
@@ -80,7 +80,7 @@ export async function storeRequest<T>(
   }
   return new Promise((resolve, reject) => {
     const transaction = database.transaction(store, mode, {
-      // A record is shown on the strength of a stored audit line, so that must survive a power cut.
+      // A record is shown only after its audit entry is stored, so that write must survive a power cut.
       durability: store === 'reports' ? 'strict' : 'default',
     });
     const asked = request(transaction.objectStore(store));

@@ -11,7 +11,10 @@ export interface FormDraft {
   savedAtMs: number;
 }
 
-/** How many drafts a person has in this browser. `owner` is the name they are stored under, and opens none of them. */
+/**
+ * The number of drafts that a user has in this browser. `owner` is their storage key, and cannot decrypt
+ * them.
+ */
 export interface UnsentDrafts {
   owner: string;
   count: number;
@@ -27,7 +30,10 @@ const keysOf = ({ signedIn }: WorkerContext): DraftKeys => {
   return draftKeys(root, id);
 };
 
-/** Undefined when there are none. Reads the keys before it first waits, so the caller may wipe them at once. */
+/**
+ * Returns undefined if there are no drafts. It reads the keys before its first `await`, so the caller may
+ * wipe them immediately.
+ */
 export async function findUnsentDrafts({ root, id }: PersonKeys): Promise<UnsentDrafts | undefined> {
   const owner = toHex(draftKeys(root, id).owner);
   const { length: count } = await rowsOf('drafts', owner).catch(() => []);

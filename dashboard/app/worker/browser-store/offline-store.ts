@@ -1,12 +1,14 @@
 import type { OfflineStore } from '#client/sdk';
 import { storeRequest, type StoredReportRow } from './database.ts';
 
-/** The outbox, queued audit lines and known accounts. They never expire, and signing out leaves them here. */
+/**
+ * Stores the outbox, queued audit entries and known accounts. They never expire, and they survive a sign-out.
+ */
 export const browserOfflineStore: OfflineStore = {
   list: async (prefix) => {
     // Names are hex, so every name with the prefix sorts before this bound.
     const range = (): IDBKeyRange => IDBKeyRange.bound(prefix, `${prefix}g`);
-    // A browser without storage has refused every `put` too.
+    // If the browser has no storage, every `put` failed too, so the list is empty.
     const rows = (await storeRequest('reports', 'readonly', (reports) => reports.getAll(range())).catch(
       () => [],
     )) as StoredReportRow[];

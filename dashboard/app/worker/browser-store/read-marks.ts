@@ -5,18 +5,21 @@ import { openRow, putRow, sealRow } from './sealed-rows.ts';
 
 /** How far the user has read one conversation. */
 export interface ReadMark {
-  /** Everything up to this height was on her screen. */
+  /** The user has seen all messages up to this height. */
   readonly height: number;
-  /** The conversation's record count at the last count. While it is unchanged, no search is needed. */
+  /**
+   * The conversation's record count when unread messages were last counted. While it is unchanged, no search
+   * is needed.
+   */
   readonly records: number;
   readonly unread: number;
   /** When the newest message was written, Unix milliseconds; null when there is none. */
   readonly newestMs: number | null;
 }
-/** By the other party's hex id. */
+/** Read marks, keyed by the other party's hex id. */
 export type ReadMarks = ReadonlyMap<string, ReadMark>;
 
-/** The marks of this sign-in, which are all that a browser without storage has. */
+/** The in-memory marks of this sign-in. A browser without storage has only these. */
 const known = new WeakMap<PhrClient, ReadMarks>();
 
 /** A row holds 256 KiB, and a mark takes up to 250 bytes. */

@@ -33,7 +33,7 @@ export async function openRowBytes(
   return row && { bytes: openDraft(keys, slot, row.box), savedAtMs: row.savedAtMs };
 }
 
-/** As `openRowBytes`, for a row that holds JSON. */
+/** Like `openRowBytes`, for a row that holds JSON. */
 export async function openRow(
   store: SealedStore,
   keys: DraftKeys,

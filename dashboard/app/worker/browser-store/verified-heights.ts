@@ -17,7 +17,10 @@ export async function loadVault(chain: string): Promise<Vault> {
   }
 }
 
-/** Stores a vault's position and members. Never goes back, because several windows may write at once. */
+/**
+ * Stores a vault's position and members. The height never decreases, because several windows may write at
+ * once.
+ */
 export async function saveVerifiedHeight(chain: string, vault: Vault): Promise<void> {
   const { newestHeight: height, term = 0, trust } = vault;
   try {

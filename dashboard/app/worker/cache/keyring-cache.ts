@@ -7,7 +7,10 @@ import { getRow, putRow, removeRow, rowsOf, sealRow } from '../browser-store/sea
 /** Cached keyrings expire after this time, so that the keys of former patients are not kept. */
 const KEPT_MS = 30 * DAY_MS;
 
-/** A person's rows are all read at once. A larger one is listed with an empty box, and stored apart until it is needed. */
+/**
+ * All of a user's rows are read at once. A larger row is listed with an empty box, and loaded separately when
+ * needed.
+ */
 const LISTED_BYTES_MAX = 16 * 1024;
 
 const apartSlot = (slot: string): string => `${slot}/apart`;
@@ -74,7 +77,7 @@ async function remove(slot: string): Promise<void> {
   for (const one of [apartSlot(slot), slot]) await removeRow('keyrings', one).catch(() => undefined);
 }
 
-/** By slot; empty if the browser has no storage. */
+/** Loads an owner's rows, keyed by slot; empty if the browser has no storage. */
 async function allOf(owner: string): Promise<Map<string, SealedRow>> {
   const mine = await rowsOf('keyrings', owner).catch(() => []);
   const isOld = ({ savedAtMs }: SealedRow): boolean => Date.now() - savedAtMs > KEPT_MS;

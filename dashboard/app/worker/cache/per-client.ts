@@ -1,7 +1,7 @@
 import { BoundedMap } from '#base';
 import type { PhrClient } from '#client/sdk';
 
-/** Gives each client a map of its own, which therefore lasts for one sign-in. */
+/** Creates a separate map for each client, so entries last for one sign-in. */
 export function mapPerClient<Value, Key = string>(
   sizeMax = Infinity,
 ): (client: PhrClient) => Map<Key, Value> {
@@ -13,7 +13,7 @@ export function mapPerClient<Value, Key = string>(
   };
 }
 
-/** Like `mapPerClient`, for what a restart of the network makes untrue. */
+/** Like `mapPerClient`, for values that a network restart invalidates. */
 export function mapPerTerm<Value, Key = string>(): (client: PhrClient) => Map<Key, Value> {
   const byTerm = mapPerClient<Map<Key, Value>, number>();
   return (client) => {

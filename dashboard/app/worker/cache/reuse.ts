@@ -1,4 +1,7 @@
-/** Lets the calls that follow every block skip their work while the few state entries that it depends on are unchanged. */
+/**
+ * Lets calls that run after every block skip their work while the state entries that they depend on are
+ * unchanged.
+ */
 import { HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import type { CallOptions, PhrClient } from '#client/sdk';
@@ -6,7 +9,9 @@ import { mapPerTerm } from './per-client.ts';
 
 const results = mapPerTerm<{ mark: string; atMs: number; value: unknown }>();
 
-/** The proven values of these keys, as one text. Marks that are asked for together without a signal share one request. */
+/**
+ * Returns the proven values of these keys as one string. Concurrent calls without a signal share one request.
+ */
 export async function stateMark(
   client: PhrClient,
   keys: readonly Uint8Array[],
@@ -19,13 +24,19 @@ export async function stateMark(
 
 export interface Reuse<T> {
   readonly name: string;
-  /** Differs whenever the result may differ. Read it before computing, so that a change in between is not lost. */
+  /**
+   * A cache key that changes whenever the result may change. Read it before computing, so that no change is
+   * missed.
+   */
   readonly mark: string;
-  /** How long a result holds although time passes. Default: an hour. */
+  /** How long a result stays valid. Defaults to an hour. */
   readonly lifetimeMs?: (value: T) => number;
 }
 
-/** Returns the last result of this sign-in if its mark is the same. Otherwise `compute` gets that result, unless it is too old. */
+/**
+ * Returns this sign-in's cached result if its mark is unchanged. Otherwise calls `compute`, passing the
+ * previous result unless it has expired.
+ */
 export async function reuse<T>(
   client: PhrClient,
   { name, mark, lifetimeMs = () => HOUR_MS }: Reuse<T>,

@@ -15,23 +15,23 @@ import {
   type ViewHead,
 } from './view-pages.ts';
 
-/** The node forgets a view after a month, so an unchanged one is saved again after this long. */
+/** The node deletes a view after a month, so an unchanged view is saved again after this interval. */
 const RESAVE_MS = 7 * DAY_MS;
-/** A view that was not found is asked for again after this long, not after every block. */
+/** A missing view is requested again after this interval, rather than after every block. */
 const REASK_MS = 15 * MINUTE_MS;
 const NODE_LAG_MS_MAX = HOUR_MS;
 
 export interface SaveOptions {
   /** Also keeps it on this device. An erasure cannot reach that copy, so use it only for views that quote no clinical content. */
   readonly isOnDevice?: boolean;
-  /** The change is small, so the node's copy of a long view may stay an hour behind. */
+  /** Allows the node's copy of a long view to be up to an hour out of date. Use it for small changes. */
   readonly mayLag?: boolean;
 }
 
 interface Slot {
   view?: unknown;
   loading?: Promise<void>;
-  /** When no view was last found. */
+  /** The time of the last cache miss. */
   missedAtMs?: number;
   /** The JSON of the view as it was last stored. */
   stored?: string | undefined;
@@ -39,11 +39,11 @@ interface Slot {
   nodePages: number;
   devicePages: number;
   isWriting?: boolean;
-  /** A save that waits for the running one. */
+  /** The save that is queued behind the running one. */
   next?: SaveOptions | undefined;
 }
 
-/** What JSON would lose, and how to restore it: curves are typed arrays, and ranges may be open at one end. */
+/** Revivers for values that JSON cannot represent: typed arrays in curves, and infinite bounds in ranges. */
 const REVIVERS = {
   floats: (values: number[]) => Float64Array.from(values),
   bytes: (values: number[]) => Uint8Array.from(values),
@@ -96,7 +96,10 @@ async function load(client: PhrClient, name: string, slot: Slot): Promise<void> 
   slot.missedAtMs = Date.now();
 }
 
-/** Saves in the background. A view that is too long for the node is kept on this device, and a failed save is repeated by the next. */
+/**
+ * Saves in the background. A view that is too long for the node is kept on this device. A failed save is
+ * retried by the next save.
+ */
 export function saveCachedView(
   client: PhrClient,
   name: string,

@@ -7,7 +7,7 @@ import { concatBytes, draftKeys, sha256, toHex, utf8, type DraftKeys } from '#cr
 import { ClientError, type PhrClient } from '#client/sdk';
 import { openRowBytes, putRow, sealRow } from '../browser-store/sealed-rows.ts';
 
-/** Sizes are rounded up to this, so that they say little about the contents. */
+/** Sizes are padded to a multiple of this, so that they reveal little about the contents. */
 const PADDING_BYTES = 4096;
 const PAGE_BYTES = 60 * PADDING_BYTES;
 export const UNPAGED_CHARACTERS_MAX = 32 * 1024;
@@ -34,7 +34,7 @@ export const nodeStore = ({ account }: PhrClient): BoxStore => ({
 
 export function deviceStore({ keys: { root, id } }: PhrClient): BoxStore {
   const keys = (): DraftKeys => {
-    // A lock overwrites the root, and anybody could open what is sealed under zeros.
+    // Locking zeroes the root key, and anybody could decrypt data that was encrypted under it.
     if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
     return draftKeys(root, id);
   };

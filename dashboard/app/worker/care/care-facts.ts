@@ -1,4 +1,7 @@
-/** What the ledger says about a clinician's patients. Reading it unlocks no keys and writes no audit line. Ids are hex. */
+/**
+ * Reads the ledger's facts about a clinician's patients. This unlocks no keys and writes no audit entry. Ids
+ * are hex.
+ */
 import { DAY_MS } from '#base';
 import { equalBytes, fromHex, toHex, type Scope } from '#crypto';
 import {
@@ -36,25 +39,30 @@ import {
   type PhrClient,
 } from '#client/sdk';
 
-/** Whether a guardian still has keys can change without an act for the patient, so it is read again this often. */
+/**
+ * How often a guardian's keys are rechecked. A guardian can lose them without any transaction about the
+ * patient.
+ */
 const GUARDIAN_CHECK_MS = 7 * DAY_MS;
 
 export interface ChartFacts {
-  /** Block time of the newest record, or 0. Block times only grow, so it differs whenever a record was written. */
+  /**
+   * The block time of the newest record, or 0. Block times only increase, so this changes with every write.
+   */
   writtenMs: number;
-  /** Differs whenever a record may have been erased. */
+  /** Changes whenever a record may have been erased. */
   erasures: string;
-  /** Differs whenever a record or an audit line was added. */
+  /** Changes whenever a record or an audit entry is added. */
   revision: string;
   /** Urgent records that their writers announced to the nodes, oldest first. */
   notices?: { record: string; timeMs: number }[];
   hasDevice?: true;
-  /** The block that last set the limits for her devices. */
+  /** The height of the block that last set the limits for the patient's devices. */
   limitsHeight?: number;
   isErased?: true;
 }
 
-/** A doctor's tie to a patient. Cover counts as an active assignment while it lasts. */
+/** A doctor's relationship to a patient. Cover counts as an active assignment while it lasts. */
 interface DoctorTie {
   status: Assignment['status'];
   hasKeys: boolean;
@@ -64,11 +72,11 @@ interface DoctorTie {
   isCovering?: true;
   /** Administrators ended the assignment, so the doctor can still object for a while. */
   mayObject?: true;
-  /** The patient's account was recovered, and waits for a doctor to give the keys to whoever holds it now. */
+  /** The patient's account was recovered, and a doctor has yet to give the keys to its new holder. */
   isSealedOut?: true;
 }
 
-/** A running period of one of the clinician's teams. */
+/** An active care period of one of the clinician's teams. */
 export interface TeamPeriod {
   team: string;
   scope: Scope;
@@ -77,30 +85,35 @@ export interface TeamPeriod {
   untilMs: number | null;
   /** Why care with an end date was opened. */
   ground?: CarePeriod['ground'];
-  /** Set if a referral may be behind it. `by` and `height` are missing if a later act, such as an admission, has renewed it. */
+  /**
+   * Set if the period may have come from a referral. `by` and `height` are missing if a later transaction,
+   * such as an admission, has renewed the period.
+   */
   referral?: { by?: string; height?: number };
-  /** Link of her entry in the team's roster. */
+  /** The link to the patient's entry in the team's roster. */
   roster?: string;
 }
 
 export interface CareFacts extends ChartFacts {
   own?: DoctorTie;
   periods: TeamPeriod[];
-  /** Who named this doctor as cover. The cover counts only while that person is active. */
+  /**
+   * The people who named this doctor as cover. Cover is valid only while the person who named it is active.
+   */
   coverBy?: string[];
   /**
-   * The cover that this doctor named for her. `hasKeys`: it is in force, and the colleague was given the
-   * keys.
+   * The covering doctors that this doctor named for the patient. `hasKeys` is true if the cover is in effect
+   * and the colleague has the keys.
    */
   namedCovers?: { doctor: string; untilMs: number; height: number; hasKeys: boolean }[];
-  /** How many records the patient's side (she and her guardians) and this doctor have written. */
+  /** The number of records written by the patient and guardians together, and by this doctor. */
   written?: [byHerSide: number, byDoctor: number];
   /** A recovery, suspension, erasure request or guardianship may need this doctor's decision. */
   hasSecurityNotice?: true;
   hasHomeNotice?: true;
   /** The record was closed. Its last home doctors can still object to its erasure. */
   isClosed?: true;
-  /** These facts change then, even if nothing is committed. */
+  /** The time at which these facts change even if nothing is committed. */
   expiresMs?: number;
 }
 
@@ -134,7 +147,10 @@ export async function readChartFacts(
   return await followState(client, (get) => patients.map((patient, i) => read(get, patient, i)), options);
 }
 
-/** For charts without a head, which were last written under earlier rules. */
+/**
+ * The time of the newest write, for charts that have no head because they were last written under earlier
+ * rules.
+ */
 const newestWriteMs = (get: Get, patient: Uint8Array): number =>
   readWriters(get, patient).reduce((newest, writer) => {
     const last = readLane(get, patient, writer)?.lastRecord;
@@ -147,7 +163,9 @@ export interface Clinician {
   readonly teams: readonly string[];
 }
 
-/** The facts about each patient, in order; undefined for one who has no tie to the clinician. */
+/**
+ * The facts about each patient, in order; undefined for a patient who has no relationship to the clinician.
+ */
 export async function readCareFacts(
   clinician: Clinician,
   ids: readonly string[],
@@ -193,7 +211,7 @@ function readTies(get: Get, block: Moment, clinician: Clinician, patient: Uint8A
     });
   const ends = periods.flatMap(({ untilMs }) => untilMs ?? []);
   if (!isDoctor) return periods.length === 0 ? undefined : { periods, ...expiry(ends) };
-  // An idle network makes no blocks, so cover ends by the clock.
+  // An idle network produces no blocks, so use the clock to decide whether cover has ended.
   const now = { ...block, timeMs: Math.max(block.timeMs, Date.now()) };
   const covers = readCovers(get, patient).filter(
     ({ doctor, untilMs }) => equalBytes(doctor, me) && now.timeMs < untilMs,
@@ -277,7 +295,7 @@ function readDoctorTie(
   }
   if (assignment === undefined) return undefined;
   const { status, changedHeight: sinceHeight } = assignment;
-  // Boxes from before a recovery count again only when the doctor has got her former keys back.
+  // Key boxes from before a recovery count only once the doctor has restored the previous keys.
   const recoveredHeight = readRecoveredHeight(get, me);
   const hasKeys =
     status === 'active' &&
@@ -286,7 +304,7 @@ function readDoctorTie(
   return { status, hasKeys, sinceHeight, home, ...(isDismissed && { mayObject: true }) };
 }
 
-/** True for every patient about whom `account/alerts.ts` could tell a doctor anything. */
+/** True for every patient for whom `account/alerts.ts` could raise an alert to a doctor. */
 function mayNeedDecision(get: Get, block: Moment, patient: Uint8Array): boolean {
   // Read everything before deciding, so that a single request proves it all.
   const signs = [
@@ -303,7 +321,10 @@ function mayNeedDecision(get: Get, block: Moment, patient: Uint8Array): boolean 
   return signs.includes(true);
 }
 
-/** Those who have recovered their accounts or begun a new record, and whose identity no doctor has confirmed since. */
+/**
+ * Finds patients who have recovered their account or started a new record, and whose identity no doctor has
+ * confirmed since.
+ */
 async function findSealedOut(
   client: PhrClient,
   patients: readonly Uint8Array[],

@@ -1,7 +1,7 @@
 /**
- * The index of the patients in a clinician's care, from which her lists, counts and worklist are made. It follows the ledger's
- * change lists, so a block that concerns none of them costs one small request. Before version 5 of the rules, every refresh
- * reads every patient.
+ * The index of the patients in a clinician's care, used to build the patient lists, task counts and worklist.
+ * It follows the ledger's change lists, so a block that affects none of these patients costs one small
+ * request. Before rules version 5, every refresh reads every patient.
  */
 import { SerialQueue } from '#base';
 import { fromHex, toHex } from '#crypto';
@@ -26,31 +26,34 @@ import { readOwnTeams, type OwnTeams } from './own-teams.ts';
 
 /** Cache key. Increase its number when the stored shape changes. */
 const CACHE_KEY = 'care 1';
-/** Increase it when `CareFacts` gains a field: the facts are then read again, and what was worked out from records stays. */
+/**
+ * Increment this when `CareFacts` gains a field. The facts are then reloaded, and data derived from records
+ * is kept.
+ */
 const FACTS_VERSION = 2;
-/** Patients whose facts are read together, which bounds the proofs in memory. */
+/** The number of patients whose facts are read together. It limits the proofs held in memory. */
 const BATCH_PATIENTS = 256;
 const PROVEN_MS = 10_000;
 const PROVEN_KEYS_MAX = 20_000;
-/** The node's copy is replaced at once when this part of the list has changed. */
+/** The node's copy is replaced immediately once this fraction of the list has changed. */
 const UPLOAD_SHARE = 0.1;
 
-/** One patient: the ledger's facts, and what each user of the index last worked out from her record. */
+/** One patient's ledger facts, and the data that the index's consumers last derived from the record. */
 export interface CarePatient {
   readonly id: string;
   facts: CareFacts;
-  /** Her name as her record has it, and the version of the record that said so. */
+  /** The patient's name from the record, and the record version it was read from. */
   named?: { version: string; person: PatientIdentityView };
-  /** Her entries in the rosters of the clinician's teams, by team. */
+  /** The patient's entries in the rosters of the clinician's teams, keyed by team. */
   rosters?: Record<string, { link: string; details: PatientDetails }>;
   check?: ChartCheck;
-  /** By receiving team. */
+  /** Referral checks, keyed by receiving team. */
   referrals?: Record<string, ReferralCheck>;
   news?: News & { version: string };
-  /** The number of records (see `written`) among which no message was found. */
+  /** The record count (see `written`) when a search last found no messages. */
   withoutMessages?: number;
   keysCheckedMs?: number;
-  /** Something was committed after which her keys may need a repair. */
+  /** Set after a transaction that may have left the patient's keys needing repair. */
   needsKeyCheck?: true;
 }
 
@@ -59,21 +62,21 @@ interface StoredIndex {
   factsVersion?: number;
   /** The teams whose patients are listed. */
   teamIds: string[];
-  /** The state, by name, on which some patients' facts depend although their change lists do not show it. */
+  /** Named state values that some patients' facts depend on, but that their change lists do not track. */
   marks: Record<string, string>;
   /** Block time of the first refresh. */
   createdMs?: number;
-  /** Block time at which the newest of her teams was first listed. */
+  /** The block time at which the clinician's newest team was first listed. */
   teamsSinceMs?: number;
   /** The worklist has checked every team patient's records from before this block time. */
   checkedMs?: number;
-  /** The records that her colleagues had closed before the index listed their team. */
+  /** The records that colleagues closed before the index listed their team. */
   closedEarlier?: { teams: string; ids: string[] };
   patients: CarePatient[];
 }
 
 export class CareIndex {
-  /** Counts the refreshes after which something that concerns the clinician may have changed. */
+  /** Increments after each refresh that may have changed something relevant to the clinician. */
   version = 0;
   /** Block time of the last refresh. */
   timeMs = 0;
@@ -123,7 +126,10 @@ export class CareIndex {
     this.save(0);
   }
 
-  /** The closed records of her teams. `search` finds those from before the index, once for each set of teams. */
+  /**
+   * The closed records of the clinician's teams. `search` finds the ones closed before the index existed,
+   * once per set of teams.
+   */
   async closedRecords(search: () => Promise<string[]>): Promise<string[]> {
     const teams = this.#stored.teamIds.join();
     if (this.#stored.closedEarlier?.teams !== teams) {
@@ -135,8 +141,9 @@ export class CareIndex {
   }
 
   /**
-   * State that was proven since the last change, for `CallOptions.known`. The home page, the counts and the worklist read the same
-   * changed charts at the same moment. Take it anew for each batch, so that it is never older than a patient's facts.
+   * The state proven since the last change, for `CallOptions.known`. The home page, the counts and the
+   * worklist all read the same changed charts at once. Get it again for each batch, so that it is never older
+   * than a patient's facts.
    */
   get known(): Map<string, KnownValue> {
     const { known, atMs } = this.#proven;
@@ -157,7 +164,7 @@ export class CareIndex {
     );
   }
 
-  /** Call it after changing what is noted about some patients. */
+  /** Saves the index. Call this after changing the data stored about any patients. */
   save(changedPatients: number): void {
     this.#changesSinceUpload += changedPatients;
     const mayLag = this.#changesSinceUpload < UPLOAD_SHARE * this.patients.length;
@@ -245,10 +252,10 @@ export class CareIndex {
   #update(id: string, facts: CareFacts | undefined, isRestarted: boolean): boolean {
     const known = this.#byId.get(id);
     if (facts === undefined) return this.#byId.delete(id);
-    // A restart can undo acknowledgements, so everything is worked out again.
+    // A restart can undo acknowledgements, so recompute everything.
     if (known === undefined || isRestarted) return this.#byId.set(id, { id, facts }).has(id);
     if (JSON.stringify(facts) === JSON.stringify(known.facts)) return false;
-    // A former patient's name could not be read again, so only the erasure of her account removes it.
+    // A former patient's name cannot be read again, so keep it unless the account is erased.
     const isReadable = isInCharge({ facts }) || facts.periods.length > 0;
     const mayBeErased = facts.isErased ?? (facts.erasures !== known.facts.erasures && isReadable);
     if (mayBeErased) delete known.named;
@@ -256,7 +263,8 @@ export class CareIndex {
       if (!facts.periods.some(({ roster }) => roster === link)) delete known.rosters?.[team];
     for (const team of Object.keys(known.referrals ?? {}))
       if (facts.isErased || !facts.periods.some((one) => one.team === team)) delete known.referrals?.[team];
-    // Whoever writes a record repairs the keys first, unless she is herself waiting for them after a recovery.
+    // A writer repairs the keys before writing a record, unless that writer is still waiting for keys after a
+    // recovery.
     const isOtherAct = facts.writtenMs === known.facts.writtenMs || known.facts.hasSecurityNotice === true;
     if (isOtherAct && isInCharge({ facts })) known.needsKeyCheck = true;
     known.facts = facts;
@@ -264,7 +272,7 @@ export class CareIndex {
   }
 }
 
-/** Whether the doctor is in charge of the patient, or covers for her, and has her keys. */
+/** Whether the doctor is in charge of or covering for the patient, and has the keys. */
 export const isInCharge = ({ facts: { own } }: Pick<CarePatient, 'facts'>): boolean =>
   own?.status === 'active' && own.hasKeys;
 
@@ -286,7 +294,7 @@ function listEverybody({ client, isDoctor, teams }: Clinician): Promise<Uint8Arr
 
 const indexes = mapPerClient<Promise<CareIndex>, 'index'>();
 
-/** The index as it was last saved, here or on another device. It proves nothing about the present. */
+/** The index as it was last saved, on this device or another. It may be out of date. */
 export function savedCareIndex(client: PhrClient): Promise<CareIndex> {
   const index =
     indexes(client).get('index') ??

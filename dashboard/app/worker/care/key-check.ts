@@ -1,6 +1,7 @@
 /**
- * Repairs the keys of a doctor's patients after she signs in. Every person repairs them before she writes, so the check is
- * urgent only for patients with devices, which cannot. Of the others it takes a few each time.
+ * Repairs the keys of a doctor's patients after sign-in. People repair the keys before they write, but
+ * devices cannot, so the check is urgent only for patients with devices. A few other patients are checked on
+ * each sign-in.
  */
 import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
@@ -12,7 +13,10 @@ const OTHERS_PER_SIGN_IN = 6;
 
 const checkedAtMs = ({ keysCheckedMs = 0 }: CarePatient): number => keysCheckedMs;
 
-/** Checks each patient with a device once a day, and then those whose charts have changed or who have waited longest. */
+/**
+ * Checks each patient with a device once a day, then the patients whose charts have changed or were checked
+ * longest ago.
+ */
 export async function checkPatientKeys(client: PhrClient, isSignedIn: () => boolean): Promise<void> {
   const index = await savedCareIndex(client);
   await index.refresh(true);
@@ -31,7 +35,8 @@ export async function checkPatientKeys(client: PhrClient, isSignedIn: () => bool
     if (!isSignedIn()) return;
     delete patient.needsKeyCheck;
     await client.care.renewKeys(fromHex(patient.id)).catch((error: unknown) => {
-      // One patient must not hold up the others: a right may have ended, or the keys may be sealed to former ones.
+      // One patient's failure must not block the others. Access may have ended, or the keyring may be
+      // encrypted to the doctor's previous keys.
       if (!(error instanceof ClientError)) throw error;
     });
     patient.keysCheckedMs = Date.now();

@@ -6,14 +6,14 @@ import { stateMark } from '../cache/reuse.ts';
 /** The teams in which the signed-in person works now. */
 export interface OwnTeams {
   readonly teams: readonly { readonly id: string; readonly job: string | null }[];
-  /** She may have left a team. */
+  /** Whether the user may have left a team. */
   readonly hasFormerTeams: boolean;
   /** The state keys on which the list depends, and their values. */
   readonly keys: readonly Uint8Array[];
   readonly mark: string;
 }
 
-/** Returns `last` itself while it holds, which costs one entry for each team. */
+/** Reads the user's teams. Returns `last` if it is still valid, which costs one state read per team. */
 export async function readOwnTeams(client: PhrClient, last: OwnTeams | undefined): Promise<OwnTeams> {
   if (last && (await stateMark(client, last.keys)) === last.mark) return last;
   const { id } = client.keys;

@@ -1,4 +1,7 @@
-/** Names for the care index. A team's roster gives them without unlocking anybody; a doctor's own patients have them in their records. */
+/**
+ * Loads patient names for the care index. Team rosters provide names without unlocking any keys; the names of
+ * a doctor's own patients come from their records.
+ */
 import { fromHex } from '#crypto';
 import { ClientError, mapConcurrently, type PatientDetails } from '#client/sdk';
 import { listedName } from '../directory.ts';
@@ -11,22 +14,24 @@ import {
 import type { WorkerContext } from '../rpc/context.ts';
 import { isInCharge, type CareIndex, type CarePatient } from './care-index.ts';
 
-/** The first names are shown before the others are asked for. Each later batch is twice as large. */
+/** The first batch of names is shown before the rest are requested. Each later batch is twice as large. */
 const FIRST_BATCH_PATIENTS = 12;
 const BATCH_PATIENTS_MAX = 384;
 /** Records that are opened concurrently, so that their state reads share requests. */
 const OPENED_CONCURRENT = 48;
 
-/** Differs whenever something that was read from her record may be outdated. */
+/** Changes whenever data read from the patient's record may be out of date. */
 export const recordVersion = ({ facts }: CarePatient): string => `${facts.writtenMs}/${facts.erasures}`;
 
-/** Her name as far as the index has it. */
+/** The patient's identity, as far as the index knows it. */
 export function personOf({ named, rosters = {} }: CarePatient): PatientIdentityView {
   const details = Object.values(rosters)[0]?.details;
   return details === undefined ? (named?.person ?? UNNAMED_PATIENT) : rosterPerson(details);
 }
 
-/** Keeps a name that was read from her record, for a team's patient who is in no roster. Returns whether it is new. */
+/**
+ * Stores a name read from the record of a team patient who is in no roster. Returns whether the name is new.
+ */
 export function rememberName(patient: CarePatient | undefined, person: PatientIdentityView): boolean {
   if (patient === undefined || person.name === '' || Object.keys(patient.rosters ?? {}).length > 0)
     return false;
@@ -74,7 +79,10 @@ export async function loadRosterNames(
   }
 }
 
-/** As `loadRosterNames`, and opens the names of the doctor's own patients who are in no roster, with an audit line for each. */
+/**
+ * Like `loadRosterNames`, but also reads the names of the doctor's own patients who are in no roster. Each of
+ * those reads writes an audit entry.
+ */
 export async function loadNames(
   context: WorkerContext,
   index: CareIndex,
@@ -114,7 +122,7 @@ const skipUnreadable =
     throw error;
   };
 
-/** Saves after each batch, so that a visit that ends early is not in vain. */
+/** Saves after each batch, so that progress is kept if the user leaves early. */
 async function inBatches<T>(
   index: CareIndex,
   items: readonly T[],

@@ -6,10 +6,10 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { admit } from '../team/care.ts';
 
 const POLL_MS = 1_000;
-/** The server first has to see the admission and open the record. */
+/** Limits polling while the HL7 server notices the admission and opens the record. */
 const POLLS_MAX = 30;
 
-/** `pending`: she is admitted, but the server has not recorded her number yet. */
+/** `pending` means that the patient is admitted, but the server has not recorded the patient number yet. */
 export type ArrivalOutcome = 'recorded' | 'mismatch' | 'pending';
 
 export function listArrivals(context: WorkerContext, { team }: { team: string }): Promise<ArrivalList> {
@@ -17,7 +17,10 @@ export function listArrivals(context: WorkerContext, { team }: { team: string })
   return client.arrivals.list(parseHexId(team), options);
 }
 
-/** Admits an arrival by her card, and has the HL7 server record her number, which a receptionist cannot write. */
+/**
+ * Admits an arrival by card, and asks the HL7 server to record the patient number, which a receptionist
+ * cannot write.
+ */
 export async function admitArrival(
   context: WorkerContext,
   input: { team: string; arrival: string; card: string },

@@ -1,4 +1,7 @@
-/** A patient who was enrolled at a desk claims her account: a recovery to which her card or another institution consents. */
+/**
+ * Lets a patient who was enrolled at a desk claim the account. A claim is a recovery that needs consent by
+ * card or from another institution.
+ */
 import { decodeCard, equalBytes, toHex } from '#crypto';
 import {
   isClaimedByCard,
@@ -35,7 +38,10 @@ export function needsConsent(get: Get, { person, keys }: Pick<Recovery, 'person'
   return enrolment !== null && !isSameId(consent?.subject, keys.sign);
 }
 
-/** The signed-in patient's next step: to get her keys with her card or from a doctor, then to make a card of her own. */
+/**
+ * The signed-in patient's next step: getting the keys with the card or from a doctor, then creating a new
+ * card.
+ */
 export type ClaimStep = 'show-card' | 'ask-doctor' | 'new-card' | null;
 
 export async function getClaimStep(context: WorkerContext): Promise<ClaimStep> {

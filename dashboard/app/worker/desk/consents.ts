@@ -1,4 +1,7 @@
-/** Consent to a claim or a guardian for an unclaimed patient. The desk scans her card, so that no administrator sees it. */
+/**
+ * Consent to a claim or a guardian for an unclaimed patient. The desk scans the card, so that no
+ * administrator sees it.
+ */
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import { homePeriods, readPerson, RULES, rulesAt, worksFor } from '#consensus/ledger';
 import { followState, type AwaitedConsent } from '#client/sdk';
@@ -6,7 +9,7 @@ import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { callerOf, type Caller, type WorkerContext } from '../rpc/context.ts';
 
-/** What the desk can do under the rules in force. */
+/** The desk features that the current rules support. */
 export const deskFeatures = ({ client, options }: Caller) =>
   followState(
     client,
@@ -24,8 +27,8 @@ const consentRow = (one: AwaitedConsent) =>
     : { kind: one.kind, key: toHex(one.subject), untilMs: one.untilMs };
 
 /**
- * The acts that await a patient's consent. `isOurs` means that the user works for her institution or her home
- * team.
+ * Lists the actions awaiting a patient's consent. `isOurs` is true if the user works for the patient's
+ * institution or home team.
  */
 export async function listAwaitedConsents(
   context: WorkerContext,

@@ -1,4 +1,7 @@
-/** Enrolment at the desk. Each one is kept as a sealed draft in this browser until the patient has her card. */
+/**
+ * Enrolment at the desk. Each enrolment is kept as an encrypted draft in this browser until the card is
+ * handed over.
+ */
 import { DAY_MS } from '#base';
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { TEAM_MEMBERS_MIN } from '#consensus/ledger';
@@ -10,7 +13,7 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { teamRow } from '../team/teams.ts';
 
 const DRAFT = 'desk/enrolments';
-/** A kept enrolment is a copy of the card, so it expires. */
+/** A saved enrolment contains the card's secret, so it must expire. */
 const KEPT_MS = 7 * DAY_MS;
 
 /** Everything needed to finish an enrolment and print its card again. Ids and the root are hex. */
@@ -18,7 +21,7 @@ export interface Enrolment {
   cardRoot: string;
   profile: Pick<Profile, 'family' | 'given' | 'birthDate' | 'sex' | 'number' | 'contact'>;
   team: { id: string; name: string; home?: string };
-  /** For one stay, rather than with a home team. */
+  /** Whether the enrolment is for a single stay rather than with a home team. */
   stay?: boolean;
   emergency: boolean;
   identifiers: string[];
@@ -68,7 +71,8 @@ export async function findDuplicates(
       identifiers,
       limit = null,
     } = await client.identities.check(id, identity, options);
-    // An institution has one patient for each name and birth date, so a namesake gets no identifiers.
+    // Name and birth date must be unique within an institution, so a second patient with the same ones gets
+    // no identifiers.
     const isTaken = matches.some(({ institution }) => equalBytes(institution, home));
     return {
       matches: names(matches),
@@ -84,7 +88,7 @@ export async function findDuplicates(
   }
 }
 
-/** Enrols the patient, or finishes an earlier attempt. `isKept` is false where this browser stores nothing. */
+/** Enrols the patient, or finishes an earlier attempt. `isKept` is false if this browser has no storage. */
 export async function enrol(
   context: WorkerContext,
   enrolment: Enrolment,
@@ -108,7 +112,7 @@ export async function enrol(
   try {
     await client.cards.enrol(init, options);
   } catch (error) {
-    // She is enrolled and needs her card, even though her team must now write her name.
+    // The patient is enrolled and needs the card, even though the team still has to record the name.
     if (!hasReason(error, 'enrolment-unfinished')) throw error;
     isNamed = false;
   }
@@ -129,7 +133,10 @@ export async function forgetEnrolment(
   return true;
 }
 
-/** Changes the kept enrolments and drops expired ones. The lock stops two tabs from overwriting each other's. */
+/**
+ * Updates the saved enrolments and drops expired ones. The lock stops two tabs from overwriting each other's
+ * changes.
+ */
 function updateKept(context: WorkerContext, change: (kept: Enrolment[]) => Enrolment[]) {
   const update = async () => {
     const draft = await draftCalls['draft.load'](context, { form: DRAFT });

@@ -1,4 +1,7 @@
-/** What a doctor is told about her teams' patients who have no account. Looking for it also activates approved cards. */
+/**
+ * Notices for a doctor about team patients who have no account. Checking for notices also activates approved
+ * cards.
+ */
 import { HOUR_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { ClientError, mapConcurrently, type HomeTeamNotice } from '#client/sdk';
@@ -13,10 +16,10 @@ import { callerOf, type Caller, type WorkerContext } from '../rpc/context.ts';
 import { lookUpTeams } from '../team/teams.ts';
 
 const READ_MARK = 'home team';
-/** A card's hold runs out without a transaction, and its patient may be waiting at the desk. */
+/** Poll for due cards: a hold expires without a transaction, and the patient may be waiting at the desk. */
 const CARD_CHECK_MS = 60_000;
 const RECOUNT_MS = HOUR_MS;
-/** Each name needs the patient's keys. */
+/** Limits the names loaded, because each one needs the patient's keys. */
 const NAMES_MAX = 50;
 
 export async function countHomeNotices(context: WorkerContext): Promise<number> {
@@ -59,7 +62,10 @@ export async function markHomeNoticesSeen(
   return true;
 }
 
-/** Activates a card if it is due. A failure leaves it unsealed, which the pages show, and the next look tries again. */
+/**
+ * Activates a card if it is due. On failure the card stays unsealed, which the pages show, and the next check
+ * retries.
+ */
 export async function tryActivateCard({ client, options }: Caller, patient: Uint8Array) {
   return await client.cards.activate(patient, options).catch((error: unknown) => {
     if (!(error instanceof ClientError) || error.code === 'aborted') throw error;

@@ -5,7 +5,10 @@ import { patientRow, type PatientRow } from '../doctor/patients.ts';
 import { UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** What the desk knows of a patient without opening her record: her roster entry, or the name that found her. */
+/**
+ * The patient details available to the desk without opening the record: the roster entry, or the name that
+ * was searched for.
+ */
 export async function getPatientDetails(
   context: WorkerContext,
   { patient }: { patient: string },

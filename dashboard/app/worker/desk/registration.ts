@@ -48,7 +48,7 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     stay,
     hasEmergencyAccess: care.emergency !== null,
     closure: care.closure?.reason ?? null,
-    /** Running care that one of her cards opened. */
+    /** Active care periods that were opened with one of the patient's cards. */
     admissions: admissions.flatMap(({ team, consentedAtMs }) =>
       teams
         .filter(({ id }) => equalBytes(id, team))
@@ -61,13 +61,13 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     isCardPending: care.card === null && pending.some(({ kind }) => kind === 'card.set'),
     isClosurePending: pending.some(({ kind }) => kind === 'person.close'),
     canBlock: equalBytes(person.home, me.home) || mine.acts.has('object'),
-    /** A doctor of her home team speaks for her while she has no keys. */
+    /** A home team doctor acts for a patient who has no keys. */
     speaksForHer: isOpen && !hasKeys && mine.grounds.includes('home-doctor'),
     canGiveKeys: !hasKeys && care.enrolment === null && mine.acts.has('restore-keys'),
   };
 }
 
-/** Null unless she was enrolled for one stay and still has no home team. */
+/** Returns null unless the patient was enrolled for a single stay and still has no home team. */
 async function describeStay(
   context: WorkerContext,
   patient: Uint8Array,
@@ -95,12 +95,12 @@ async function describeStay(
     isDormant: stay.isDormant,
     isWakePending,
     canWake: needsWaking && !isWakePending && own.some(({ id }) => id === team.id),
-    /** The user's teams that she can make the home team. The ward of the stay is not offered. */
+    /** The user's teams that can become the home team. The ward of the stay is not offered. */
     homeTeams: hasCard && mayRefer ? own.filter(({ id, scope }) => scope === 'full' && id !== team.id) : [],
   };
 }
 
-/** The check letters by which a doctor and an administrator tell that they mean the same card. */
+/** The check letters that a doctor and an administrator compare to confirm that they mean the same card. */
 export const lettersOf = (card: Uint8Array): string => toHex(card).slice(0, 8);
 
 /** Makes a replacement card, with the check letters that the approving administrator will see. */
@@ -139,7 +139,7 @@ export const setChartName = transaction(
     { patient: id, family, given, birthDate }: Record<'patient' | 'family' | 'given' | 'birthDate', string>,
   ) => {
     const patient = parseHexId(id);
-    // This starts her first generation if the desk did not.
+    // This creates the patient's first key generation if the desk did not.
     await client.care.renewKeys(patient, options);
     const { resources, hits } = await client.searchResources(
       { patient, type: 'Patient', categories: ['demographics'] },

@@ -54,7 +54,7 @@ export async function listDelegations(
   return perPatient.flat().toSorted((a, b) => b.createdMs - a.createdMs);
 }
 
-/** The doctor's patients, and those of her teams, of whom anything was ever shared. */
+/** The doctor's own and team patients who have ever had a share. */
 async function patientsWithShares(
   context: WorkerContext,
 ): Promise<{ patient: Uint8Array; hasKeys: boolean }[]> {

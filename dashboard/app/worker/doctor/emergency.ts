@@ -32,7 +32,7 @@ export interface EmergencyAvailability {
   person: PatientIdentityView | undefined;
 }
 
-/** The emergency accesses that this doctor asked for, and those to patients that she is in charge of. */
+/** The emergency accesses that this doctor requested, and those involving the doctor's own patients. */
 export async function listDoctorEmergencies(
   context: WorkerContext,
   { limit }: { limit: number },
@@ -53,12 +53,12 @@ export async function listDoctorEmergencies(
   };
 }
 
-/** An emergency access of this doctor that is open or waits for approval. */
+/** An emergency access of this doctor that is open or awaiting approval. */
 export interface RunningEmergency {
   patient: string;
-  /** As she named the patient in her request. */
+  /** The patient's identity as the doctor gave it in the request. */
   person: PatientIdentityView;
-  /** Null while it waits. */
+  /** Null while approval is pending. */
   expiresAtMs: number | null;
 }
 
@@ -165,7 +165,7 @@ export interface EmergencyOpened extends OpeningReceipts {
   gap: 'behind' | 'devices' | null;
   /** `read` is null for a record that is not a FHIR resource. */
   records: { id: string; read: ResourceDisplayView | null; json: string }[];
-  /** The patient, if her chart opens too, with the summary scope. */
+  /** The patient's id, if the chart can also be opened with the summary scope. */
   livePatient: string | null;
   threshold: number;
 }

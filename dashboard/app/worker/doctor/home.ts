@@ -9,19 +9,19 @@ import { activityRows, updateActivity, type ActivityRow } from './recent-activit
 export interface DoctorHome {
   /** The patients with the newest records. Null until the first are known. */
   work: ActivityRow[] | null;
-  /** How many patients are in her care, her teams' included. */
+  /** The number of patients in the doctor's care, including team patients. */
   patients: number;
-  /** Patients who have recovered their accounts and wait for their keys. */
+  /** The number of patients who have recovered their accounts and are waiting for their keys. */
   sealedOut: number;
   /** The list is cached from last time, or incomplete. */
   isLooking: boolean;
   /** Requests to this doctor that nobody has answered. */
   requests: number;
-  /** Active grants that others gave her. */
+  /** The number of active grants that the doctor has received. */
   shared: number;
-  /** Her open or pending emergency accesses. */
+  /** The number of the doctor's open or pending emergency accesses. */
   emergencies: number;
-  /** Null until those three are counted. */
+  /** Null until `requests`, `shared` and `emergencies` have been counted. */
   proof: ProofView | null;
 }
 
@@ -29,7 +29,7 @@ const UNCOUNTED = { requests: 0, shared: 0, emergencies: 0, proof: null };
 
 type Activity = Pick<DoctorHome, 'work' | 'patients' | 'sealedOut'>;
 
-/** The saved list and the tasks come first, because the first visit must read every patient. */
+/** Sends the saved list and the tasks first, because the first load has to read every patient. */
 export async function getDoctorHome(context: WorkerContext): Promise<DoctorHome> {
   const saved = savedCareIndex(context.signedIn().client).then((index): Activity => {
     const last = activityOf(index);

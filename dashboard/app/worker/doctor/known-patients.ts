@@ -20,10 +20,13 @@ export interface KnownPatient {
   person: PatientIdentityView;
 }
 
-/** For so few patients, checking the doctor's rights costs less than reading her list of patients first. */
+/** Up to this many patients, checking rights one by one is cheaper than loading the doctor's patient list. */
 const CHECKED_SINGLY_MAX = 4;
 
-/** The names, by id, of those of these patients whose records this doctor may read. */
+/**
+ * The names of the given patients, keyed by id. Only patients whose records this doctor may read are
+ * included.
+ */
 export async function patientsByName(
   context: WorkerContext,
   ids: readonly string[],
@@ -115,7 +118,10 @@ export async function findPatient(
   return { found: found.flat(), unchecked: institutionNames(client, institutions), limit };
 }
 
-/** The limit on guessing is for strangers, so a search that it refuses still finds the patients of her own teams. */
+/**
+ * The rate limit protects against guessing strangers, so a rate-limited search still checks the rosters of
+ * the doctor's teams.
+ */
 async function findInRosters(
   client: PhrClient,
   { family, given, birthDate }: { family: string; given: string; birthDate: string },
@@ -139,7 +145,9 @@ async function findInRosters(
     .map(({ patient }) => patient);
 }
 
-/** The names of patients who are in her care, shared with her or found by her searches. */
+/**
+ * The names of patients who are in the doctor's care, were shared with the doctor, or were found by a search.
+ */
 export async function namesOfPatients(
   context: WorkerContext,
   ids: readonly string[],

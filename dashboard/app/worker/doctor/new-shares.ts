@@ -10,7 +10,10 @@ import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 /** Only shares this recent count as new, so that old ones do not reappear if the read marks are lost. */
 const NEW_MS = 7 * DAY_MS;
 
-/** The grants of one share have the same parties and the same end, so nothing is opened to count it once. */
+/**
+ * The grants of one share have the same parties and expiry, so the share can be counted once without
+ * decrypting anything.
+ */
 const markOf = ({ issuer, patient, expiresAtMs }: Grant): string =>
   `share ${toHex(issuer)} ${toHex(patient)} ${expiresAtMs}`;
 

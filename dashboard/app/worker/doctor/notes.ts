@@ -11,7 +11,7 @@ export interface NoteInput extends FormInput {
 
 export const CLINICAL_NOTE_LENGTH_MAX = 20_000;
 
-/** Adds a doctor's note: a plain-text document, encrypted for the patient and those in charge of her. */
+/** Adds a doctor's note as a plain-text document, encrypted for the patient and the clinicians in charge. */
 export async function addNote(context: WorkerContext, input: NoteInput): Promise<FormResult> {
   const chart = await requireInCharge(context, input.patient);
   const [title, text] = [input.title.trim(), input.text.trim()];

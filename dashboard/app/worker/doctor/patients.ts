@@ -18,21 +18,21 @@ export interface PatientRow {
   id: string;
   person: PatientIdentityView;
   /**
-   * The doctor's own relationship to the patient, if any. `waiting`: the patient has accepted, and her keys
-   * have not arrived yet.
+   * The doctor's own relationship to the patient, if any. `waiting` means that the patient has accepted but
+   * the keys have not arrived yet.
    */
   state: 'in-charge' | 'waiting' | 'proposed' | 'ended' | null;
   isCovering: boolean;
-  /** The patient's account was recovered, and waits for a doctor to give the keys to whoever holds it now. */
+  /** The patient's account was recovered, and a doctor has yet to give the keys to its new holder. */
   isSealedOut: boolean;
   teams: TeamCare[];
-  /** Her name is still being read, so a search may miss her. */
+  /** The patient's name is still loading, so a search may miss this row. */
   isLoading?: true;
 }
 
 /**
- * The user's own, covered, former and teams' patients, in name order. It unlocks no team's patient.
- * @param isHurried opens no record for a name, so that the first visit does not slow an emergency down
+ * The user's own, covered, former and team patients, in name order. No team patient is unlocked.
+ * @param isHurried skips opening records for names, so that the first load does not delay an emergency
  */
 export async function listPatients(
   context: WorkerContext,
@@ -51,7 +51,7 @@ export async function listPatients(
   const index = await careIndex(context);
   const patients = index.patients.filter(isListed);
   await (isHurried ? loadRosterNames : loadNames)(context, index, patients, showPart);
-  // A former patient's record is closed, but a share or a request may still name her.
+  // A former patient's record is closed, but a share or a request may still supply the name.
   const former = patients.filter(
     ({ facts, named }) =>
       facts.own?.status === 'ended' && facts.periods.length === 0 && !facts.isErased && !named,
@@ -96,8 +96,8 @@ export function patientRow(patient: CarePatient): PatientRow {
 }
 
 /**
- * The patient's identity while her record is loading, from the clinician's own list or from her identity
- * record.
+ * The patient's identity, shown while the record is loading. It comes from the clinician's list or the
+ * identity record.
  */
 export async function getPatientBanner(
   context: WorkerContext,
@@ -110,7 +110,10 @@ export async function getPatientBanner(
   return { ...identityBanner(person), grounds, acts, isSummary };
 }
 
-/** Gives the keys of the whole record to whoever holds the patient's recovered account. Only a button calls this. */
+/**
+ * Gives the keys of the whole record to the holder of the patient's recovered account. It is never called
+ * automatically.
+ */
 export async function giveKeys(
   context: WorkerContext,
   input: { patient: string },

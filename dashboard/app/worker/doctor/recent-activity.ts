@@ -1,4 +1,7 @@
-/** The patients with the newest records, for a doctor's home. It is made of searches, so nothing but names is opened. */
+/**
+ * The patients with the newest records, for a doctor's home page. It uses only searches, and decrypts nothing
+ * but names.
+ */
 import { DAY_MS } from '#base';
 import { ClientError, isReplaced, mapConcurrently } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
@@ -14,12 +17,12 @@ const LISTED_MS = 62 * DAY_MS;
 const ROWS_MAX = 20;
 
 export interface News {
-  /** Records of the last seven days. */
+  /** The number of records in the last seven days. */
   fresh: number;
   newestMs: number | null;
-  /** Sharing categories of the new ones. */
+  /** The sharing categories of the new records. */
   categories: string[];
-  /** When the oldest of them stops being new. */
+  /** The time at which the oldest new record stops counting as new. */
   untilMs: number | null;
   /** There may be more than was counted. */
   isIncomplete: boolean;
@@ -29,7 +32,10 @@ export type ActivityRow = News & { id: string; person: PatientIdentityView };
 
 const NO_NEWS: News = { fresh: 0, newestMs: null, categories: [], untilMs: null, isIncomplete: false };
 
-/** Counting a team patient's records would unlock them, so her row has only the time, and only if the roster names her. */
+/**
+ * Counting a team patient's records would require unlocking them, so such a row shows only the time, and only
+ * if the roster has the name.
+ */
 function newestPatients({ patients }: CareIndex): CarePatient[] {
   const isTeamNews = ({ facts: { periods, writtenMs } }: CarePatient): boolean =>
     writtenMs > Date.now() - NEW_MS && periods.some(({ scope, roster }) => scope === 'full' && roster);
@@ -39,7 +45,7 @@ function newestPatients({ patients }: CareIndex): CarePatient[] {
     .slice(0, ROWS_MAX);
 }
 
-/** The rows as far as the index has them. */
+/** The activity rows that the index currently holds. */
 export const activityRows = (index: CareIndex): ActivityRow[] =>
   newestPatients(index).flatMap((patient) => {
     const { id, news, facts } = patient;
@@ -63,14 +69,14 @@ export async function updateActivity(context: WorkerContext, index: CareIndex): 
   if (outdated.length > 0) index.save(outdated.length);
 }
 
-/** Keys that were missing can arrive without a new record. */
+/** Missing keys can arrive without a new record. */
 const versionOf = (patient: CarePatient): string =>
   patient.news?.isIncomplete === true ? patient.facts.revision : recordVersion(patient);
 
 async function newsOf({ client, patient, options }: ChartAccess): Promise<News> {
   const nowMs = Date.now();
   const months = recentMonths(2, nowMs);
-  // No record of these months was anchored before them, so the newest part of the log is enough.
+  // No record for these months was anchored before they began, so only the newest part of the log is needed.
   const query = { patient, categories: CATEGORIES, keywords: '*', sinceMs: nowMs - LISTED_MS } as const;
   try {
     const { hits, complete } = await client.records.search(query, options);
@@ -87,7 +93,8 @@ async function newsOf({ client, patient, options }: ChartAccess): Promise<News> 
       ),
     };
   } catch (error) {
-    // `record-invalid`: the keys are sealed to this doctor's former keys. One patient must not hide the others.
+    // `record-invalid` means that the keyring is encrypted to this doctor's previous keys. One patient's
+    // failure must not hide the others.
     const isClosed = error instanceof ClientError && ['no-access', 'record-invalid'].includes(error.code);
     if (!isClosed) throw error;
     return { ...NO_NEWS, isIncomplete: true };

@@ -38,7 +38,7 @@ export interface DoctorRequest {
   height: number;
   grant: string;
   message: string;
-  /** There is a message, and the reader cannot open it. */
+  /** Whether there is a message that the user cannot decrypt. */
   isSealed: boolean;
   study: Study | null;
   /** The reason for a refusal, if this doctor sent the request. */
@@ -63,7 +63,7 @@ export async function listDoctorRequests(
   return { rows: await requestRows(context, all), older: toMe.older + fromMe.older };
 }
 
-/** The requests on her worklist, including those to her teams' patients who have only a card. */
+/** The requests on the doctor's worklist, including requests to team patients who have only a card. */
 export async function listOpenRequests(context: WorkerContext): Promise<DoctorRequest[]> {
   const open = await findOpenRequests(context.signedIn().client, { signal: context.signal });
   return await requestRows(
@@ -118,7 +118,10 @@ async function requestRow(
   };
 }
 
-/** Who can answer a request about a patient. `home-team`: she has no keys, so her home doctors answer what is sent to her. */
+/**
+ * Somebody who can answer a request about a patient. `home-team` means that the patient has no keys, so the
+ * home team's doctors answer instead.
+ */
 export interface RequestRecipient extends Professional {
   kind: 'patient' | 'home-team' | 'guardian' | 'doctor';
 }

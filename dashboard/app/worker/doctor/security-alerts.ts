@@ -1,4 +1,4 @@
-/** Finds the patients about whom a doctor may have a security alert, without reading all of her patients. */
+/** Finds the patients about whom a doctor may have a security alert, without reading every patient. */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { readCount, readFormerDoctors, readItem, stateKeys, type Get } from '#consensus/ledger';
 import { followState, mapConcurrently, type PhrClient } from '#client/sdk';
@@ -10,13 +10,16 @@ import type { WorkerContext } from '../rpc/context.ts';
 
 export async function doctorAlerts(context: WorkerContext): Promise<Alert[]> {
   const index = await careIndex(context);
-  // The index notices only within a week that a guardian has lost her keys.
+  // The index can take up to a week to notice that a guardian has lost the keys.
   const listed = index.patients.filter(({ facts }) => facts.hasSecurityNotice ?? facts.expiresMs);
   const unlisted = await unlistedPatients(context, index);
   return await alertsAmong(context, [...listed.map(({ id }) => fromHex(id)), ...unlisted]);
 }
 
-/** Runs after every block. Objections have at least a week, so what no change list announces may be an hour late. */
+/**
+ * Runs after every block. Changes that are not on a change list may be up to an hour late, which is
+ * acceptable because objections stay open for at least a week.
+ */
 export async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[]> {
   const { client } = context.signedIn();
   const { id: me } = client.keys;
@@ -37,7 +40,7 @@ export async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[
   );
 }
 
-/** Patients for whom a doctor may object, although they are not on her change lists. */
+/** Patients for whom a doctor may object, although they are not on the doctor's change lists. */
 async function unlistedPatients(
   { signedIn, signal }: WorkerContext,
   index: CareIndex,
@@ -73,7 +76,10 @@ async function formerTeamPatients(client: PhrClient, signal: AbortSignal): Promi
   return [...others, ...entries.map((entry) => entry.person.id)];
 }
 
-/** The records that her teams' doctors have closed. The patient into whose record one was merged can ask to erase it. */
+/**
+ * The records closed by doctors on the user's teams. If one was merged, the surviving record's patient can
+ * ask to erase it.
+ */
 async function closedByColleagues(client: PhrClient, signal: AbortSignal): Promise<string[]> {
   const members = (await client.teams.mine({ signal })).flatMap((team) => team.members);
   const closed = await mapConcurrently(

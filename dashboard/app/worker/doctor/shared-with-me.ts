@@ -39,7 +39,7 @@ export interface SharedGrant {
   categories: string[];
   /** Groups of categories with their months, in order. Current entries may come from further back. */
   periods: ShareTerms['scope'];
-  /** v3-ActReason, or what the issuer wrote. */
+  /** A v3-ActReason code, or the issuer's free text. */
   purpose: string;
 }
 
@@ -49,7 +49,7 @@ export interface OpeningReceipts {
   /** The patient's audit list contains the entries up to this block. */
   height: number;
   receipts: { name: string; bytes: Uint8Array }[];
-  /** Institutions, by name. */
+  /** The names of the institutions that gave false answers. */
   liars: string[];
   refusals: string[];
 }

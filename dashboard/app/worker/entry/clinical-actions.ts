@@ -8,7 +8,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 
 export interface ChangeInput extends RecordLocator {
   action: ChangeAction;
-  /** Instead of `record`, for a medicine that only a document lists. */
+  /** Used instead of `record` for a medicine that appears only in a document. */
   name: string;
   date: string;
   reason: string;

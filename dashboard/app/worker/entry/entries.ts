@@ -65,7 +65,7 @@ export async function hasEntries(
   return found === undefined || found.gap !== null || found.lines.some((line) => line.kind === 'entry');
 }
 
-/** What the medicine form compares a name with. */
+/** The allergies that the medicine form checks a name against. */
 export interface AllergenList {
   /** `names` is empty for a text quoted from a document, which is compared as a whole. */
   allergies: { text: Phrase; names: string[] }[];
@@ -80,7 +80,7 @@ export async function listAllergens(
   const chart = await requireWriteAccess(context, patient);
   const { records, complete } = await keyInformationRecords(chart);
   const groups = buildKeyInformation(buildDisplayContext(records, await patientIdentity(chart, records)));
-  // An allergy that waits in the outbox must warn too.
+  // Include allergies that are still queued in the outbox.
   const pending = buildKeyInformation(
     createRecordContext(await pendingResources(chart), { nowMs: Date.now() }),
   );
@@ -130,7 +130,7 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
   }
   return await saveOrQueue(chart, input, () => {
     const resource = keyInformationResource(input.entry, by);
-    // Checked by the schema of its type.
+    // `encodeResource` validates the resource against the schema of its type.
     const bytes = encodeResource(resource as unknown as Authored<'Condition'>);
     return [toUploadRecord(chart, { bytes, resource })];
   });
@@ -160,7 +160,7 @@ export async function replaceRecord(
   return toWriteResult(chart, await chartOf(chart).update(before.hit, resource, chart.options));
 }
 
-/** Whether what was just saved has not reached the patient's emergency summary. */
+/** Whether the latest entry is still missing from the patient's emergency summary. */
 export async function isSummaryOutdated(
   context: WorkerContext,
   input: { patient: string },

@@ -3,7 +3,7 @@ import { getConversation, markRead, sendChatMessage } from './conversation.ts';
 import { getConsult, sendConsultNote, unreadByShare } from './consult.ts';
 import { listUpcomingAppointments } from '../entry/appointments.ts';
 
-/** Messages between a patient and her clinicians. `person` is the other party's hex id. */
+/** Messages between a patient and clinicians. `person` is the other party's hex id. */
 export const messagingCalls = {
   'contact.listContacts': listContacts,
   'contact.getConversation': getConversation,
@@ -13,6 +13,6 @@ export const messagingCalls = {
   'contact.getConsult': getConsult,
   'contact.sendConsultNote': sendConsultNote,
   'contact.unreadByShare': unreadByShare,
-  /** For guardians as well. `patient`: hex, empty for one's own record. */
+  /** Guardians use this call too. `patient` is a hex id, or empty for the user's own record. */
   'contact.listUpcomingAppointments': listUpcomingAppointments,
 };

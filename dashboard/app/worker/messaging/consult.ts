@@ -6,7 +6,7 @@ import { ClientError, type ConsultThread } from '#client/sdk';
 export interface ConsultView {
   /** The oldest first. */
   notes: { id: string; isOwn: boolean; text: string; timeMs: number }[];
-  /** Notes that do not open with the reader's keys. */
+  /** The number of notes that the user's keys cannot decrypt. */
   unopened: number;
 }
 

@@ -5,7 +5,7 @@ import { contactRow, countUnread, type ContactRow } from './unread.ts';
 
 /** A patient's doctors, or a doctor's recent conversations. Unread ones come first, then the newest. */
 export async function listContacts(context: WorkerContext, whose?: WriteTarget): Promise<ContactRow[]> {
-  // Loaded on demand, because it brings the care index, which patients do not need.
+  // Loaded on demand, because it imports the care index, which patients do not need.
   const conversations = isClinician(context)
     ? await (await import('./doctor-unread.ts')).listDoctorConversations(context)
     : await listPatientConversations(context, whose);

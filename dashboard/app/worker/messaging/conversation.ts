@@ -122,7 +122,7 @@ export interface SendMessageInput extends WriteTarget {
   /** The other party's hex id. */
   person: string;
   text: string;
-  /** `MessageView.message` of the one that it answers; empty for none. */
+  /** The `MessageView.message` of the message being answered; empty if there is none. */
   answers: string;
 }
 

@@ -28,7 +28,7 @@ export async function listDoctorConversations(context: WorkerContext): Promise<C
   );
 }
 
-/** The conversations on her worklist, with the patient who has waited longest first. */
+/** The unread conversations on the doctor's worklist, longest-waiting first. */
 export async function listUnreadConversations(context: WorkerContext): Promise<ContactRow[]> {
   const counted = await countDoctorUnread(context, { isAutomatic: true });
   const rows = await withNames(
@@ -46,12 +46,15 @@ async function withNames(context: WorkerContext, counted: readonly UnreadCount[]
   return counted.map((one) => contactRow(one, patients.get(one.other)?.name ?? ''));
 }
 
-/** The revisions at which patients' records did not open, so that they are not tried after every block. */
+/**
+ * The revisions at which patients' records failed to open, so that they are not retried after every block.
+ */
 const unopened = mapPerClient<string>();
 
 /**
- * A doctor's conversations with the patients in her care. Only charts in which one of the two has written since the
- * last look are searched. That unlocks a team's patient, so an automatic count starts a week before the doctor's first visit.
+ * A doctor's conversations with current patients. A chart is searched only if either party has written to it
+ * since the last check. Searching unlocks a team patient, so an automatic count goes back only to a week
+ * before the doctor's first visit.
  */
 export async function countDoctorUnread(
   context: WorkerContext,
@@ -97,7 +100,7 @@ export async function countDoctorUnread(
     const isHers = isInCharge(patient) || index.fullPeriods(patient).some(({ untilMs }) => untilMs === null);
     return mark ? [{ id: patient.id, mark, isHers }] : [];
   });
-  // A ward's doctor exchanges messages only while her hospital stands in for a home team.
+  // A ward doctor can exchange messages only while the hospital is standing in for a home team.
   const onWard = conversations.flatMap(({ id, isHers }) => (isHers ? [] : id));
   const permitted = onWard.length === 0 ? new Set() : await patientsWith(context, 'message', onWard);
   return conversations

@@ -1,4 +1,4 @@
-/** Who can write to whom: a patient and the doctors who have the right `message`, now or earlier. */
+/** A patient and a doctor who has, or once had, the `message` right for that patient. */
 import { equalBytes, toHex } from '#crypto';
 import { peopleWith, readPerson, readWriters, type Assignment } from '#consensus/ledger';
 import { followState } from '#client/sdk';
@@ -10,7 +10,7 @@ export interface ConversationPair extends Pick<Assignment, 'patient' | 'doctor'>
   readonly isOpen: boolean;
 }
 
-/** The doctors to whom a patient can write, and those with whom she may have earlier messages. */
+/** The doctors whom a patient can message, and those with whom the patient may have earlier messages. */
 export async function pairsOfPatient(
   context: WorkerContext,
   patient: Uint8Array,

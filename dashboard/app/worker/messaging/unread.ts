@@ -7,14 +7,14 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
 import { pairsOfPatient, type ConversationPair } from './pairs.ts';
 
-/** A doctor's count covers only this much of each record, because she has many patients. */
+/** A doctor's unread count covers only this period of each record, because doctors have many patients. */
 export const UNREAD_WINDOW_MS = 62 * DAY_MS;
 
 export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
 
-/** Somebody to write to, or who wrote. */
+/** A person whom the user can message, or who has sent messages. */
 export interface ContactRow {
-  /** Hex. */
+  /** The contact's hex id. */
   id: string;
   name: string;
   isOpen: boolean;
@@ -30,7 +30,10 @@ export const contactRow = (
 /** A guardian may share a doctor with the patient, so their conversations need read marks of their own. */
 export const readMarkKey = (other: string, ward = ''): string => (ward === '' ? other : `${ward}/${other}`);
 
-/** How many messages each doctor has sent since the patient, or her guardian, last looked. Nothing is opened. */
+/**
+ * The number of messages that each doctor has sent since the patient or a guardian last read them. Nothing is
+ * decrypted.
+ */
 export async function countUnread(context: WorkerContext, ward?: Uint8Array): Promise<UnreadCount[]> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, reports: 'openings' } as const;
@@ -51,7 +54,7 @@ export async function countUnread(context: WorkerContext, ward?: Uint8Array): Pr
   await Promise.all(
     pairs.map(async (pair) => {
       const { patient, doctor, other } = pair;
-      // The patient's side can add nothing to a closed conversation.
+      // The patient and guardians cannot add to a closed conversation.
       const byHerSide = pair.isOpen
         ? readNextSequence(lanes.get, patient, patient) +
           (await countWrittenBy(client, patient, readGuardianships(lanes.get, patient), options))
@@ -84,7 +87,7 @@ async function countWrittenBy(
   return guardians.reduce((sum, { guardian }) => sum + readNextSequence(get, patient, guardian), 0);
 }
 
-/** The patient's unread messages in all her conversations. */
+/** The number of unread messages across all the patient's conversations. */
 export const unreadMessages = async (context: WorkerContext): Promise<number> =>
   (await countUnread(context)).reduce((sum, { unread }) => sum + unread, 0);
 
@@ -116,8 +119,8 @@ export async function summarizeConversation(
 }
 
 /**
- * Finds the messages between the two and the patient's guardians, newest first. The result is proven, and
- * nothing is opened.
+ * Finds the messages between the doctor and the patient or the patient's guardians, newest first. The result
+ * is proven, and nothing is decrypted.
  */
 export async function findMessages(
   client: PhrClient,
@@ -132,7 +135,7 @@ export async function findMessages(
   const others = new Map(hits.filter((hit) => !isOfPair(hit)).map(({ writer }) => [toHex(writer), writer]));
   const people =
     others.size === 0 ? undefined : await client.read([...others.values()].map(stateKeys.person), options);
-  // The ledger lets another patient's account write here only while it is a guardian's.
+  // The ledger lets another patient account write here only while it is a guardian.
   const isGuardian = ({ writer }: Hit): boolean =>
     people !== undefined && readPerson(people.get, writer)?.role === 'patient';
   return { hits: hits.filter((hit) => !isReplaced(hit) && (isOfPair(hit) || isGuardian(hit))), height };

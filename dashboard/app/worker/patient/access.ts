@@ -1,4 +1,7 @@
-/** The page "Who can read my record": the SDK's access list with names, and the acts that change it. Ids are hex. */
+/**
+ * The calls for the "Who can read my record" page: the SDK's access list with names, and the actions that
+ * change it. Ids are hex.
+ */
 import { toHex } from '#crypto';
 import { mapConcurrently, type PersonAccess } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
@@ -97,7 +100,10 @@ interface EndAccessInput extends WriteTarget {
   id: string;
 }
 
-/** Ends a key holder's access and replaces the keys at once, so that not even a device's next reading opens with the old ones. */
+/**
+ * Ends a key holder's access and replaces the keys immediately, so that the old keys cannot open even a
+ * device's next reading.
+ */
 export const endAccess = departure(async ({ client, options }, input: EndAccessInput) => {
   const [id, patient] = [parseHexId(input.id), input.patient ? parseHexId(input.patient) : client.keys.id];
   const { care, guardians, carePeriods } = client;
@@ -107,7 +113,7 @@ export const endAccess = departure(async ({ client, options }, input: EndAccessI
     guardian: () => guardians.end(patient, id, options),
     team: () => carePeriods.end(patient, id, options),
   }[input.kind]();
-  // The SDK has replaced the keys already when a patient removes her own doctor.
+  // When a patient removes their own doctor, the SDK has already replaced the keys.
   if (input.kind === 'doctor' && !input.patient) return ended;
   const { hasKeys } = await care.standing(patient, options);
   const canRenew = hasKeys && (await care.fetchKeys(patient, options)).categories.length > 0;

@@ -17,7 +17,7 @@ export type AuditAssurance = 'construction' | 'word';
 export interface AuditEntryView {
   position: number;
   kind: string;
-  /** The real act, where `kind` is only the nearest older kind; otherwise empty. */
+  /** The actual action, if `kind` is only the closest older kind; otherwise empty. */
   act: string;
   /** A report's action (open, search, export, print), `card` for a use of the card, or `bar`. */
   action: string;
@@ -26,7 +26,7 @@ export interface AuditEntryView {
   actorRole: string;
   /** Name of the institution. */
   actorHome: string;
-  /** The reader did it. */
+  /** Whether the user is the actor. */
   isOwn: boolean;
   /** Hex id of the reader's ward; empty in the reader's own history. */
   ward: string;
@@ -34,7 +34,7 @@ export interface AuditEntryView {
   subjectName: string;
   /** The subject, if it is a care team. */
   team: TeamName | null;
-  /** Whom a FHIR server says that it answered. */
+  /** The recipient that a FHIR server reports having disclosed the data to. */
   recipient: DisclosureRecipient | null;
   records: string[];
   height: number;
@@ -52,12 +52,12 @@ export interface AuditEntryPage {
 }
 
 /**
- * If most of the newest entries are the patient's own or automatic checks, this many times more are read,
- * since she wants to see who else has looked.
+ * If most of the newest entries are the patient's own or automatic checks, read this many times more, since
+ * the patient wants to see other people's accesses.
  */
 const FURTHER = 4;
 
-/** The newest `limit` lines, or more. */
+/** Loads at least the newest `limit` entries. */
 export async function loadAuditEntries(
   chart: ChartAccess,
   limit: number,
@@ -78,7 +78,7 @@ export async function loadAuditEntries(
   };
 }
 
-/** A reinstated reader who has her own box unlocked is the subject of that line herself. */
+/** A reinstated reader who has their own key box unlocked is both the actor and the subject of that entry. */
 const teamIn = ({ kind, actor, subject }: NumberedAuditLine): Uint8Array | null =>
   kind.startsWith('care.') || kind === 'person.enrol' || (kind === 'key.request' && !isSameId(subject, actor))
     ? subject
@@ -100,11 +100,11 @@ export async function describeAuditEntries(
     ),
   ]);
   const [own, reader] = [toHex(patient), toHex(client.keys.id)];
-  // Another patient acts for her only as a guardian.
+  // Another patient account can act on this record only as a guardian.
   const isAboutGuardian = ({ actor, kind }: NumberedAuditLine): boolean =>
     (toHex(actor) !== own && who(actor).role === 'patient') || kind.startsWith('guardianship.');
   const guardians = own !== reader || rows.some(isAboutGuardian) ? await guardianNames(chart) : undefined;
-  // Each side of a guardianship is told the other's name, so what a guardian reads there is her ward's.
+  // Each party to a guardianship is given the other's name, so the name that a guardian reads is the ward's.
   const names = own === reader ? guardians : new Map([[own, guardians?.get(reader) ?? '']]);
   const nameOf = (id: string): string => names?.get(id) ?? who(id).name;
   return rows.map((row, i): AuditEntryView => {

@@ -36,7 +36,7 @@ export async function getAuditLog(
   const chart = await requireWriteAccess(context, input.patient);
   const [{ height, ...rows }, refusals] = await Promise.all([
     loadAuditEntries(chart, input.limit),
-    // A node tells only the patient herself what it has refused.
+    // A node reports its refusals only to the patient, not to a guardian.
     input.patient ? [] : chart.client.audit.refusals(chart.options),
   ]);
   return {
@@ -63,7 +63,10 @@ async function refusalRows(chart: ChartAccess, refusals: readonly NodeRefusal[])
     .toSorted((a, b) => b.lastMs - a.lastMs);
 }
 
-/** "I don't recognise this": what to show the institution, and whether an access can be stopped at once. */
+/**
+ * Supports "I don't recognise this": returns the proof to show the institution, and whether the access can be
+ * stopped immediately.
+ */
 export async function getAuditEntryProof(
   context: WorkerContext,
   input: WriteTarget & { position: number },

@@ -22,7 +22,7 @@ import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/hist
 import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
 import { listAllTeams } from '../team/teams.ts';
 
-/** What a patient does with her own record, her teams and her card. */
+/** The worker calls for a patient's own record, teams and card. */
 export const patientCalls = {
   'patient.getPatientHome': home.getPatientHome,
   /** The number of pending tasks, by page. */
@@ -61,7 +61,7 @@ export const patientCalls = {
   'patient.getInstitution': institution.getInstitution,
   'patient.requestMove': institution.requestMove,
   'patient.cancelMove': institution.cancelMove,
-  /** Whether her record is sealed to keys that the account had before, and who can help. */
+  /** Whether the patient's record is still encrypted to the account's previous keys, and who can help. */
   'patient.getSealedStatus': unseal.getSealedStatus,
   'patient.startNewRecord': unseal.startNewRecord,
   'patient.getEmergencySummary': emergency.getEmergencySummary,

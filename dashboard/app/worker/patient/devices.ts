@@ -18,7 +18,7 @@ export interface DeviceRow {
   status: string;
   registeredMs: number;
   categories: string[];
-  /** First and last month for which it has kits; empty when this browser does not know. */
+  /** The first and last month for which the device has kits; empty if this browser does not know. */
   months: string[];
 }
 

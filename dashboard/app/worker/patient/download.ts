@@ -19,7 +19,7 @@ export interface RecordDownload {
   isComplete: boolean;
 }
 
-/** The patient's chart as one FHIR Bundle, with her shares and as many of its files as fit. */
+/** The patient's chart as one FHIR Bundle, with the shares and as many files as fit. */
 export async function downloadAll(context: WorkerContext, whose?: WriteTarget): Promise<RecordDownload> {
   const access = await requireWriteAccess(context, whose?.patient);
   const exported = await chartOf(access).export({}, access.options);

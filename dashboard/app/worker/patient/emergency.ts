@@ -28,7 +28,7 @@ export interface EmergencyView {
     expiresAtMs: number | null;
     /** A single negative review decides the verdict. */
     verdict: string;
-    /** The access has ended, and she has not reviewed it yet. */
+    /** Whether the access has ended and the patient has not reviewed it yet. */
     mayReview: boolean;
   }[];
 }
@@ -48,7 +48,7 @@ export async function getEmergencySummary(
     chart,
     hits.filter((hit) => !isReplaced(hit)),
   );
-  // Two people may each have written a first one.
+  // Two people may each have created a summary independently.
   const views = records.flatMap((record) => patientSummaryView(record) ?? []);
   return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;
 }

@@ -15,11 +15,11 @@ interface EraseInput extends RecordLocator {
 
 export type CopyKind = EntryCopy['kind'];
 
-/** What an erasure did, or would do. */
+/** The result of an erasure, or of a dry run. */
 export interface ErasureView {
   erased: CopyKind[];
   waiting: CopyKind[];
-  /** When everything that waits can be erased. */
+  /** The time from which all pending copies can be erased. */
   fromMs: number;
   kept: CopyKind[];
   /** Hex id of the newest emergency summary that stays. */
@@ -47,7 +47,7 @@ export async function eraseEntry(
   };
 }
 
-/** The entry itself first. */
+/** The entry itself comes first. */
 const kindsOf = (copies: readonly EntryCopy[]): CopyKind[] => [
   ...new Set(copies.map(({ kind }) => kind).toReversed()),
 ];

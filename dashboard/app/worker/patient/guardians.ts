@@ -10,7 +10,7 @@ import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 export interface GuardianRow extends GuardianshipRow {
   guardianName: string;
   /**
-   * `none`: he was given no keys. `newest`: he can open new records. `older`: he can open only earlier ones.
+   * The guardian's keys: `none` were given, `newest` open new records, and `older` open only earlier ones.
    */
   keys: 'none' | 'newest' | 'older';
 }
@@ -18,7 +18,7 @@ export interface GuardianRow extends GuardianshipRow {
 /** One of the user's wards. */
 export interface DependantRow extends GuardianshipRow {
   patientName: string;
-  /** Whether the guardian has her keys, without which nothing opens. */
+  /** Whether the guardian has the ward's keys, which are needed to open any record. */
   hasKeys: boolean;
 }
 
@@ -27,7 +27,10 @@ export interface GuardiansView {
   wards: DependantRow[];
 }
 
-/** The names of the patient's guardians by hex id: their applications are sealed to the office, which told her who they are. */
+/**
+ * The names of the patient's guardians, keyed by hex id. Their applications are encrypted for the
+ * administrators, who passed the names on to the patient.
+ */
 export async function guardianNames({ client, patient, options }: ChartAccess): Promise<Map<string, string>> {
   const names = new Map<string, string>();
   for (const one of await client.guardians.of(patient, options))
@@ -104,7 +107,7 @@ export const resignAsGuardian = departure(({ client, options }, { patient }: { p
   client.guardians.end(parseHexId(patient), client.keys.id, options),
 );
 
-/** Starts a new generation, which former guardians cannot open. It makes no new reader. */
+/** Starts a new key generation, which former guardians cannot open. It adds no readers. */
 export const renewKeys = transaction(({ client, options }) =>
   client.care.startGeneration(client.keys.id, undefined, options),
 );

@@ -13,19 +13,19 @@ import { countWardTasks } from './ward-tasks.ts';
 
 export interface PatientHome {
   proof: ProofView;
-  /** Her pending tasks: access requests and proposed doctors. */
+  /** The patient's pending tasks: access requests and proposed doctors. */
   requests: number;
   assignments: number;
-  /** Emergency accesses that wait for a second person or are open now. */
+  /** The number of emergency accesses that are open or awaiting a second person. */
   emergencies: number;
-  /** The newest entries of her access history. */
+  /** The newest entries of the patient's access history. */
   accesses: AuditEntryView[];
   /** Whether there are no older entries that could be by somebody else. */
   isWhole: boolean;
 }
 
 const AUDIT_SCAN_LIMIT = 50;
-/** Automatic key upkeep, which would crowd out what people did. The full history lists it. */
+/** Automatic key maintenance, which would crowd out people's actions. The full history still lists it. */
 const ROUTINE_KINDS: ReadonlySet<string> = new Set([
   'grant.extend',
   'keyring.seal',
@@ -39,7 +39,7 @@ export async function getPatientHome(context: WorkerContext, whose?: WriteTarget
   const { client, options } = chart;
   const [found, audit] = await Promise.all([waitingFor(chart), loadAuditEntries(chart, AUDIT_SCAN_LIMIT)]);
   const others = audit.rows.filter(({ isOwn, kind }) => !isOwn && !ROUTINE_KINDS.has(kind));
-  // Only the newest automatic check is shown, so that checks never push a reading off the page.
+  // Show only the newest automatic check, so that checks never push a real access off the page.
   const [, ...earlierChecks] = automaticChecks(audit.rows);
   const visits = groupIntoVisits(others.filter(({ position }) => !earlierChecks.includes(position))).slice(
     0,

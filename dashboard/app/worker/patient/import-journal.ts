@@ -1,6 +1,7 @@
 /**
- * Storage for the undo journals of the patient's imports, one for each file name. A journal is kept encrypted at the node,
- * so that her other devices can undo an import too. Lines that do not fit there stay in this browser.
+ * Storage for the undo journals of the patient's imports, one per file name. Journals are stored encrypted at
+ * the node, so that an import can be undone from another device. Lines that do not fit there stay in this
+ * browser.
  */
 import { toHex, utf8 } from '#crypto';
 import { ClientError, SealedTable, type ImportJournal, type PhrClient } from '#client/sdk';
@@ -26,16 +27,17 @@ interface LastImportView extends Partial<Record<'ids' | 'withdrawn' | 'parts', s
   isUndone?: true;
 }
 
-/**
- * Holds what a node without views, or a browser without storage, could not keep. It lasts for one sign-in.
- */
+/** An in-memory fallback for a node without views or a browser without storage. It lasts for one sign-in. */
 const inMemory = mapPerClient<unknown>();
 
 function ignoreMissingRoute(error: unknown): undefined {
   if (!(error instanceof ClientError) || error.api?.code !== 'not-found') throw error;
 }
 
-/** Unlike a cached view, a journal must not be stale, so these two wait for the node and fail with it. */
+/**
+ * Unlike a cached view, a journal must not be stale, so loading and saving wait for the node and fail if it
+ * fails.
+ */
 async function load<T>(client: PhrClient, name: string): Promise<T | undefined> {
   const bytes = await client.account.lastView(name).catch(ignoreMissingRoute);
   if (bytes === undefined) return inMemory(client).get(name) as T | undefined;
@@ -51,7 +53,7 @@ async function save(client: PhrClient, name: string, view: StoredJournal | LastI
 
 export const loadLastImport = (client: PhrClient): Promise<LastImportView | undefined> => load(client, LAST);
 
-/** After an undo, an earlier import under the same name must not be offered as the one that was just made. */
+/** After an undo, an earlier import with the same name must not be offered as the latest import. */
 export async function closeLastImport(client: PhrClient, name: string): Promise<void> {
   const last = await loadLastImport(client);
   if (last?.name === name) await save(client, LAST, { name, atMs: last.atMs, isUndone: true });
@@ -78,7 +80,7 @@ export async function openBrowserJournal(
     pages: [],
     lines: releasedLines(await loadLastImport(client), name),
   };
-  // With part of a journal, an undo would leave records behind.
+  // Undoing from an incomplete journal would leave records behind.
   for (const id of stored.pages) if ((await readPage(id)) === undefined) stored = { pages: [], lines: [] };
   let isAnnounced = !isImporting;
   return {

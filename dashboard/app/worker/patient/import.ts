@@ -38,10 +38,10 @@ export interface LastImport {
   count: number;
 }
 
-/** From this many records on, WebAssembly saves more time than its download takes. */
+/** For at least this many records, WebAssembly saves more time than its download takes. */
 const FAST_GROUP_RECORDS_MIN = 64;
 
-/** Tabs share the journals, so they take turns. */
+/** Tabs share the journals, so access is serialised with a lock. */
 const inTurn = async <T>(name: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> =>
   await ('locks' in navigator ? navigator.locks.request(`import/${name}`, { signal }, work) : work());
 
@@ -58,7 +58,7 @@ export async function previewImport(
   return overview;
 }
 
-/** A pause, or a file that breaks off, is not an error: the report says what was stored. */
+/** Imports a file. A pause or a truncated file is not an error: the report says what was stored. */
 export async function importFile(
   context: WorkerContext,
   { patient, file, answers, resume }: ImportInput,

@@ -8,21 +8,21 @@ import { blockTimeAt } from '../block-times.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 
 interface Institution {
-  /** Hex. */
+  /** The institution's hex id. */
   id: string;
   name: string;
 }
 
-/** A patient's institution, and any that she wants to move to. */
+/** A patient's institution and any pending move. */
 export interface InstitutionView {
   home: Institution & { isMember: boolean };
-  /** The other members, to which she could move. */
+  /** The other member institutions, to which the patient could move. */
   others: Institution[];
-  /** Null if she has not requested a move. */
+  /** Null if no move has been requested. */
   pendingMove: (Institution & { askedMs: number; receiveFromMs: number; isDue: boolean }) | null;
   /** A recovery is in progress, during which a move can be neither requested nor accepted. */
   isRecovering: boolean;
-  /** The details that she gave her current institution, as the form's initial values. */
+  /** The details that the patient gave the current institution, used as the form's initial values. */
   profile: Profile;
 }
 
@@ -54,12 +54,12 @@ export async function getInstitution(context: WorkerContext): Promise<Institutio
             isDue: !isMember || head.time >= move.receiveFromMs,
           },
     isRecovering: readRecovery(proven.get, patient)?.status === 'open',
-    // Her patient number belongs to the institution that she is leaving.
+    // Clear the patient number, which belongs to the old institution.
     profile: { ...(profile ?? emptyProfile), number: '', message: '' },
   };
 }
 
-/** Requests a move to an institution. Her details are encrypted to its administrators. */
+/** Requests a move to an institution. The patient's details are encrypted for its administrators. */
 export const requestMove = transaction(({ client, options }, input: { home: string; profile: Profile }) =>
   client.people.move({ home: parseHexId(input.home), profile: input.profile }, options),
 );

@@ -25,7 +25,7 @@ export interface RequestRow {
   from: string;
   fromName: string;
   fromRole: string;
-  /** Who else was asked; null when the reader can answer it. */
+  /** The person who was asked instead; null if the user can answer the request. */
   asked: { id: string; name: string } | null;
   /** The requester's institution. */
   home: string;
@@ -61,7 +61,7 @@ export async function grantRows(
   }));
 }
 
-/** The newest access requests, including answered ones and those sent to her doctors. */
+/** The newest access requests, including answered ones and those sent to the patient's doctors. */
 export async function listPatientRequests(
   context: WorkerContext,
   { limit, patient }: WriteTarget & { limit: number },
@@ -70,7 +70,7 @@ export async function listPatientRequests(
   const newest = (direction: 'received' | 'about') =>
     chart.client.sharing.newestRequests(direction, { ...chart.options, limit, person: chart.patient });
   const [toHer, aboutHer] = await Promise.all([newest('received'), newest('about')]);
-  // A guardian also gets requests about her wards, which belong on their pages.
+  // A guardian also receives requests about wards, which belong on the wards' pages.
   const hers = toHer.entries.filter((one) => equalBytes(one.patient, chart.patient));
   const toOthers = aboutHer.entries.filter(({ to }) => !equalBytes(to, chart.patient));
   const older = Math.max(toHer.older, aboutHer.older);

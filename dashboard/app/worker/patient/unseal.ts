@@ -1,4 +1,4 @@
-/** What a patient can do about a record that is still sealed to the keys she had before a recovery. */
+/** The options for a patient whose record is still encrypted to the keys from before a recovery. */
 
 import { usableGrants } from '#client/sdk';
 import { getClaimStep, type ClaimStep } from '../desk/claim.ts';
@@ -6,17 +6,17 @@ import { lookUpPeople } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 
-/** Whether a patient can open her own record, and what can help if she cannot. Ids are hex. */
+/** Whether a patient can open their own record, and the options if not. Ids are hex. */
 export interface SealedView {
   isSealed: boolean;
   claim: ClaimStep;
   /** The earliest finish time of the recovery that gave the account its keys; null if there was none. */
   recoveredMs: number | null;
-  /** Doctors in charge or of her teams, guardians and cover who have her keys. */
+  /** The doctors, team doctors, guardians and covering doctors who have the patient's keys. */
   helpers: { id: string; name: string; home: string }[];
   /** Whether the institutions hold shares of the former root key. */
   hasDeposit: boolean;
-  /** Nobody has her keys, and no team cares for her. */
+  /** Whether a new record can be started: nobody has the keys, and no team cares for the patient. */
   canStartAnew: boolean;
   /** The number of active shares, whose recipients keep their access whatever happens to the keys. */
   shares: number;

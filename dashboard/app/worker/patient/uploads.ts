@@ -15,7 +15,7 @@ import type { WriteResult } from '../record/write-records.ts';
 const RETRY_TIMEOUT_MS = 15 * MINUTE_MS;
 
 export interface DocumentInput extends WriteTarget {
-  /** Made by the page, for `setUploadPaused`. */
+  /** An id chosen by the page, for use with `setUploadPaused`. */
   upload: string;
   file: File;
   title: string;
@@ -66,7 +66,7 @@ export async function uploadDocument(
       gate: async () => await paused.get(upload)?.promise,
       onProgress: (progress) => context.progress(stepOf(progress)),
       signal,
-      // Only an upload in parts shows that it is waiting.
+      // Only a multipart upload can show that it is waiting for the node.
       ...(!canBeInline(file.type, file.size) && { patienceMs: RETRY_TIMEOUT_MS }),
     });
     const { recordId, height, holders, text } = added;

@@ -1,7 +1,9 @@
 import { MINUTE_MS } from '#base';
 import type { AuditEntryView } from './audit-entries.ts';
 
-/** The time within which one person's acts form one visit, since reading a record takes many steps. */
+/**
+ * One person's actions within this time are grouped into one visit, since reading a record takes many steps.
+ */
 const VISIT_MS = 30 * MINUTE_MS;
 const IN_STEPS = /^access\.(request|search|report(open|search))$/;
 
@@ -38,13 +40,15 @@ export function groupIntoVisits(
   return visits;
 }
 
-/** A member of a care team got the keys, as her worklist does by itself whenever there is a new record. */
+/**
+ * Whether a care team member requested the keys, which the worklist does automatically for every new record.
+ */
 const isTeamKeyRequest = ({ kind, action, team }: AuditEntryView): boolean =>
   kind === 'key.request' && action === '' && team !== null;
 
 /**
- * The positions of the entries that look like automatic checks: a team's member got the keys, and did nothing else within a
- * visit's time. No other kind of entry is ever among them.
+ * The positions of the entries that look like automatic checks: a team member got the keys and did nothing
+ * else within the visit window. No other kind of entry is ever included.
  */
 export function automaticChecks(rows: readonly AuditEntryView[]): Set<number> {
   const acts = Map.groupBy(

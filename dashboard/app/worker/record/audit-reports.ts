@@ -11,13 +11,13 @@ export async function reportPrinted(
 }
 
 export interface PendingAuditCount {
-  /** Records and searches whose audit lines wait in this browser. */
+  /** The number of records and searches whose audit entries are queued in this browser. */
   count: number;
-  /** Sending was tried just now, and some lines were not taken. */
+  /** Whether sending was just attempted and some entries were not accepted. */
   hasFailed: boolean;
 }
 
-/** Counts the audit lines that wait in this browser, after sending them if asked to. */
+/** Counts the audit entries queued in this browser, optionally after sending them. */
 export async function countPendingAuditEntries(
   { signedIn, signal }: WorkerContext,
   { isSending }: { isSending: boolean },
@@ -27,7 +27,7 @@ export async function countPendingAuditEntries(
   if (isSending) {
     const flush = (): Promise<void> => records.flushReports({ signal });
     try {
-      // Tabs share the queue, and would each send every line.
+      // Tabs share the queue, so take a lock; otherwise each tab would send every entry.
       await ('locks' in navigator ? navigator.locks.request('audit lines', { signal }, flush) : flush());
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;

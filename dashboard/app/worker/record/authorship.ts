@@ -5,14 +5,14 @@ import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, type ChartAccess, type ClinicianRights } from './chart-access.ts';
 
-/** What the table of rights lets the reader do with entries that others wrote. */
+/** The reader's rights over entries that other people wrote. */
 export interface EntryRights {
   canCorrect: boolean;
   /** May answer a patient's correction and confirm the medication list. */
   canReview: boolean;
 }
 
-/** Only a clinician's access comes with `acts`. A patient and her guardians can correct whatever they can read. */
+/** Only a clinician's access comes with `acts`. Patients and guardians can correct whatever they can read. */
 export function entryRights({ share, acts }: ChartAccess & Partial<ClinicianRights>): EntryRights {
   const canCorrect = share === undefined && (acts?.includes('read') ?? true);
   return { canCorrect, canReview: canCorrect && acts?.includes('acknowledge') === true };

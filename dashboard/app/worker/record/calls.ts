@@ -21,8 +21,8 @@ function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Prom
 }
 
 /**
- * Calls that read a record, for every kind of reader: the patient, her clinicians, a guardian or the
- * recipient of a share.
+ * Calls that read a record, for every kind of reader: the patient, a clinician, a guardian or the recipient
+ * of a share.
  */
 export const recordCalls = {
   'record.getKeyInformation': getKeyInformation,

@@ -23,7 +23,7 @@ export interface ChartAccess {
   share?: ShareReader;
 }
 
-/** See `CallOptions.known`. Only a call that writes nothing may have one. */
+/** See `CallOptions.known`. Only read-only calls may use one. */
 export type StateCache = Map<string, KnownValue>;
 
 export const withKnown = (chart: ChartAccess, known: StateCache | undefined): ChartAccess =>
@@ -45,18 +45,18 @@ export function ownChartAccess(context: WorkerContext): ChartAccess {
 }
 
 /**
- * The FHIR reference to the patient in the records that this browser writes. It uses her id, not her name.
+ * The FHIR reference to the patient in the records that this browser writes. It uses the id, not the name.
  */
 export const patientReference = ({ patient }: ChartAccess): string => `Patient/${toHex(patient)}`;
 
-/** A doctor's view of one patient whose seeds she holds. */
+/** Chart access for a doctor who holds the patient's seeds. */
 export function patientChartAccess(context: WorkerContext, patient: string): ChartAccess {
   return { client: context.signedIn().client, patient: parseHexId(patient), options: callOptions(context) };
 }
 
 /**
- * One of many patients: a list writes an audit line for each name that it opens, and none for its searches. It reports no
- * progress, because one chart's count says nothing about the list.
+ * Chart access for one patient in a list. It writes an audit entry for each name that it decrypts, but none
+ * for searches. It reports no progress, because one chart's progress says nothing about the list.
  */
 export function listChartAccess(
   context: WorkerContext,
@@ -67,7 +67,7 @@ export function listChartAccess(
   return { ...chart, options: { signal: context.signal, reports: 'openings', ...(known && { known }) } };
 }
 
-/** Those of these patients (hex) for whom the signed-in person may do an act. */
+/** Filters these patients (hex ids) to the ones for whom the signed-in user may perform `act`. */
 export async function patientsWith(
   { signedIn, signal }: WorkerContext,
   act: Act,
@@ -83,7 +83,7 @@ export async function patientsWith(
   return new Set(entitled);
 }
 
-/** A clinician's standing towards a patient. The chart offers an action exactly when `acts` has it. */
+/** A clinician's rights over a patient. The chart offers an action only if it is in `acts`. */
 export interface ClinicianRights {
   grounds: Ground[];
   acts: Act[];
@@ -99,7 +99,7 @@ export async function requireInCharge(
 ): Promise<ChartAccess & ClinicianRights> {
   const chart = withKnown(patientChartAccess(context, patient), known);
   const { grounds, acts, scope } = await chart.client.care.standing(chart.patient, chart.options);
-  // A doctor in charge who lacks the keys gets as far as the page that explains this.
+  // A doctor in charge who lacks the keys is let through to the page that explains this.
   const isAllowed = act === undefined ? scope !== null || grounds.includes('doctor') : acts.has(act);
   if (!isAllowed && scope === null && grounds.includes('reception')) throw errorFor('receptionist');
   if (!isAllowed) throw new ClientError('no-access', { what: 'not in charge' });

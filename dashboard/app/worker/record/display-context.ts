@@ -1,4 +1,7 @@
-/** The context in which a chart's values are shown. A mark must not depend on which records happen to be open. */
+/**
+ * The context in which a chart's values are shown. A value's flags must not depend on which records happen to
+ * be open.
+ */
 import { equalBytes, toHex } from '#crypto';
 import { readLimits, stateKeys } from '#consensus/ledger';
 import { buildDisplayContext, ClientError, parseRecordResource, type OpenedRecord } from '#client/sdk';
@@ -10,7 +13,10 @@ import { tryLoadPatientIdentity } from './patient-identity.ts';
 
 const TYPES_WITH_VALUES: ReadonlySet<string | undefined> = new Set(['Observation', 'DiagnosticReport']);
 
-/** Everything of this patient that was opened in this sign-in, with her age and urgent limits if `records` hold values or `hasValues` is set. */
+/**
+ * All of this patient's records that were opened during this sign-in. Adds the patient's age and urgent
+ * limits if `records` contain values or `hasValues` is set.
+ */
 export async function loadDisplayContext(
   chart: ChartAccess,
   records: readonly OpenedRecord[],
@@ -35,7 +41,10 @@ export async function loadDisplayContext(
   return { ...context, limits, birthDate: person?.born || context.birthDate };
 }
 
-/** The limits in the record that the ledger names. Undefined if there is one and this reader cannot open it. */
+/**
+ * Loads the limits from the record that the ledger points to. Undefined if that record exists but this reader
+ * cannot open it.
+ */
 export async function loadOwnLimits(chart: ChartAccess): Promise<PatientLimits | undefined> {
   const { client, patient, share, options } = chart;
   const { get } = await client.read([stateKeys.limits(patient)], options);

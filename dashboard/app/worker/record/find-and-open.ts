@@ -19,10 +19,10 @@ export function recentMonths(count: number, nowMs: number): string[] {
   return [...monthsBetween(month(first), month(last)), PERIOD_ALL];
 }
 
-/** For a view that opens what it can, and names the rest through `withUnavailable`. */
+/** Lets a view open the available records and report the rest through `withUnavailable`. */
 export const allowingGaps = (chart: ChartAccess): ChartWithGaps => ({ ...chart, unavailable: new Map() });
 
-/** Finds with proofs, and opens what is new. */
+/** Runs a proven search, and opens the records that are not open yet. */
 export async function findAndOpenRecords(
   chart: ChartAccess,
   init: RecordQuery,

@@ -8,7 +8,7 @@ import type { ChartAccess } from './chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from './resolve-access.ts';
 
 export interface KeyHelpers {
-  /** The patient herself can, and the reader is somebody else. */
+  /** Whether the patient can restore the keys. Always false if the reader is the patient. */
   hasPatient: boolean;
   /** Other people, and teams. */
   others: { id: string; name: string }[];
@@ -32,7 +32,10 @@ export async function getKeyHelpers(context: WorkerContext, input: WriteTarget):
   return { hasPatient, others: others.map(({ id, name }) => ({ id, name })) };
 }
 
-/** A team has too many patients to check at each sign-in, so its members repair a patient's keys when they open her chart. */
+/**
+ * A team has too many patients to check at each sign-in, so its members repair a patient's keys when they
+ * open the chart.
+ */
 export function repairKeysInBackground({
   client,
   patient,

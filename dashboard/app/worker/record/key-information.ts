@@ -33,8 +33,8 @@ import { mapPerClient } from '../cache/per-client.ts';
 import { saveCachedView } from '../cache/view-cache.ts';
 
 /**
- * Why a list may lack entries: they are not shared with the user, her keys cannot open them, they failed to
- * load, or they are still loading.
+ * Why a list may lack entries: they are not shared with the user, the user's keys cannot open them, they
+ * failed to load, or they are still loading.
  */
 export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming';
 
@@ -50,7 +50,10 @@ export interface BannerView extends PatientBannerData {
 
 export interface KeyInformationSectionView {
   section: KeyInformationSectionId;
-  /** `record`: id in hex; empty inside of a document. `isItem`: an entry or a quote, as opposed to a remark on the section. */
+  /**
+   * `record` is a hex id, empty for lines within a document. `isItem` marks an entry or a quote, as opposed
+   * to a remark on the section.
+   */
   lines: {
     kind: KeyInformationLine['kind'];
     text: Phrase;
@@ -64,7 +67,7 @@ export interface KeyInformationSectionView {
   }[];
   /** The hex ids of all entries behind the lines. */
   records?: string[];
-  /** Why the section is empty, if that does not mean that there are no entries. */
+  /** Set if the section may be empty for a reason other than having no entries. */
   gap: MissingReason | null;
   /** Set on a delegate's allergy, medication or problem list if the share may lack a current entry. */
   isPartial?: boolean;
@@ -82,7 +85,10 @@ export interface KeyInformationView {
   rights?: EntryRights;
   /** Hex id of the newest note that a doctor wrote. */
   lastNote?: string | undefined;
-  /** Set if the older records were chosen by a checkpoint: its author's hex id, and the time up to which it reaches. */
+  /**
+   * Set if a checkpoint selected the older records. Holds its author's hex id and the time that it covers up
+   * to.
+   */
   checkpoint?: { author: string; authorName: string; timeMs: number } | undefined;
 }
 
@@ -105,7 +111,7 @@ export async function keyInformationRecords(
 ): Promise<KeyRecords & { proof: ProofView }> {
   const { client, options } = chart;
   const reading = await readKeyRecords(chartOf(chart).records, scope, options);
-  // The patient's own cached view may have been made through a checkpoint that has just proved false.
+  // The patient's cached view may have been built from a checkpoint that has just proved to be wrong.
   if (scope.isWhole && reading.isCheckpointDue && equalBytes(chart.patient, client.keys.id))
     saveCachedView(client, RECORD_VIEW_NAMES.keyInformation, undefined);
   if (reading.isCheckpointDue) refreshSummaryInBackground(chart, true);
@@ -115,7 +121,7 @@ export async function keyInformationRecords(
   };
 }
 
-/** The patient's identity from her account: her application, or its copy in her record. */
+/** The patient's identity from the account application, or from its copy in the record. */
 export async function patientIdentity(
   chart: ChartAccess,
   records: readonly OpenedRecord[],
@@ -145,7 +151,7 @@ export async function loadKeyInformation(
       history,
       ...(urls && { urls }),
     });
-    // A share never covers a whole life, so an empty section does not mean that there are no entries.
+    // A share never covers the whole history, so an empty section does not mean that there are no entries.
     const gap = chart.share === undefined ? null : 'unshared';
     const { banner, sections } = buildKeyInformationView(
       displayContext,
@@ -183,7 +189,7 @@ async function markPartialList(
   return { ...view, isPartial: !isComplete || gaps.length > 0 };
 }
 
-/** A view with only the patient's identity from her account, for when none of her record has been read. */
+/** A view with only the patient's identity from the account, used when none of the record has been read. */
 export async function identityOnlyView(chart: ChartAccess, gap: MissingReason): Promise<KeyInformationView> {
   const displayContext = buildDisplayContext([], await patientIdentity(chart, []));
   const { banner, sections } = buildKeyInformationView(displayContext, [], gap);
@@ -253,8 +259,8 @@ export function buildKeyInformationView(
 }
 
 /**
- * The patient's identity from her application, which only she and her institution's office can open.
- * Undefined for anybody else.
+ * The patient's identity from the application, which only the patient and the institution's administrators
+ * can open. Undefined for anybody else.
  */
 async function identityFromAccount({ client, patient, options }: ChartAccess): Promise<Resource | undefined> {
   const known = owners(client).get(toHex(patient));

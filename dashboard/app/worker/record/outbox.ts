@@ -1,4 +1,4 @@
-/** The outbox as the pages use it: saving a form through it, and showing what waits. */
+/** The pages' interface to the outbox: saving a form through it, and listing queued entries. */
 import { equalBytes, fromHex, recordIdOf, toHex } from '#crypto';
 import { countOutboxEntries, type OutboxEntry, type PendingEntry, type UploadRecord } from '#client/sdk';
 import {
@@ -29,14 +29,14 @@ export interface OutboxItem {
   };
 }
 
-/** A form whose records wait in the outbox. */
+/** A form whose records are queued in the outbox. */
 export interface PendingWrite {
   /** The id that its first record will have. */
   id: string;
   pending: OutboxItem;
 }
 
-/** Tabs share the outbox. The ledger would refuse a second copy, but taking turns spares the attempt. */
+/** Tabs share the outbox. The ledger would reject a duplicate, but a lock avoids sending one. */
 const inTurn = async <T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> =>
   await ('locks' in navigator ? navigator.locks.request('outbox', { signal }, work) : work());
 
@@ -97,7 +97,7 @@ function textsOf(resource: Resource): string[] {
 }
 
 export const outboxCalls = {
-  /** Waits its turn, so that an entry that is just being saved is not listed. */
+  /** Takes the lock, so that an entry that is currently being saved is not listed. */
   'outbox.list': async ({ signedIn, signal }: WorkerContext): Promise<OutboxItem[]> =>
     (await inTurn(signal, () => signedIn().client.outbox.list({ signal }))).map(itemOf),
 

@@ -18,7 +18,7 @@ export interface PatientIdentityView {
   name: string;
   /** `YYYY-MM-DD`, or a less precise date. */
   born: string;
-  /** Her number at the desk or in an imported record, if she has one. */
+  /** The patient number from the desk or from an imported record, if there is one. */
   number?: string;
 }
 
@@ -26,8 +26,8 @@ export interface PatientIdentityView {
 const identities = mapPerClient<PatientIdentityView>();
 
 /**
- * The patient's identity from her account record or, without one, from her whole log. A first look does not
- * wait for the log.
+ * The patient's identity from the account record or, if there is none, from the whole log. With
+ * `isFirstLook`, it does not wait for the log.
  */
 export async function loadPatientIdentity(
   chart: ChartAccess,

@@ -27,7 +27,7 @@ export function withUnavailable(proof: ProofView, { unavailable }: ChartWithGaps
   return withGaps(proof, [{ reason: 'unavailable', records: [...unavailable.values()] }]);
 }
 
-/** Adds a chart's account of what may be missing to a proof. The first reason is the one that the page explains. */
+/** Adds a chart's gaps to a proof. The page explains the first one. */
 export function withGaps(proof: ProofView, missing: readonly ChartGap[]): ProofView {
   const reason = missing[0]?.reason;
   if (reason === undefined) return proof;
@@ -58,7 +58,7 @@ export async function proofAtHeight(
   return { height, signers: await client.chain.signers(height, options), total };
 }
 
-/** The proof of a search, which says so when the search may have missed records. */
+/** The proof of a search, marked as incomplete if the search may have missed records. */
 export async function searchProofView(
   client: PhrClient,
   { height, complete, gap }: Pick<SearchResult, 'height' | 'complete' | 'gap'>,

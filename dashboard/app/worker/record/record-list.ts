@@ -42,7 +42,7 @@ export interface RecordListView {
   results: LabResultView[];
   /** Abbreviations, brands and synonyms that were searched for besides what was typed. */
   alsoSearched: string[];
-  /** Records of this list that are being opened. */
+  /** The number of records in this list that are still being opened. */
   coming: number;
   /** Older records that were found but are not among these rows. */
   left: number;
@@ -51,7 +51,7 @@ export interface RecordListView {
   isComplete: boolean;
   /** The keywords were searched at the institution, which saw which records match. */
   wasAsked: boolean;
-  /** Null unless a typed word has no exact match. */
+  /** Null unless a search term has no exact match. */
   similar: SpellingSuggestion | null;
   /** See `KeyInformationView.hasErasures`. */
   hasErasures?: boolean;
@@ -66,7 +66,10 @@ export interface RecordListInput {
 }
 
 const COUNT_MAX = 100_000;
-/** A month is opened whole, because only then are its newest rows known; a very large month is shown in parts. */
+/**
+ * A month is opened in full, because its newest rows are unknown until then. A very large month is shown in
+ * parts.
+ */
 const SHOWN_MIN = 200;
 
 const MONTHS = 3;

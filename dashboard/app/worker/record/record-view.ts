@@ -49,7 +49,7 @@ export interface RecordView extends RecordFacts {
   json: string | null;
   /** Its content if it is a patient summary; otherwise null. */
   summary: SummaryView | null;
-  /** Its files, as far as they can be shown. */
+  /** The record's attachments that can be displayed. */
   attachments: AttachmentView[];
   /** A file too large to be shown, which can be saved. */
   file: FileView | null;
@@ -118,7 +118,10 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
   };
 }
 
-/** The correction beside a clinician's entry, or the entry beside a correction. A delegate's share may lack it. */
+/**
+ * Opens the correction of a clinician's entry, or the entry that a correction refers to. A delegate's share
+ * may not include it.
+ */
 async function openCounterpart(chart: ChartAccess, { upheld, corrects }: Hit): Promise<OpenedRecord[]> {
   const id = upheld?.isErased === false ? upheld.recordId : corrects;
   if (id === undefined) return [];
@@ -129,7 +132,7 @@ async function openCounterpart(chart: ChartAccess, { upheld, corrects }: Hit): P
   );
 }
 
-/** The members in which FHIR types hold attachments. */
+/** The FHIR elements that hold attachments. */
 const FILES: readonly (readonly [member: string, inner?: string])[] = [
   ['content', 'attachment'],
   ['content'],
@@ -176,7 +179,7 @@ async function attached(
   const months = [...new Set([period, PERIOD_ALL])];
   const query = { categories: [category], months, keywords: ['type:Binary'] };
   const from = parseRecordResource(opened);
-  // Some servers give an address that only ends in the Binary's id.
+  // Some servers give a full URL that merely ends in the Binary's id.
   const reference =
     url.startsWith('urn:') || url.includes('Binary/') ? url : `Binary/${url.split('/').at(-1)}`;
   const among = (records: readonly OpenedRecord[]): AttachmentView[] =>

@@ -4,12 +4,12 @@ import { RecordsError } from '#client/clinical';
 import { mapPerClient } from '../cache/per-client.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
 
-/** The last background task of each patient. Two that overlapped would both write a checkpoint. */
+/** The last background task for each patient. Tasks must not overlap, or both would write a checkpoint. */
 const running = mapPerClient<Promise<void>>();
 
 /**
- * Brings the emergency summary up to date in the background, for what a program wrote that does not do so itself, and then
- * the chart's checkpoint if that is due.
+ * Updates the emergency summary in the background, to pick up records from programs that do not update it
+ * themselves. Then writes the chart's checkpoint if one is due.
  */
 export function refreshSummaryInBackground({ client, patient }: ChartAccess, isCheckpointDue = false): void {
   const chart = {
@@ -25,7 +25,7 @@ export function refreshSummaryInBackground({ client, patient }: ChartAccess, isC
   tasks.set(toHex(patient), (tasks.get(toHex(patient)) ?? Promise.resolve()).then(refresh, refresh));
 }
 
-/** If this fails, the summary is marked as behind, and the next person who writes or looks tries again. */
+/** On failure the summary is marked as out of date, and the next read or write retries. */
 export async function tryRefreshSummary({ client, patient, options }: ChartAccess): Promise<void> {
   await client.emergencies.refresh(patient, options).catch(ignoreFailure);
 }

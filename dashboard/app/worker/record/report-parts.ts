@@ -1,4 +1,7 @@
-/** Shows a report from an HL7 message as one entry, with its results, older versions and originals behind it. */
+/**
+ * Shows a report from an HL7 message as one entry, with its results, older versions and originals grouped
+ * under it.
+ */
 import { currentRecords, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import { displayResource, holdersOf, isReportHolder, objectsOf, type RecordContext } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
@@ -27,7 +30,7 @@ export function foldReports(
   return entries;
 }
 
-/** A report's row must say if a result behind it was not checked for urgent values. */
+/** A report's row must say if any of its results was not checked for urgent values. */
 export function withUnchecked<T extends Pick<RecordFacts, 'read'>>(
   row: T,
   behind: readonly OpenedRecord[],
@@ -39,7 +42,10 @@ export function withUnchecked<T extends Pick<RecordFacts, 'read'>>(
   return row.read?.struck === null && unchecked ? { ...row, read: { ...row.read, unchecked } } : row;
 }
 
-/** The records behind a report. Nothing indexes references, so they are looked for among those written closest to it. */
+/**
+ * Opens the records grouped under a report. References are not indexed, so it searches the records written
+ * closest in time.
+ */
 export async function openReportParts(access: ChartAccess, report: OpenedRecord): Promise<OpenedRecord[]> {
   const resource = parseRecordResource(report);
   if (!isReportHolder(resource)) return [];

@@ -12,20 +12,20 @@ import {
 } from './chart-access.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 
-/** Whose record it is, in hex; empty for the reader's own. */
+/** The patient's hex id; empty for the user's own record. */
 export interface ChartRef {
   patient: string;
   /** The share under which it is read, which also identifies the patient. */
   grant?: string;
 }
 
-/** Whose record a call acts on, in hex; the caller's own if empty or left out. */
+/** The patient that a call acts on, as a hex id. Defaults to the caller if empty or omitted. */
 export interface WriteTarget {
   patient?: string;
 }
 
 export interface RecordLocator extends ChartRef {
-  /** Its id in hex. */
+  /** The record's hex id. */
   record: string;
 }
 
@@ -38,11 +38,14 @@ export async function requireReadAccess(
   { patient, grant }: ChartRef,
 ): Promise<ChartAccess> {
   if (grant !== undefined) return sharedChartAccess(context, grant);
-  // The steps of one call prove each entry of the state once.
+  // Share one cache across the call's steps, so that each state entry is proven only once.
   return requireWriteAccess(context, patient, new Map());
 }
 
-/** @throws ClientError `no-access` unless the reader is the patient, a guardian or one of her clinicians */
+/**
+ * @throws ClientError `no-access` unless the user is the patient, a guardian or one of the patient's
+ * clinicians
+ */
 export async function requireWriteAccess(
   context: WorkerContext,
   patient = '',
@@ -55,8 +58,8 @@ export async function requireWriteAccess(
 }
 
 /**
- * @throws ClientError `no-access` unless the user is her guardian, confirmed by two administrators and not
- * expired
+ * @throws ClientError `no-access` unless the user has an unexpired guardianship of the patient, confirmed by
+ * two administrators
  */
 async function requireGuardian(
   context: WorkerContext,

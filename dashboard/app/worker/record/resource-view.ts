@@ -50,13 +50,13 @@ export interface ResourceDisplayView {
   time: Phrase;
   /** The date at its original precision; empty if there is none. */
   written: string;
-  /** The laboratory or the doctor that it names as its source; '' when it names none. */
+  /** The laboratory or doctor that the resource names as its source; empty if there is none. */
   by: Phrase;
   /** Why it is void: entered in error, or replaced. Null if it is valid. */
   struck: Phrase | null;
   /** Whether it was cancelled or not done. */
   isOff: boolean;
-  /** Who stated it, according to the ledger. */
+  /** The author according to the ledger. */
   author?: LineAuthor;
   entryKind?: EntryKind;
   /** For the patient's or a guardian's correction: the hex id of the clinician's entry. */
@@ -100,7 +100,8 @@ export function resourceDisplayView(
     displayContext.correctionsOf(resource)[0],
   ].map((other) => authorshipOf(other)?.record);
   const entryKind = isVoid || corrects ? undefined : openEntryKind(resource, display, displayContext.nowMs);
-  // A patient's "entered in error" beside a clinician's entry is a statement, which must not be shown as struck out.
+  // A patient's "entered in error" correction of a clinician's entry is itself a valid statement, so it must
+  // not be struck out.
   const isStruck = isVoid && corrects === undefined;
   return {
     ...(author && { author: { kind: author.kind, writer: author.writer, isImported: author.isImported } }),

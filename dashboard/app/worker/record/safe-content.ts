@@ -59,7 +59,7 @@ function inUtf8(bytes: Uint8Array, charset = 'utf-8'): Uint8Array {
   try {
     return new TextEncoder().encode(new TextDecoder(charset).decode(bytes));
   } catch {
-    // A character set that no browser knows.
+    // The character set is not supported, so return the bytes unchanged.
     return bytes;
   }
 }

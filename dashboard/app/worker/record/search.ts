@@ -12,8 +12,8 @@ import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import { keyInformationRecords } from './key-information.ts';
 
 /**
- * Maximum records opened to collect their words, in addition to the key information. Those words also find
- * the other records.
+ * The maximum number of records opened to collect a vocabulary, in addition to the key information. That
+ * vocabulary also finds the other records.
  */
 const READ_MAX = 500;
 
@@ -26,9 +26,9 @@ export interface SpellingSuggestion {
 }
 
 /**
- * Finds the records that match every keyword. A word without a match, unless it is an abbreviation or a known
- * term, is completed or corrected on this device from the record's own words. Which records are opened for
- * that does not depend on the query.
+ * Finds the records that match every keyword. An unmatched word, unless it is an abbreviation or a known
+ * term, is completed or corrected on this device from the record's own vocabulary. The records opened to
+ * build that vocabulary do not depend on the query.
  */
 export async function searchChart(
   chart: ChartAccess,
@@ -47,7 +47,10 @@ export async function searchChart(
   return { ...each.reduce(inBoth), similar: { words: choices.flat(), isPartly } };
 }
 
-/** Also finds PDFs by all their words, except under a share, where each opening takes all institutions. */
+/**
+ * Also searches the full text of PDFs, except under a share, where opening each one involves all
+ * institutions.
+ */
 async function findWithText(
   chart: ChartAccess,
   init: RecordQuery,

@@ -8,7 +8,7 @@ const RETRY_TIMEOUT_MS = 5 * MINUTE_MS;
 
 /** A file that a record refers to, and the patient or grant through which it is opened. */
 export interface FileView {
-  /** Hex. */
+  /** The file's hex id. */
   file: string;
   title: string;
   mediaType: string;
@@ -16,11 +16,11 @@ export interface FileView {
   category: string;
   month: string;
   patient: string;
-  /** Empty if the user opens it with her own keys. */
+  /** Empty if the user's own keys open the file. */
   grant: string;
 }
 
-/** The file that a DocumentReference names; null when it names none. */
+/** The file that a DocumentReference points to; null if there is none. */
 export function referencedFile(
   resource: JsonObject,
   place: Pick<FileView, 'category' | 'month' | 'patient' | 'grant'>,

@@ -9,7 +9,7 @@ import { mapPerClient } from '../cache/per-client.ts';
 export interface WriteResult {
   id: string;
   height: number;
-  /** The number of institutions that signed for holding it; null if it already existed. */
+  /** The number of institutions that signed a storage receipt; null if the record already existed. */
   holders: number | null;
   institutions: number;
 }
@@ -44,11 +44,14 @@ interface StoredForm extends WriteResult {
   records?: string[];
 }
 
-/** The outcome of a write that can wait in the outbox. */
+/** The result of a write that may be queued in the outbox. */
 export type FormResult = StoredForm | PendingWrite;
 
 export interface FormInput {
-  /** Identifies one sending of a form. It is kept with the draft, so sending that again after a reload stores nothing twice. */
+  /**
+   * An idempotency key for one submission of a form. It is kept with the draft, so resubmitting after a
+   * reload stores no duplicates.
+   */
   submission?: string;
 }
 

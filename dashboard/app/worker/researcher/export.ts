@@ -49,13 +49,15 @@ export interface StudyExportResult {
   notFhir: number;
   persons: number;
   k: number;
-  /** Access requests in the ledger. */
+  /** The number of access requests on the ledger. */
   accesses: number;
-  /** Institutions that took no part, each once. */
+  /** The institutions that did not take part, without duplicates. */
   withoutNodes: string[];
-  /** Shares that do not reach all records in their categories and months. */
+  /** The number of shares that do not cover all records in their categories and months. */
   incomplete: number;
-  /** The shared categories from which some participants gave no record, with the number of those participants. */
+  /**
+   * The shared categories in which some participants had no record, with the number of those participants.
+   */
   emptyCategories: { category: string; patients: number }[];
 }
 
@@ -138,7 +140,7 @@ async function exportShares(client: PhrClient, grants: ReadonlySet<string>, opti
   }
   const byPatient = Map.groupBy(byId.values(), ({ hit }) => toHex(hit.patient));
   return {
-    // One share may have a later import of an entry in another.
+    // One share may contain a later import of an entry that is in another share.
     records: [...byPatient.values()].flatMap((records) => currentRecords(records)),
     opened: spool.size,
     openings: charts.flatMap(({ records }) => records.share?.openings ?? []),
@@ -147,8 +149,8 @@ async function exportShares(client: PhrClient, grants: ReadonlySet<string>, opti
 }
 
 /**
- * Normalises the resource's patient reference. A patient's records refer to her in different ways (a chart
- * number, the gateway's identifier), which must all become one pseudonym.
+ * Normalises the resource's patient reference. Records refer to the same patient in different ways (a chart
+ * number, the gateway's identifier), which must all map to one pseudonym.
  */
 function resourceOf({ hit, resource, mediaType }: RecordContent): Resource[] {
   if (mediaType !== FHIR) return [];

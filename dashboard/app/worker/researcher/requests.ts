@@ -21,7 +21,7 @@ export interface SentRequestRow {
 
 interface AskInput {
   patient: string;
-  /** Empty: the patient. */
+  /** The recipient; empty to ask the patient. */
   to: string;
   protocol: string;
   title: string;

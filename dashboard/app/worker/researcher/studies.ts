@@ -10,7 +10,7 @@ export interface StudyShareRow {
   categories: string[];
   /** `YYYY-MM`, and `all` for undated records. */
   months: string[];
-  /** Those of the allergy, medication and problem lists whose current entries may be in other months. */
+  /** The lists (allergies, medication, problems) that may have current entries outside the shared months. */
   incompleteLists: string[];
   grantedAtMs: number;
   grantedHeight: number;
@@ -30,7 +30,7 @@ export interface StudyView {
   shared: StudyShareRow[];
 }
 
-/** Everything that was ever shared with this researcher, by study; live ones first. */
+/** All shares that this researcher has ever received, grouped by study, with active ones first. */
 export async function listStudies(context: WorkerContext): Promise<StudyView[]> {
   const { client, options } = callerOf(context);
   const rows = (await receivedShares(client, options)).map(studyShareRow);

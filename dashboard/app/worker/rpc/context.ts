@@ -9,14 +9,14 @@ export interface SignedIn {
 }
 
 /**
- * What the handler of a call gets besides its input. Input and output are plain structured-cloneable data: ids as hex,
+ * The context passed to a call's handler. Input and output are plain structured-cloneable data: ids as hex,
  * CIDs as text, bytes as Uint8Array, files as File.
  */
 export interface WorkerContext {
   /** @throws ClientError `no-keys` when nobody is signed in or the account is locked */
   signedIn(): SignedIn;
   readonly account: AccountState;
-  /** Aborted when the page does not want the answer any more. */
+  /** Aborted when the page cancels the call. */
   readonly signal: AbortSignal;
   progress(step: ProgressStep): void;
   /** Sends a partial result, which has the same shape as the final one. */
@@ -53,7 +53,10 @@ export function transaction<Input = undefined>(
   };
 }
 
-/** As `transaction`, for the end of somebody's access. It stops for the last holder of a key until the user insists. */
+/**
+ * Like `transaction`, for ending somebody's access. It refuses to remove the last holder of a key unless the
+ * user confirms.
+ */
 export function departure<Input extends object>(
   submit: (
     caller: Caller & { options: { allowKeyLoss: boolean } },

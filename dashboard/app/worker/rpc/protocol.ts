@@ -1,7 +1,7 @@
 import type { PersonRole } from '#consensus/ledger';
 import type { ClientErrorReason } from '#client/sdk';
 
-/** The session as the page may know it. No key ever leaves the worker. */
+/** The session state that is exposed to the page. No key ever leaves the worker. */
 export type SessionView =
   | { kind: 'signed-out' }
   /** The page has just loaded, and is resuming another page's session. */
@@ -16,7 +16,7 @@ export type SessionView =
 export type LockReason = 'idle' | 'ended' | 'closed' | 'other-person' | 'switch';
 
 export interface SessionPerson {
-  /** Hex. */
+  /** The user's hex id. */
   id: string;
   role: PersonRole;
   /** State of the account on the ledger: `pending`, `active`, `refused`, `suspended`. */
@@ -25,7 +25,7 @@ export interface SessionPerson {
   name: string;
   /** The account name that goes with the passphrase; undefined when it is not known. */
   account?: string | undefined;
-  /** Her job in every one of her teams was receptionist when she signed in. */
+  /** Whether the user was a receptionist in all of their teams at sign-in. */
   isReceptionist?: true;
 }
 

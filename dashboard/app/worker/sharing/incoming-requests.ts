@@ -4,7 +4,10 @@ import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { transaction } from '../rpc/context.ts';
 
-/** One request to the reader, or to a patient for whom she answers. @throws ClientError `not-found` */
+/**
+ * Gets a request addressed to the user, or to a patient for whom the user answers.
+ * @throws ClientError `not-found`
+ */
 export async function getIncomingRequest(
   client: PhrClient,
   id: string,
@@ -27,7 +30,10 @@ async function mayAnswer(
   return equalBytes(to, patient) && (await client.care.standing(patient, options)).acts.has('answer');
 }
 
-/** What the requester wrote. Null if the reader cannot open it: it was sealed to her ward, or to keys that she has lost. */
+/**
+ * The requester's message. Null if the user cannot decrypt it, because it was encrypted for a ward or for
+ * keys that the user has lost.
+ */
 export async function readRequestMessage(
   client: PhrClient,
   request: GrantRequest,
@@ -47,14 +53,16 @@ export const refuseRequest = transaction(
 /** Only this many of the newest requests are counted. Older open ones still appear on their page. */
 const REQUESTS_LOOKED_AT = 128;
 
-/** Whether a request is for the patient's side to answer, as opposed to one of her doctors or another guardian. */
+/**
+ * Whether a request is addressed to the patient or to this user, as opposed to a doctor or another guardian.
+ */
 export const isForReader = (client: PhrClient, { to, patient }: GrantRequest): boolean =>
   equalBytes(to, patient) || equalBytes(to, client.keys.id);
 
 export const countOpenRequests = async (...query: Parameters<typeof findOpenRequests>): Promise<number> =>
   (await findOpenRequests(...query)).length;
 
-/** Those of the newest requests that wait for this person's answer: all that she got, or those about one `patient`. */
+/** Finds the newest requests that await the user's answer, optionally only those about one `patient`. */
 export async function findOpenRequests(
   client: PhrClient,
   options: CallOptions,

@@ -59,7 +59,7 @@ export class ShareReader {
   }
 
   /**
-   * Adds the patient's name as the issuer gave it, which is known even if her personal details are not
+   * Adds the patient's name as the issuer gave it, which is available even if personal details are not
    * shared.
    */
   withPatientName(banner: BannerView): BannerView {

@@ -15,7 +15,7 @@ interface PeriodInput {
   team: string;
 }
 
-/** Calls for care teams: their members' and their administrators'. */
+/** The worker calls for care team members and their administrators. */
 export const teamCalls = {
   'team.listOwnTeams': listOwnTeams,
   'team.getMembers': getMembers,

@@ -1,4 +1,4 @@
-/** One patient's care periods: who cares for her, admission and referral. */
+/** One patient's care periods: the teams involved, admission and referral. */
 import { DAY_MS } from '#base';
 import { equalBytes, toHex, type Scope } from '#crypto';
 import { openEmergencyOf, type CarePeriod } from '#consensus/ledger';
@@ -43,12 +43,12 @@ export async function getCare(context: WorkerContext, input: { patient: string }
     canConsent: acts.includes('consent'),
     canBar: acts.includes('end-access'),
     hasNotices: notices.isOn,
-    /** The teams to which the doctor of an open emergency can admit her. */
+    /** The teams to which a doctor with an open emergency access can admit the patient. */
     emergencyTeams: ownTeams.filter((team) => !periods.some(({ id }) => id === team.id)),
   };
 }
 
-/** Admits a card's patient, unless the team is her home team, and returns her id. */
+/** Admits the card's holder, unless the team is already the home team, and returns the patient's id. */
 export async function admit(context: WorkerContext, input: { team: string; card: string }): Promise<string> {
   const { client, options } = callerOf(context);
   const [team, card] = [parseHexId(input.team), input.card.trim()];
@@ -62,8 +62,9 @@ export async function admit(context: WorkerContext, input: { team: string; card:
 export type ReferralKind = Scope | 'home';
 
 /**
- * Opens care as a referring doctor, the patient or her guardian. Without `kind`, the team gets the widest scope it may have.
- * `isTask` is false if the team already had care that lasts longer: the ledger then keeps that, and the team learns of no referral.
+ * Opens care as a referring doctor, the patient or a guardian. Without `kind`, the team gets the widest scope
+ * that it is allowed. `isTask` is false if the team already has a longer care period: the ledger keeps that
+ * one, and the team is not notified of the referral.
  */
 export async function refer(
   context: WorkerContext,
@@ -72,7 +73,7 @@ export async function refer(
   const { client, options } = callerOf(context);
   const ids = { patient: parseHexId(input.patient), team: parseHexId(input.team) };
   const card = input.card?.trim();
-  // A team cannot read her profile, so her name must be in the record.
+  // A team cannot read the patient's profile, so the name must be in the record.
   if (equalBytes(ids.patient, client.keys.id)) await writeOwnerOnce(client, ids.patient, options);
   const { height } =
     input.kind === 'home'

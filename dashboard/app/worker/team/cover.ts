@@ -1,4 +1,7 @@
-/** Cover: a colleague stands in for a doctor, with full access, for all her own and her home teams' patients. */
+/**
+ * Cover: a colleague stands in for a doctor, with full access to all of the doctor's own and home team
+ * patients.
+ */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { positionsOf, readCovers, rightOf, rulesAt } from '#consensus/ledger';
 import { ClientError, followState, mapConcurrently } from '#client/sdk';
@@ -11,7 +14,7 @@ import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import type { SerializedError } from '../rpc/protocol.ts';
 import { serializeError } from '../rpc/serialize-error.ts';
 
-/** Each patient has one transaction under way, and a node holds 64 of one sender. */
+/** Each patient needs one transaction in flight, and a node accepts at most 64 from one sender. */
 const PATIENTS_CONCURRENT = 24;
 const NAMES_OPENED_MAX = 50;
 /** Failures that would repeat for every patient. */
@@ -21,27 +24,30 @@ const STOPPING_CODES: ReadonlySet<string> = new Set(['unreachable', 'timed-out',
 export interface LeftOut {
   id: string;
   person: PatientIdentityView;
-  /** `rules`: home doctors cannot name cover yet. `keys`: the doctor lacks her keys. `pending`: it was not tried or did not finish. */
+  /**
+   * `rules`: home doctors cannot name cover yet. `keys`: the doctor lacks the patient's keys. `pending`: the
+   * change was not tried or did not finish.
+   */
   why: 'rules' | 'keys' | 'pending' | SerializedError;
 }
 
-/** What one colleague covers, as the ledger has it. */
+/** One colleague's cover, as recorded on the ledger. */
 export interface Arrangement {
   doctor: string;
   name: string;
-  /** False while the colleague is suspended or gone, and so covers nobody. */
+  /** False while the colleague is suspended or has left, and therefore covers nobody. */
   isActive: boolean;
-  /** The ledger names the colleague for some patient, so there is cover to end. */
+  /** Whether the ledger names the colleague as cover for any patient, so that there is cover to end. */
   isNamed: boolean;
   untilMs: number;
   covered: number;
-  /** Patients of a home team in which the colleague is a doctor too. They need no cover. */
+  /** The number of patients whose home team also includes the colleague. They need no cover. */
   inTeam: number;
   leftOut: LeftOut[];
 }
 
 export interface CoverOverview {
-  /** How many patients a new arrangement is for. */
+  /** The number of patients that a new arrangement would apply to. */
   patients: number;
   arrangements: Arrangement[];
 }
@@ -78,7 +84,7 @@ export async function arrangeCover(context: WorkerContext, terms: Terms): Promis
   };
 }
 
-/** Ends all cover that this doctor named the colleague for, and returns the patients for whom that failed. */
+/** Ends all cover that this doctor gave the colleague, and returns the patients for whom that failed. */
 export async function endAllCover(context: WorkerContext, input: { doctor: string }): Promise<LeftOut[]> {
   const { client } = context.signedIn();
   const covered = coveredBy(await careIndex(context), input.doctor);
@@ -171,7 +177,7 @@ async function describe(context: WorkerContext, index: CareIndex, terms: Terms):
   };
 }
 
-/** A team's patient who is in no roster must be unlocked for her name, so that is done only for the first ones. */
+/** Naming a team patient who is in no roster requires unlocking, so only the first few are named. */
 async function nameEach(
   context: WorkerContext,
   index: CareIndex,
@@ -208,7 +214,7 @@ async function forEachPatient(
   return failures;
 }
 
-/** The doctors who cover for one patient, for her chart. */
+/** The doctors who cover for one patient, shown in the chart. */
 export async function listCover(context: WorkerContext, input: { patient: string }) {
   const { client, patient, options, acts } = await requireInCharge(context, input.patient);
   const covers = await followState(

@@ -7,7 +7,10 @@ import { describeAuditEntries, type AuditEntryView } from '../patient/audit-entr
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** Reads the whole history, and returns each use of a card and the latest line of each key holder in each team, newest first. */
+/**
+ * Reads the whole history, and returns each use of a card and the latest entry for each key holder in each
+ * team, newest first.
+ */
 export async function getKeyHistory(context: WorkerContext, input: WriteTarget) {
   const chart = await requireWriteAccess(context, input.patient);
   const { client, patient, options } = chart;
@@ -35,7 +38,10 @@ export async function getKeyHistory(context: WorkerContext, input: WriteTarget) 
 
 const markOf = (patient: Uint8Array): string => `card ${toHex(patient)}`;
 
-/** The latest uses of her cards that the reader has not acknowledged, newest first. `hasMore`: earlier ones may be new too. */
+/**
+ * The latest card uses that the user has not acknowledged, newest first. `hasMore` is true if there may be
+ * earlier unacknowledged uses.
+ */
 export async function getNewCardUses(
   context: WorkerContext,
   input: WriteTarget,

@@ -1,4 +1,7 @@
-/** The newest set of observations for each of a ward's rows, from a few recent records however long the charts are. */
+/**
+ * Loads the newest observation set for each row of a ward list. It opens only a few recent records, however
+ * long the charts are.
+ */
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { seriesOf } from '#client/clinical';
@@ -14,12 +17,12 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { openTogether } from './ward-banners.ts';
 import { WARD_PATIENTS_MAX } from './ward-list.ts';
 
-/** The pages say "in the last 3 days". */
+/** Must match the "in the last 3 days" text on the pages. */
 const RECENT_MS = 3 * DAY_MS;
 /** Enough for two sets, so that one set that was entered late does not hide a newer one. */
 const RECORDS_OPENED = 14;
 
-/** `none`: nothing was entered recently. `unread`: that is not known. */
+/** `none`: nothing was entered recently. `unread`: it is unknown whether anything was. */
 export type LatestObservations = ObservationSet | 'none' | 'unread';
 
 interface Found {
@@ -28,10 +31,13 @@ interface Found {
   isComplete: boolean;
 }
 
-/** Results read during this sign-in, by patient. They stay valid until her chart changes. */
+/** The results read during this sign-in, keyed by patient. Each stays valid until the chart changes. */
 const remembered = mapPerClient<{ version: string; latest: LatestObservations }>();
 
-/** By patient (hex). It is a call of its own, so that the allergies do not wait for it. */
+/**
+ * Returns the latest observations, keyed by the patient's hex id. It is a separate call, so that it does not
+ * delay the allergies.
+ */
 export async function getLatestObservations(
   context: WorkerContext,
   { patients }: { patients: readonly string[] },
@@ -96,7 +102,7 @@ async function newestSet(chart: ChartAccess, { hits, isComplete }: Found): Promi
   const { opened } = chartOf(chart).records;
   const records = hits.flatMap(({ recordId }) => opened.get(toHex(recordId)) ?? []);
   if (records.length < hits.length) return 'unread';
-  // The chart's own context, so that her age and limits flag a value here as they do there.
+  // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.
   const series = seriesOf(records.map(toSeriesRecord), await loadDisplayContext(chart, records));
   return observationSets(series)[0] ?? nothing;
 }

@@ -1,4 +1,4 @@
-/** A patient's teams and card, as she or her guardian manages them. */
+/** The calls with which a patient or guardian manages the patient's teams and card. */
 import { equalBytes } from '#crypto';
 import { writeOwnerOnce } from '#client/sdk';
 import { lookUpPerson, parseHexId } from '../directory.ts';
@@ -29,7 +29,7 @@ export async function blockCard(context: WorkerContext, input: WriteTarget) {
   return { height };
 }
 
-/** Replaces her card, and returns what is printed on the new one. */
+/** Replaces the patient's card, and returns the details to print on the new one. */
 export async function issueOwnCard(context: WorkerContext, input: WriteTarget) {
   const chart = await requireWriteAccess(context, input.patient);
   const { client, patient, options } = chart;

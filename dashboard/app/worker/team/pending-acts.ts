@@ -1,4 +1,7 @@
-/** Joint acts that wait for a second person. The ledger decides who may approve; this only chooses whom to ask. */
+/**
+ * Joint actions that await a second person's approval. The ledger decides who may approve; this module only
+ * chooses whom to ask.
+ */
 import { MINUTE_MS } from '#base';
 import { cardIdOf, equalBytes, teamIdOf, toHex } from '#crypto';
 import {
@@ -29,7 +32,10 @@ import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-ident
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { leadsOf, lookUpTeams } from './teams.ts';
 
-/** A person can become a party to an act that is already listed, for example by joining a team. */
+/**
+ * Recount periodically, because a user can become a party to an existing action, for example by joining a
+ * team.
+ */
 const RECOUNT_MS = 15 * MINUTE_MS;
 
 type ListedAct = PendingAct & { listedAt: Uint8Array };
@@ -46,8 +52,8 @@ export async function listPendingActs(context: WorkerContext) {
 }
 
 /**
- * Runs after every block, so it unlocks no record and skips the lists of other institutions. An approval does not shorten a
- * list, so the acts are read again for as long as one waits for this person.
+ * Runs after every block, so it unlocks no record and skips the lists of other institutions. An approval does
+ * not shorten a list, so the actions are reread for as long as any awaits this user.
  */
 export async function countPendingActs(context: WorkerContext): Promise<number> {
   const { client, options } = callerOf(context);
@@ -61,10 +67,13 @@ export async function countPendingActs(context: WorkerContext): Promise<number> 
   });
 }
 
-/** `isComplete` is false if the first person lost her right meanwhile, so that the act waits again. `card` is an approved card's state. */
+/**
+ * Approves an action. `isComplete` is false if the proposer has since lost the right, so that the action is
+ * pending again. `card` is an approved card's state.
+ */
 export async function approveAct(context: WorkerContext, input: { id: string }) {
   const { client, options } = callerOf(context);
-  // Sending an act that a colleague has just approved would propose it again.
+  // Check first: submitting an action that a colleague has just approved would propose it again.
   const act = (await findActs(context)).find(({ id, canApprove }) => canApprove && toHex(id) === input.id);
   if (act === undefined) throw errorFor('act-not-pending');
   const { height } = await (act.kind === 'card.set'
@@ -75,11 +84,11 @@ export async function approveAct(context: WorkerContext, input: { id: string }) 
   return { height, isComplete: waiting === undefined, card };
 }
 
-/** The acts to which the signed-in person is a party, newest first. */
+/** The actions to which the signed-in user is a party, newest first. */
 async function findActs(context: WorkerContext, { isHomeOnly = false } = {}) {
   const { client, options } = callerOf(context);
   const me = await ownPerson(client, options);
-  // An act about a patient is listed at her institution, which need not be her doctor's.
+  // An action about a patient is listed at the patient's institution, which may differ from the doctor's.
   const homes =
     me.role === 'doctor' && !isHomeOnly ? currentInstitutions(client).map(({ id }) => id) : [me.home];
   const lists = await Promise.all(
@@ -157,7 +166,7 @@ async function describeAct(context: WorkerContext, act: ListedAct) {
   };
 }
 
-/** A team's proposed settings, beside its present ones if it exists. */
+/** A team's proposed settings, with its current settings if it already exists. */
 async function describeTeamChange(context: WorkerContext, home: Uint8Array, body: Bodies['team.set']) {
   const { client, options } = callerOf(context);
   const describe = async ({ profile, scope, leads, successor }: Bodies['team.set']) => ({

@@ -10,18 +10,21 @@ import type { TeamPeriod } from '../care/care-facts.ts';
 import { lookUpPeople } from '../directory.ts';
 import { patientReference, type ChartAccess } from '../record/chart-access.ts';
 
-/** The letter is written before the care opens, and a draft that failed in between can be sent again for this long. */
+/**
+ * The letter is written before care opens. If sending fails in between, the draft can be resent within this
+ * period.
+ */
 export const LETTER_LEAD_MS = 7 * DAY_MS;
 export const LETTER_LENGTH_MAX = 20_000;
-/** The only category for new documents that a team with the summary can read and write. */
+/** The only category for new documents that a team with the summary scope can read and write. */
 const SUMMARY_CATEGORY = 'emergency';
 const CATEGORIES = ['procedure', 'document', 'other', SUMMARY_CATEGORY];
 
 interface Addressee {
-  /** Hex. */
+  /** The team's hex id. */
   team: string;
   teamName: string;
-  /** The team has only the summary. */
+  /** Whether the team has only the summary scope. */
   isSummary: boolean;
 }
 
@@ -33,7 +36,10 @@ export interface Referral {
   isUrgent: boolean;
   letter: string;
   accepted: { by: string; timeMs: number } | null;
-  /** Its records could not all be read, so the urgency, the letter or an acceptance may be missing. */
+  /**
+   * Whether some of the referral's records could not be read, so that the urgency, the letter or an
+   * acceptance may be missing.
+   */
   isIncomplete: boolean;
 }
 
@@ -88,7 +94,10 @@ export function acceptanceRecord(chart: ChartAccess, to: Addressee): UploadRecor
   return addressed(resourceRecord(task, { author }), to);
 }
 
-/** The newest referral behind a care period; null if there is none. Only what clinicians wrote counts. */
+/**
+ * The newest referral that led to a care period; null if there is none. Only records written by clinicians
+ * count.
+ */
 export async function readReferral(
   { client, patient, options, isSummary }: ChartAccess & { isSummary: boolean },
   period: TeamPeriod,

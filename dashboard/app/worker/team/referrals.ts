@@ -36,9 +36,9 @@ export interface ReferralRow extends Referral {
   teamName: string;
 }
 
-/** What the care index keeps of one team's referral. */
+/** The care index's cached data about one team's referral. */
 export interface ReferralCheck {
-  /** The care period and the state of the chart for which it is valid. */
+  /** Identifies the care period and chart state for which this check is valid. */
   mark: string;
   retryAtMs?: number;
   found: (Referral & { teamName: string }) | null;
@@ -54,7 +54,7 @@ export async function listReferrals(context: WorkerContext): Promise<ReferralRow
   const { client } = context.signedIn();
   const saved = await savedCareIndex(client);
   const index = saved.timeMs === 0 ? await careIndex(context) : saved;
-  // The count and the panel ask at the same moment, and must not both open the records.
+  // The count and the panel request this at the same time, so serialise them to open the records only once.
   const queue = updates(client).get('update') ?? new SerialQueue();
   updates(client).set('update', queue);
   await queue.run(() => updateChecks(context, index));
@@ -71,7 +71,10 @@ export async function countOpenReferrals(context: WorkerContext): Promise<number
   return (await listReferrals(context)).filter(({ accepted }) => accepted === null).length;
 }
 
-/** The referrals behind one patient's running care, to whichever team. The referrer sees here who has accepted. */
+/**
+ * The referrals that led to one patient's active care, for all teams. The referrer uses this to see who has
+ * accepted.
+ */
 export async function listChartReferrals(
   context: WorkerContext,
   input: { patient: string },
@@ -95,12 +98,12 @@ export interface ReferralLetterInput {
   isSummary: boolean;
   isUrgent: boolean;
   letter: string;
-  /** With `nowMs`, it makes a retry store the same records. */
+  /** Together with `nowMs`, this makes a retry store the same records. */
   submission: string;
   nowMs: number;
 }
 
-/** Stores a referral's records. It comes before `refer`, because a handover ends the writer's access. */
+/** Stores a referral's records. Call it before `refer`, because a handover ends the writer's access. */
 export async function writeReferral(context: WorkerContext, input: ReferralLetterInput): Promise<true> {
   const chart = await requireInCharge(context, input.patient, 'refer');
   const { client, patient, options } = chart;
@@ -144,7 +147,7 @@ interface ReferredPeriod {
   period: TeamPeriod;
 }
 
-/** The periods that may have a referral behind them, in the teams where the user is a clinician. */
+/** The care periods that may have come from a referral, in the teams where the user is a clinician. */
 function referredPeriods({ patients, teams }: CareIndex): ReferredPeriod[] {
   const clinical = teams.filter(({ job }) => job !== 'receptionist' && job !== 'program');
   // A practice that takes over thousands of patients gets no letters, and must not open every chart to learn that.

@@ -32,7 +32,9 @@ export const teamRow = (client: PhrClient, team: CareTeam): TeamRow => ({
   isMine: team.job !== null || team.members.some(({ person }) => equalBytes(person, client.keys.id)),
 });
 
-/** Names teams. A patient may bar any id, so one that is not a team is shown by its first digits. */
+/**
+ * Looks up team names. A patient may bar any id, so an id that is not a team is shown by its first digits.
+ */
 export async function lookUpTeams(
   client: PhrClient,
   ids: readonly Uint8Array[],
@@ -67,7 +69,7 @@ export interface OwnTeamRow extends TeamRow {
   isReceptionist: boolean;
   /** False before version 5 of the rules. */
   hasRoster: boolean;
-  /** Staff whose job this lead has yet to choose. */
+  /** The number of staff members who still need this lead to assign a job. */
   jobsToChoose: number;
 }
 
@@ -96,7 +98,7 @@ export async function listAllTeams(context: WorkerContext): Promise<TeamRow[]> {
     .toSorted(byName);
 }
 
-/** A team's members and receptionists and, for a lead, the colleagues whom she could add. */
+/** A team's members and receptionists and, for a lead, the colleagues who could be added. */
 export async function getMembers(context: WorkerContext, input: { team: string }) {
   const { client, options } = callerOf(context);
   const [team] = await client.teams.find([parseHexId(input.team)], options);
@@ -126,8 +128,8 @@ export async function getMembers(context: WorkerContext, input: { team: string }
 }
 
 /**
- * Who can renew a team's key that is due, and who alone holds earlier keys. `renewal` is null if the signed-in person can,
- * because her visit renews it.
+ * Lists who can renew a team key that is due, and who is the sole holder of earlier keys. `renewal` is null
+ * if the signed-in user can renew it, because opening the page does so.
  */
 async function pendingKeyWork(
   client: PhrClient,
@@ -187,7 +189,10 @@ export async function addMember(
   return true;
 }
 
-/** Repairs the keys of the signed-in person's teams. One failure does not stop the others, and only a lead is told of it. */
+/**
+ * Repairs the keys of the signed-in user's teams. One failure does not stop the others, and is reported only
+ * to a lead.
+ */
 export async function renewKeys(context: WorkerContext): Promise<true> {
   const { client, options } = callerOf(context);
   const failures: unknown[] = [];

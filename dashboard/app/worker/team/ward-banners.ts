@@ -1,4 +1,4 @@
-/** The names and allergies of many patients, read in steps that all of them share: keys and logs, then records. */
+/** Reads the names and allergies of many patients in shared batches: first keys and logs, then records. */
 import { toHex } from '#crypto';
 import { buildPatientBanner } from '#client/clinical';
 import { readCheckpoint } from '#consensus/ledger';
@@ -39,7 +39,8 @@ const SLOW_CHARTS_TOGETHER = 3;
 
 /**
  * Reads each patient's row. A record that cannot be read is marked as such, and does not block the others.
- * @param onRows gets all rows while some are still loading; `person` names those meanwhile
+ * @param onRows receives all rows while some are still loading; `person` supplies the names of the loading
+ * rows
  */
 export async function readWardRows(
   context: WorkerContext,

@@ -1,4 +1,7 @@
-/** What a ward's rows show beside the name. Every patient is told who got her keys, so only one page is unlocked. */
+/**
+ * The details that a ward's rows show beside each name. Every key request is reported to its patient, so only
+ * one page of patients is unlocked.
+ */
 import { ClientError } from '#client/sdk';
 import { savedCareIndex } from '../care/care-index.ts';
 import { personOf, rememberName } from '../care/patient-names.ts';
@@ -8,7 +11,9 @@ import { readWardRows, type WardRow } from './ward-banners.ts';
 
 export const WARD_PATIENTS_MAX = 64;
 
-/** The allergies of these patients (hex), in order. Names that no roster has are kept for the search. */
+/**
+ * The allergies of these patients (hex ids), in order. Names that are in no roster are cached for the search.
+ */
 export async function getWardList(
   context: WorkerContext,
   { patients }: { patients: readonly string[] },

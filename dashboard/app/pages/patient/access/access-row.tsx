@@ -21,11 +21,11 @@ export interface SectionProps {
 interface AccessRowProps {
   name: string;
   facts: ComponentChildren;
-  /** Anybody but `caller` replaces the actions with a sentence that says who can end it. */
+  /** Who can end this access. For any value but `caller`, an explanation replaces the buttons. */
   whoCanEnd: WhoCanEnd;
-  /** The buttons that end it. */
+  /** The buttons that end the access. */
   end: ComponentChildren;
-  /** Other buttons, shown before those. */
+  /** Other buttons, shown before the `end` buttons. */
   actions?: ComponentChildren;
   children?: ComponentChildren;
 }
@@ -50,7 +50,7 @@ export function AccessRow({ name, facts, whoCanEnd, end, actions, children }: Ac
   );
 }
 
-/** What somebody can read now, or why she cannot. */
+/** Shows what a person can currently read, or why they cannot read anything. */
 export function ReadsTag(props: { reads: 'full' | 'summary' | null; obstacle: AccessObstacle | null }) {
   const { reads, obstacle } = props;
   if (obstacle !== null) return <Tag tone="wait">{t(`access.obstacle.${obstacle}`)}</Tag>;
@@ -59,19 +59,19 @@ export function ReadsTag(props: { reads: 'full' | 'summary' | null; obstacle: Ac
 
 interface AskFirstProps<N extends CallName> {
   action: string;
-  /** Who or what it concerns. */
+  /** The name of the person, team or device concerned. */
   name: string;
-  /** By default the action and the name. */
+  /** The dialog title. Defaults to the action and the name. */
   title?: string;
   kind?: ButtonKind;
   call: N;
   input: InputOf<N>;
   onDone: (output: OutputOf<N>) => void;
-  /** The consequences. */
+  /** An explanation of the consequences. */
   children: ComponentChildren;
 }
 
-/** A button that says what will follow before it makes its call. */
+/** A button that explains the consequences and asks for confirmation before making its call. */
 export function AskFirst<N extends CallName>({ name, title, kind = 'danger', ...dialog }: AskFirstProps<N>) {
   const [isOpen, setOpen] = useState(false);
   const label = `${dialog.action}: ${name}`;
@@ -87,7 +87,7 @@ export function AskFirst<N extends CallName>({ name, title, kind = 'danger', ...
   );
 }
 
-/** Each way in which somebody can read now, with the row of the list that gives it. */
+/** Lists every source of current read access, with the row that grants it. */
 function readingGrounds({ doctors, covers, guardians, teams, shares, emergencies }: AccessView) {
   const personal = (
     rows: readonly AccessView['doctors' | 'covers' | 'guardians' | 'emergencies'][number][],
@@ -110,7 +110,7 @@ function readingGrounds({ doctors, covers, guardians, teams, shares, emergencies
   ];
 }
 
-/** Warns that ending `row` leaves some of its people another way to read. */
+/** Warns that some people in `row` will still have access from another source after it ends. */
 export function RemainingAccess({ list, row }: { list: AccessView; row: object }) {
   const grounds = readingGrounds(list);
   const people = new Set(grounds.filter((one) => one.row === row).map(({ id }) => id));

@@ -6,7 +6,7 @@ import { personNameText } from '../../common/name-text.ts';
 import { textFor } from '../ward-text.ts';
 import { AccessRow, AskFirst, ReadsTag, RemainingAccess, type SectionProps } from './access-row.tsx';
 
-/** Running emergencies, and whether a doctor can start one. */
+/** Lists active emergency accesses, and says whether a doctor can start one. */
 export function Emergencies({ ward, list, onDone }: SectionProps) {
   const { emergencies, emergencyAccess } = list;
   const isOn = emergencyAccess.kind !== 'off';

@@ -14,11 +14,14 @@ import { CallResult } from '../../common/call-result.tsx';
 import { textFor } from '../ward-text.ts';
 import type { SectionProps } from './access-row.tsx';
 
-/** Erases the account with its whole record: at once for a patient who has her keys, and otherwise after a wait. */
+/**
+ * Erases the account and its whole record: immediately if the patient has the keys, and otherwise after a
+ * waiting period.
+ */
 export function EraseAccount(section: SectionProps) {
   const { ward, list } = section;
   const [isOpen, setOpen] = useState(false);
-  // Under rules without a wait for objections, the pages let only the patient erase.
+  // Under rules versions without an objection period, only the patient is offered erasure.
   if (list.erasure === 'not-allowed' || (list.erasure === 'now' && ward !== '')) return null;
   const title = textFor(ward, 'access.erase');
   const close = (): void => setOpen(false);

@@ -88,7 +88,7 @@ function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardia
   );
 }
 
-/** A guardian who was given the keys lacks the newest, or a former one still has them. */
+/** Whether a guardian who was given the keys lacks the latest ones, or a former guardian still has them. */
 const needsRenewal = ({ state, keys }: GuardianRow): boolean =>
   state === 'active' ? keys === 'older' : (state === 'ended' || state === 'over') && keys === 'newest';
 

@@ -12,7 +12,7 @@ import { ShareAgainNotice } from '../../sharing/share-again-notice.tsx';
 import { recordedPeriodLines } from '../../sharing/share-period.ts';
 import { AccessRow, AskFirst, ReadsTag, RemainingAccess, type SectionProps } from './access-row.tsx';
 
-/** What is shared with doctors and studies. `height` is the block of the last change on the page. */
+/** Lists the shares with doctors and studies. `height` is the block of the last change made on the page. */
 export function Shares({ ward, list, onDone, height }: SectionProps & { height: number | undefined }) {
   const unread = useUnreadConsults();
   return (

@@ -4,7 +4,7 @@ import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { fileSizeText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 
-/** The files that an import keeps as they are. `count` includes those beyond the list. */
+/** Lists the files that an import stores unchanged. `count` includes files that are not listed. */
 export function DocumentList({ documents, count }: { documents: readonly DocumentPreview[]; count: number }) {
   if (documents.length === 0) return null;
   return (

@@ -47,7 +47,7 @@ export function importedPersonName(people: People, { id, name }: People[number])
   return name ?? t(people.length === 1 ? 'patient.import.unnamed' : 'patient.import.unnamed.one', { id });
 }
 
-/** Why reading the file failed, and what to do. */
+/** Explains why the file could not be read, and what to do. */
 function failureText({ code, line, limit }: NonNullable<ImportOverview['failure']>): string {
   if (limit !== undefined) return t('patient.import.too-large', { reason: limitReason(limit) });
   if (code === 'breaks-off' && line !== undefined) return t('patient.import.breaks', { line });

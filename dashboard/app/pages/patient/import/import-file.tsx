@@ -29,7 +29,7 @@ import { ImportResultNotice } from './import-report.tsx';
 
 type Chosen = ImportPreviewInput['file'];
 
-/** One file as itself; a folder or several files as one import. */
+/** Treats a single file as one import, and combines a folder or several files into one import. */
 function chosenOf(files: readonly File[]): Chosen | undefined {
   const [first] = files;
   if (first === undefined || (files.length === 1 && first.webkitRelativePath === '')) return first;
@@ -130,7 +130,10 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
   );
 }
 
-/** A browser's dialog takes either files or a folder. Choosing in one field empties the other, by giving it a new key. */
+/**
+ * A browser's file dialog accepts either files or a folder. Choosing in one field resets the other by
+ * changing its key.
+ */
 function Pickers({ onChoose }: { onChoose: (files: File[]) => void }) {
   const [keys, setKeys] = useState({ files: 0, folder: 0 });
   const choose = (other: keyof typeof keys) => (files: File[]) => {

@@ -232,7 +232,7 @@ function meaningName(meaning: string): string {
   return t(`patient.import.ask.column.${isOffered ? role : 'none'}`);
 }
 
-/** The unit of a column, and what a column holds. */
+/** Asks for a column's unit and for what it contains. */
 function ColumnQuestions({
   open,
   values,

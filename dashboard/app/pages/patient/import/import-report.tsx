@@ -7,7 +7,7 @@ import { t } from '../../../i18n/translate.ts';
 import { DocumentList } from './document-list.tsx';
 import { limitReason, SkippedRowsTable } from './skipped-rows.tsx';
 
-/** What an import stored, and what it did not. */
+/** Reports what an import stored and what it skipped. */
 export function ImportResultNotice({
   report,
   chartPath,

@@ -7,7 +7,7 @@ import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
 
 type RejectKey = Extract<TranslationKey, `patient.import.reject.${string}`>;
 
-/** Which limit was exceeded, to follow the name of a file or a line. */
+/** Describes the exceeded limit. The text is shown after a file name or line number. */
 export function limitReason({ kind, max }: ImportLimit): string {
   const isBytes = kind === 'bytes' || kind === 'unpackedBytes';
   return t(`patient.import.limit.${kind}`, { max: isBytes ? fileSizeText(max) : numberText(max) });

@@ -8,8 +8,8 @@ import { t } from '../../../i18n/translate.ts';
 import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
 
 /**
- * Offers to undo the last import after its page was left, since a wrong file is usually noticed in the
- * record.
+ * Offers to undo the last import after the user has left the import page, since a wrong file is usually
+ * noticed in the record.
  */
 export function UndoLastImport() {
   const state = useCall('patient.lastImport', undefined);

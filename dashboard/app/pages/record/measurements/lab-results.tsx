@@ -6,7 +6,10 @@ import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import { Sparkline } from './sparkline.tsx';
 
-/** The newest result of each test, urgent ones first, with its range and trend. `base`: where the pages of the record are. */
+/**
+ * The newest result of each test, urgent ones first, with its range and trend. `base` is the path of the
+ * record's pages.
+ */
 export function LabResults(props: { results: readonly LabResultView[]; base: string; caption?: string }) {
   const { results, base, caption = t('record.results.title') } = props;
   if (results.length === 0) return null;

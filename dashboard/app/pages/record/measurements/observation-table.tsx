@@ -16,13 +16,13 @@ const SIGNS = MANUAL_MEASURES.filter(({ field }) => field !== 'diastolic').map((
   unit,
 }));
 
-/** `earlier`: how many older sets of this month and last are left out. */
+/** `earlier` is the number of older sets from this month and last month that are not shown. */
 export function ObservationTable(props: { sets: readonly ObservationSet[]; earlier: number; base: string }) {
   const { earlier, base } = props;
   const valueOf = (set: ObservationSet, code: string) => set.values.find((one) => one.code === code);
   const sets = props.sets.filter((set) => SIGNS.some(({ code }) => valueOf(set, code)));
   const signs = SIGNS.filter(({ code }) => sets.some((set) => valueOf(set, code)));
-  // A single value already has its tile.
+  // A single value is already shown in its tile.
   if (sets.length * signs.length < 2) return null;
   const title = t('record.observations');
   return (

@@ -47,7 +47,7 @@ export function Page({ parameters }: PageProps) {
     >
       <RecordAccessGuard state={state} chart={chart}>
         {(page) => (
-          // An empty month widens to a year, unless the reader asked for the month.
+          // If the month has no data, widen the period to a year, unless the user chose the month.
           <Results
             page={page}
             addTo={

@@ -8,7 +8,7 @@ import { LabValue } from './lab-results.tsx';
 import { MeasurementPlots } from './measurement-plots.tsx';
 import type { ChartLocation } from '../chart-location.ts';
 
-/** How the tests of one record changed over the years; nothing for what was measured once. */
+/** Plots the history of each test in a record. Tests with only one result are omitted. */
 export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocation; record: string }) {
   const state = useCall('record.getTrend', { ...chartRef, record });
   return (

@@ -26,7 +26,7 @@ export interface TypedReading {
 }
 
 export interface ObservationsInput extends FormInput {
-  /** Hex; empty for the writer's own record. */
+  /** The patient's hex id; empty for the writer's own record. */
   patient: string;
   readings: readonly TypedReading[];
   /** A FHIR dateTime with its offset. */
@@ -43,7 +43,10 @@ export async function addObservations(context: WorkerContext, input: Observation
   );
 }
 
-/** The readings with the flags that the chart gives them. It works for a set that still waits in the outbox too. */
+/**
+ * The readings with the flags that the chart gives them. This also works for a set that is still queued in
+ * the outbox.
+ */
 export async function assessObservations(
   context: WorkerContext,
   input: ObservationsInput,

@@ -18,11 +18,11 @@ import { findAndOpenRecords, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
-/** One result, in a number or in words. */
+/** One numeric or text result. */
 export interface LabValueView {
   /** The hex id of its record. */
   record: string;
-  /** With its unit, as the laboratory wrote it. */
+  /** The value with its unit, as the laboratory wrote it. */
   value: Phrase;
   time: Phrase;
   /** For sorting; 0 if it has no date. */
@@ -33,7 +33,7 @@ export interface LabValueView {
   status: Phrase;
 }
 
-/** A current result of a test, and the numbers before it. */
+/** A test's current result, with its earlier numeric values. */
 export interface LabResultView extends LabValueView {
   course: SeriesView;
 }
@@ -68,7 +68,7 @@ export function labResultViews(
 export interface TrendView {
   /** The LOINC code of a vital sign's plot; empty for anything else. */
   sign: string;
-  /** Plots of the tests that have more than one number, over the whole life. */
+  /** Plots of the full history of each test that has more than one numeric result. */
   found: SeriesView[];
   /** The tests that have more than one result, with all of them as reported, newest first. */
   histories: { name: Phrase; results: LabValueView[] }[];
@@ -95,7 +95,8 @@ export async function getTrend(chart: ChartAccess, input: { record: string }): P
     return { tests, isComplete: found.isComplete };
   };
   const first = await load({ anyOf });
-  // Reports and specimens say which organism or specimen a result is of. Without them, different tests would merge.
+  // Reports and specimens identify a result's organism or specimen. Without them, different tests would be
+  // merged.
   const needsReports =
     isLabResult(one[0]?.resource) &&
     first.tests.some(

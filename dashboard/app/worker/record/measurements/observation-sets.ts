@@ -18,7 +18,7 @@ export interface ObservationValue {
   code: string;
   /** The hex id of its record. */
   record: string;
-  /** With its unit. */
+  /** The value with its unit. */
   value: Phrase;
   /** In the sign's own unit; systolic and diastolic for a blood pressure, with null for a missing part. */
   numbers: (Pick<SeriesReading, 'value' | 'bound'> | null)[];

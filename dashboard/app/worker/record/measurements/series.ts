@@ -28,7 +28,7 @@ export interface SeriesView {
     code: string;
     /** The normal range, or null if there is none. An open side is infinite. */
     usual: [number, number] | null;
-    /** For each time; NaN where this part was not measured. */
+    /** One value per timestamp; NaN where this component was not measured. */
     values: Float64Array;
     /** 1 for values that were entered by hand; null for laboratory results. */
     isEntered: Uint8Array | null;
@@ -120,7 +120,7 @@ const sideOf = (bound: SeriesReading['bound']): number => (bound === undefined ?
 const levelOf = (flags: readonly ResultFlag[]): number =>
   flags.includes('critical') ? 2 : Math.min(1, flags.length);
 
-/** The dated numbers of a test from the first until now, with the laboratory's range. */
+/** Plots a test's dated numeric results from the first until now, with the laboratory's range. */
 export function labResultPlot(
   { test, name, unit, range, results }: LabResultSeries,
   toMs: number,

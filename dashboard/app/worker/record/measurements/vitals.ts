@@ -21,7 +21,7 @@ import type { ChartAccess } from '../chart-access.ts';
 export interface VitalView {
   /** The LOINC code; the panel's for a blood pressure. */
   code: string;
-  /** With its unit. */
+  /** The value with its unit. */
   value: Phrase;
   timeMs: number;
   /** Typed in by somebody, or measured by a device. */
@@ -51,7 +51,7 @@ export const latestVitals = (all: readonly Series[]): VitalView[] =>
 /** A record is filed under its local month, which may be a day behind UTC. */
 const ZONE_MARGIN_MS = DAY_MS;
 
-/** Every series in the months that the span touches; without `fromMs`, in a whole life. */
+/** Loads every series in the months that overlap the span, or in the whole history if `fromMs` is omitted. */
 export async function loadVitalSeries(
   chart: ChartAccess,
   { fromMs, toMs }: { fromMs?: number; toMs: number },
