@@ -160,7 +160,7 @@ function visibleOption(flags: string, spec: OptionSpec): Option {
   const option = createOption(flags, spec);
   if (spec.env !== undefined) option.env(spec.env);
   if (spec.group !== undefined) option.helpGroup(spec.group);
-  // For help and completion only: the command checks the value when it narrows its type.
+  // The choices are used only for help and completion. The command itself validates the value.
   if (spec.choices !== undefined) option.argChoices = [...spec.choices];
   return option;
 }

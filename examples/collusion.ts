@@ -84,7 +84,7 @@ const rekeyIndex = terms.compartments[0]?.rekey ?? 0;
 const rekey = grant.rekeys[rekeyIndex];
 if (rekey === undefined) throw new Error('unreachable');
 
-/** What Bob contributes to the collusion: d_j. */
+/** Bob's contribution to the collusion: d_j. */
 const d = toInteger(
   hashToScalar(
     DOMAIN.delegation,
@@ -95,7 +95,7 @@ const d = toInteger(
     backend.group.multiply(bob.delegate.secret, rekey.X),
   ),
 );
-/** What the proxies contribute: their shares. */
+/** The proxies' contribution: their shares. */
 const pooled = nodes.map((node, i) => {
   const box = grant.nodeShares[i]?.box ?? new Uint8Array(0);
   const init = { node, issuer, grantId: grant.grantId, index: i + 1, rekeys: [...grant.rekeys], box };

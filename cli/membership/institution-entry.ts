@@ -14,8 +14,8 @@ import type { Institution } from '#consensus/ledger';
 import { institutionFingerprint } from '#client/sdk';
 
 /**
- * What an institution gives the others before the first block: its public node key, its addresses, and the
- * public keys of its first administrators. The entries are combined into the genesis file.
+ * An institution's entry, which it gives to the others before the first block: its public node key, its
+ * addresses, and the public keys of its first administrators. The entries are combined into the genesis file.
  */
 export const INSTITUTION_ENTRY_FORMAT = 'phr-mesh/institution/1';
 /** Most decisions need two administrators, so an institution with three can lose one. */

@@ -6,7 +6,7 @@ export function chunks<T>(items: readonly T[], size: number): T[][] {
   return Array.from({ length: count }, (_, i) => items.slice(i * size, (i + 1) * size));
 }
 
-/** One item for each key: the last one that has it, in the position of the first. */
+/** Deduplicates items by key. It keeps the last item with each key, in the position of the first. */
 export const uniqueBy = <T>(items: readonly T[], keyOf: (item: T) => string): T[] => [
   ...new Map(items.map((item) => [keyOf(item), item])).values(),
 ];

@@ -36,7 +36,7 @@ export type ConnectInit = KeysOrUnlock &
   };
 
 /**
- * Connects a person to her institution's node and returns her client. The client signs in by itself when a call needs
+ * Connects a person to her institution's node and returns her client. The client signs in automatically when a call needs
  * a session, and verifies the node's answers against the genesis.
  *
  * @example

@@ -26,7 +26,10 @@ import { verifyRecords } from './verify-records.ts';
 /** A node's bookkeeping of its stored blocks. A backup holds different blocks, so a restored node must rebuild it. */
 const INVENTORY_NAMESPACES = ['copies-seen-through', 'bodies-read'];
 const ACCOUNTS = dirname(BACKUP_DATABASES.accounts);
-/** The same layout as a data directory. The ledger is moved last, so a node that has it also has the rest. */
+/**
+ * The parts of a backup, laid out like a data directory. The ledger is moved last, so a node that has it also
+ * has the rest.
+ */
 const PARTS = [BACKUP_BLOCKS_DIRECTORY, ACCOUNTS, dirname(BACKUP_DATABASES.ledger)];
 
 /**

@@ -34,7 +34,7 @@ export interface ExportRun {
   readonly grant?: Uint8Array | undefined;
   /** `YYYY-MM` values and `all`; every month if omitted. */
   readonly months?: readonly string[];
-  /** For the research format; years by default. */
+  /** The precision of dates in the research format. Default: years. */
   readonly dates?: ResearchDates | undefined;
   readonly timeMs: number;
   readonly options: CallOptions;
@@ -58,7 +58,7 @@ export interface ExportReport {
   readonly unresolved?: number;
   /** The first grant of the share, when a later part of it was exported. */
   readonly partOf?: string;
-  /** Why records may be missing. */
+  /** The reasons why records may be missing. */
   readonly gaps: readonly ChartGap['reason'][];
 }
 

@@ -36,7 +36,10 @@ const checkpointSchema = z.strictObject({
     .optional(),
 });
 
-/** Where an earlier run stopped; undefined when there was none. @throws UsageError */
+/**
+ * Reads the position at which an earlier run stopped, or undefined if there was no such run. @throws
+ * UsageError
+ */
 export function readImportCheckpoint(
   file: string,
   patient: string,

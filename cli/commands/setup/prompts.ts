@@ -20,7 +20,7 @@ export interface SetupAnswers {
   backupDirectory: string;
   /** Files with the public keys of administrators. */
   administrators: string[];
-  /** One for each administrator whose keys are made here. */
+  /** The passphrases of the administrators whose keys are made here. */
   passphrases: string[];
 }
 

@@ -27,7 +27,7 @@ import {
 export interface NewCredential {
   readonly kind: WrapKind;
   readonly secrets: AccountSecrets;
-  /** For a passphrase, the account name. */
+  /** The credential's label. For a passphrase, it is the account name. */
   readonly label: string;
   readonly labelKey: Uint8Array;
   /** Contents to wrap instead of the root and the account's id. */

@@ -27,7 +27,7 @@ import type { Hit } from '../search/search.ts';
 
 /** A decrypted record without its keywords. */
 export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin' | 'writerRole'> & {
-  /** For an entry of the emergency summary, whose hit is the summary's. */
+  /** The authorship of an entry quoted from the emergency summary. Such an entry has the summary's hit. */
   readonly quotedAuthorship?: Authorship | undefined;
 };
 

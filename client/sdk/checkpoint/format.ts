@@ -55,7 +55,7 @@ export type CheckpointList =
   | 'appointments'
   | 'measurements';
 
-/** What a checkpoint says about the sources of the key information that it does not list. */
+/** A checkpoint's data about the sources of the key information that it does not list. */
 export interface CheckpointHistory {
   readonly counts: readonly HistoryCount[];
   /**

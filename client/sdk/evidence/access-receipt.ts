@@ -40,7 +40,7 @@ export interface VerifiedReceipt {
   readonly records: readonly Uint8Array[];
   /** The nodes whose conversions are in the receipt, each with a valid proof. */
   readonly proxies: readonly Uint8Array[];
-  /** Their names, from the genesis or, for later members, proven by the file itself. */
+  /** The nodes' names. They come from the genesis or, for later members, from proofs in the file. */
   readonly proxyNames: readonly string[];
   /** The height of the state which proves that the grant had not been revoked at the time of the access. */
   readonly provenAtHeight: number;

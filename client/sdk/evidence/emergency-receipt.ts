@@ -61,7 +61,7 @@ export interface VerifiedEmergency {
   readonly records: readonly Uint8Array[];
   /** The institutions that signed a release of exactly these records. */
   readonly nodes: readonly Uint8Array[];
-  /** Their names, from the genesis or, for later members, proven by the file itself. */
+  /** The institutions' names. They come from the genesis or, for later members, from proofs in the file. */
   readonly nodeNames: readonly string[];
 }
 

@@ -15,7 +15,7 @@ import { accessProofToCbor, parseAccessProof, verifyAccessProof, type AccessProo
 /** Evidence that a node signed, for a committed access request, a conversion that its own proof does not support. */
 export interface FalseConversion {
   readonly node: Uint8Array;
-  /** Its name, from the genesis or, for a later member, proven by the file itself. */
+  /** The node's name. It comes from the genesis or, for a later member, from a proof in the file. */
   readonly nodeName: string;
   readonly access: Uint8Array;
   /** The index of the first item of the access request whose conversion is false. */

@@ -1,4 +1,4 @@
-/** Who can give a patient's keys to somebody whose own keys have changed. */
+/** Finds the people who can give a patient's keys to somebody whose own keys have changed. */
 import { equalBytes } from '#crypto';
 import {
   hasBoxSince,

@@ -41,7 +41,7 @@ export interface LoadedGenerations extends GenerationChain {
   /** The serials since the patient's last restart that did not open. */
   readonly lacking: readonly number[];
   readonly supplements: readonly AuthoredSupplement[];
-  /** Why a box or a supplement could not be used. */
+  /** The errors for boxes or supplements that could not be used. */
   readonly faults: readonly ClientError[];
   /** True if this reader is suspended, and may be able to open more after reinstatement. */
   readonly isSuspended: boolean;

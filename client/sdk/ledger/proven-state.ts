@@ -51,10 +51,10 @@ export interface ProvenValues {
   readonly height: number;
   /** The newest head of this answer; null at height 0. */
   readonly header: Header | null;
-  /** By key as hex. */
+  /** The values, by hex key. */
   readonly values: ReadonlyMap<string, Uint8Array | undefined>;
   /**
-   * For the ledger's reader functions. It throws for a key that was not requested, so that it is never
+   * A getter for the ledger's readers. It throws for a key that was not requested, so that it is never
    * mistaken for absent.
    */
   readonly get: Get;
@@ -325,7 +325,7 @@ export class ProvenState {
       const names = await this.#stateOf(joined.map(stateKeys.institution), once);
       return encodeTwoCertificates(backend, genesis, heads, { changes, names });
     } catch {
-      // Without a valid response the file identifies them only by id, which proves just as much.
+      // Without a valid response, the file identifies the signers only by id. The proof is just as valid.
       return undefined;
     }
   }

@@ -216,8 +216,9 @@ export class People {
   }
 
   /**
-   * Suspends an account, as an administrator of its institution. Only its owner can read the reason. From rules version 5 on,
-   * a suspended patient's care goes on. Before that, nobody can write to her record or open it in an emergency.
+   * * Suspends an account, as an administrator of its institution. Only its owner can read the reason. From
+   * rules version 5 on, a suspended patient's care continues. Before that, nobody can write to her record or
+   * open it in an emergency.
    */
   async suspend(person: Uint8Array, reason?: string, options: CallOptions = {}): Promise<Submitted> {
     return await this.#decide('person.suspend', person, reason, options);

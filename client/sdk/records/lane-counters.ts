@@ -41,7 +41,7 @@ export interface LanePositions {
   readonly isIndexed: boolean;
   sequence: number;
   sealed: number;
-  /** By `LaneKeyword.name`. */
+  /** The next free position of each keyword, by `LaneKeyword.name`. */
   readonly next: Map<string, number>;
 }
 

@@ -140,7 +140,7 @@ export interface UploadedRecord {
    */
   readonly screening?: {
     readonly isUrgent: boolean;
-    /** One reason for each result. */
+    /** The reason for each result that was not checked. */
     readonly unchecked: readonly UncheckedReason[];
     readonly unmapped: readonly UnmappedCode[];
   };

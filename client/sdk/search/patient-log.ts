@@ -16,7 +16,7 @@ type SavedErasures = readonly [from: number, to: number, end: number, token: str
 /** The verified anchors of one patient, as far as this device has fetched them. */
 export class PatientLog {
   readonly patient: Uint8Array;
-  /** By writer (hex). */
+  /** The lanes, by hex writer id. */
   readonly lanes = new Map<string, LaneLog>();
   /** The ids of newer versions, by the id (hex) of the version that each replaces. */
   readonly amendedBy = new Map<string, Uint8Array>();

@@ -88,7 +88,7 @@ export interface SearchInit {
   readonly held?: readonly SearchSeed[];
   /** Inaccessible records from before this block do not make the search incomplete. */
   readonly completeFromHeight?: number;
-  /** For a delegate: whether a record of the log may lie in a compartment that the grant should have and lacks. */
+  /** For a delegate: whether a record of the log may be in a compartment that is missing from the grant. */
   readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
   /**
    * Keywords that must all match. Text is split by `searchTermsOf`. `*` lists everything, and `8867-4>=100`

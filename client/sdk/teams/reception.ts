@@ -65,7 +65,10 @@ export async function forgettingAfterEnrolment(
   if (isReceptionist) keyrings.forget(patient);
 }
 
-/** The same session, state and nonces, with no keyrings in the vault and no cache on the device. */
+/**
+ * A copy of the connection with the same session, state and nonces, but no keyrings in the vault and no cache
+ * on the device.
+ */
 function withoutStorage(connection: Connection): Connection {
   const own: Partial<Connection> = { vault: { ...connection.vault, keyrings: [] }, keptKeyrings: undefined };
   return new Proxy(connection, {

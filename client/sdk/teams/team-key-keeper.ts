@@ -79,7 +79,7 @@ export class TeamKeyKeeper {
     });
   }
 
-  /** Like `change` without people, but never fails the caller. */
+  /** Like `change` without people, but ignores client errors, so that the caller's own work continues. */
   async repairQuietly(team: Uint8Array, options: CallOptions): Promise<boolean> {
     const nowMs = this.#connection.clock.now();
     if (nowMs < (this.#failedAtMs.get(toHex(team)) ?? -Infinity) + RETRY_AFTER_MS) return false;

@@ -42,7 +42,7 @@ interface Attachment {
 }
 
 export class CopyFinder {
-  /** Why there may be copies that were not found. */
+  /** The reasons why some copies may not have been found. */
   readonly gaps: ChartGap[] = [];
   readonly #records: ChartRecords;
   readonly #options: CallOptions;

@@ -66,7 +66,7 @@ export interface ImportProgress {
   readonly report: ImportReport;
   /** The estimated offset in the file up to which records are stored. */
   readonly bytesStored: number;
-  /** What is happening to the current batch of records. */
+  /** The progress of the current batch of records. */
   readonly step?: Progress;
   /**
    * Progress of the documents, which are stored after the records: the current one's name, and the bytes of

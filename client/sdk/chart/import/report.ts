@@ -55,7 +55,7 @@ export interface ImportReport {
   holders: number | null;
   /** Whether `chart.undoImport` would undo this import. A repeat that stored nothing leaves the earlier one to undo. */
   canUndo: boolean;
-  /** Why the file could not be read to its end. What came before is stored. */
+  /** The reason why the file could not be read to its end. The records before that point are stored. */
   failure?: NonNullable<ImportOverview['failure']>;
   /** Where a resumed import continues to read. */
   checkpoint: Checkpoint | null;
