@@ -36,8 +36,8 @@ export type ConnectInit = KeysOrUnlock &
   };
 
 /**
- * Connects a person to her institution's node and returns her client. The client signs in automatically when a call needs
- * a session, and verifies the node's answers against the genesis.
+ * Connects a person to her institution's node and returns her client. The client signs in automatically when
+ * a call needs a session, and verifies the node's answers against the genesis.
  *
  * @example
  * const client = await connect({

@@ -133,8 +133,9 @@ export class Chart {
   }
 
   /**
-   * Stores a new version of an entry. It keeps the entry's readers and study labels, and the old version stays in the history.
-   * A patient's or guardian's version of a clinician's entry is kept beside that entry instead; see `ChartEntry.corrects`.
+   * Stores a new version of an entry. It keeps the entry's readers and study labels, and the old version
+   * stays in the history. A patient's or guardian's version of a clinician's entry is kept beside that entry
+   * instead; see `ChartEntry.corrects`.
    *
    * @example
    * await chart.update(entry, { ...entry.resource, status: 'stopped' });
@@ -161,8 +162,9 @@ export class Chart {
   }
 
   /**
-   * Stops a medicine, with every open entry on its line of the medication list. Give a name instead of an entry for a
-   * medicine that only a document lists. A patient's or guardian's stop of a clinician's entry is kept beside that entry.
+   * Stops a medicine, with every open entry on its line of the medication list. Give a name instead of an
+   * entry for a medicine that only a document lists. A patient's or guardian's stop of a clinician's entry is
+   * kept beside that entry.
    *
    * @example
    * await chart.stopMedication(entry, { reason: 'Potassium 7.2' });
