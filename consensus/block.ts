@@ -11,9 +11,12 @@ export const BLOCK_EVIDENCE_MAX = 16;
 export const EVIDENCE_BYTES_MAX = 17 * 1024;
 export const HEADER_BYTES_MAX = 512;
 export const VALIDATORS_MAX = 64;
-/** 64 validators: 64 signatures of 64 bytes, a bitmap, fixed fields and CBOR heads. */
+/**
+ * Maximum certificate size, for 64 validators: 64 signatures of 64 bytes, a bitmap, fixed fields and CBOR
+ * headers.
+ */
 export const CERTIFICATE_BYTES_MAX = 4608;
-/** Rounds and heights fit a safe integer; these bounds keep sums of them safe as well. */
+/** Rounds and heights are safe integers. These bounds keep their sums safe too. */
 export const ROUND_MAX = 2 ** 31;
 /** Rounds are grouped into terms; a restart by agreement begins a new one (PROTOCOL.md, "Restart by agreement"). */
 export const ROUNDS_PER_TERM = 2 ** 16;
@@ -40,7 +43,7 @@ export interface Header {
   readonly parentHash: Uint8Array;
   /** Unix milliseconds, strictly above the parent's. */
   readonly time: number;
-  /** The index of the validator that first proposed it. */
+  /** The index of the validator that first proposed the block. */
   readonly proposer: number;
   readonly txRoot: Uint8Array;
   /** State after this block. */
@@ -60,7 +63,7 @@ export interface Validator {
 /** Validators sorted bytewise by id, with unique ids and keys. A validator's index is its position in this list. */
 export type ValidatorSet = readonly Validator[];
 
-/** Proof that a quorum committed `blockHash`: signatures of COMMIT votes of one single round. */
+/** Proof that a quorum committed `blockHash`: the signatures of COMMIT votes from a single round. */
 export interface CommitCertificate {
   readonly height: number;
   readonly round: number;
@@ -88,7 +91,7 @@ export function quorum(n: number): number {
   return Math.ceil((2 * n) / 3);
 }
 
-/** floor((n-1)/3): how many of n may be faulty in any way. */
+/** floor((n-1)/3): the number of Byzantine validators that a set of n tolerates. */
 export function faultBound(n: number): number {
   return Math.floor((n - 1) / 3);
 }
@@ -124,7 +127,7 @@ export function validatorSetOf(validators: readonly Validator[]): ValidatorSet {
   return sorted;
 }
 
-/** The hash that the header's `validatorsHash` must equal. It covers ids and keys in set order. */
+/** The hash that the header's `validatorsHash` must equal. It covers ids and keys in the order of the set. */
 export const validatorsHashOf = hashedOnce((validators: ValidatorSet) =>
   hash(DOMAIN.validators, encode(validators.map(({ id, publicKey }) => [id, publicKey]))),
 );
@@ -192,7 +195,7 @@ export function encodeCertificate(certificate: CommitCertificate): Uint8Array {
   return encode([height, round, blockHash, scheme, bitmap, signatures]);
 }
 
-/** Inverse of `encodeCertificate`; the shape only, see `verifyCertificate`. */
+/** Inverse of `encodeCertificate`. It checks only the shape; see `verifyCertificate`. */
 export function decodeCertificate(bytes: Uint8Array): CommitCertificate {
   const fields = asArray(decode(bytes, CERTIFICATE_BYTES_MAX), 6, 6, 'certificate');
   asInteger(fields[3], CERTIFICATE_SCHEME_ED25519, CERTIFICATE_SCHEME_ED25519, 'certificate scheme');
@@ -220,7 +223,7 @@ export function encodeBlock(block: Block): Uint8Array {
   return bytes;
 }
 
-/** Inverse of `encodeBlock`: shape and bounds only, see `bodyMatchesHeader`. */
+/** Inverse of `encodeBlock`. It checks only the shape and bounds; see `bodyMatchesHeader`. */
 export function decodeBlock(bytes: Uint8Array): Block {
   const fields = asArray(decode(bytes, BLOCK_BYTES_MAX), 4, 4, 'block');
   return {
@@ -249,8 +252,8 @@ export function bodyMatchesHeader(block: Block): boolean {
 }
 
 /**
- * The bytes that every vote signs under DOMAIN.vote: chain, kind, height, round and hash. A round change adds
- * what it prepared.
+ * The bytes that every vote signs under DOMAIN.vote: chain, kind, height, round and hash. A round change also
+ * covers its prepared round.
  */
 export function voteBytes(
   chainId: Uint8Array,
@@ -312,8 +315,9 @@ export function commitSignatures(
 }
 
 /**
- * True when at least quorum(n) distinct validators of the set signed COMMIT for exactly this height, round and hash
- * on this chain, and every signature in it is good. The caller compares `blockHash` and `height` with its header.
+ * True if at least quorum(n) distinct validators of the set signed COMMIT for exactly this height, round and
+ * hash on this chain, and every signature is valid. The caller must compare `blockHash` and `height` with its
+ * header.
  */
 export function verifyCertificate(
   backend: Backend,

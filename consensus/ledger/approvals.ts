@@ -1,8 +1,8 @@
 import type { Role } from './schema/index.ts';
 
 /**
- * Roles that need two administrators' approval: clinical roles, which could harm many patients, and administrators,
- * because one who could appoint a second could then approve clinicians alone.
+ * Roles that need two administrators' approval. Clinical roles could harm many patients. Administrators are
+ * included because otherwise one could appoint a second and then approve clinicians alone.
  */
 const DUAL_CONTROL: ReadonlySet<string> = new Set(['doctor', 'staff', 'administrator']);
 

@@ -12,7 +12,10 @@ export const SIGNATURE_BYTES = 64;
 export const INSTITUTIONS_MAX = 64;
 /** Maximum share index. Every institution that ever joins gets a new one. */
 export const SEATS_MAX = 255;
-/** A consortium that started with at least this many members never drops below it, because three tolerate no fault. */
+/**
+ * A consortium that started with at least this many members never drops below it, because three members
+ * tolerate no faults.
+ */
 export const MEMBERS_MIN = 4;
 /** A proposal to change the consortium is void after this much block time. */
 export const PROPOSAL_LIFETIME_MS = 30 * DAY_MS;
@@ -45,11 +48,14 @@ export const OPEN_UPDATES_MAX = 4;
 export const NODE_KEY_CHANGES_MAX = 255;
 export const GENESIS_BYTES_MAX = 4 * 1024 * 1024;
 export const KEYRING_ENTRIES_MAX = 32;
-/** Boxes in one `keyring.start`: enough for the patient with all her doctors, covers and guardians, and 256 devices. */
+/**
+ * Maximum boxes in one `keyring.start`: enough for the patient, all doctors, covers and guardians, and 256
+ * devices.
+ */
 export const GENERATION_BOXES_MAX = 384;
 /**
- * Maximum number of earlier generations that one `keyring.start` links to. More breaks are repaired over several
- * starts.
+ * Maximum number of earlier generations that one `keyring.start` links to. Further broken links are repaired
+ * by later starts.
  */
 export const BACK_LINKS_MAX = 16;
 /** Maximum number of supplements that a patient has at a time. Every reader fetches all of them. */
@@ -62,14 +68,15 @@ export const TEAM_BOXES_MAX = 512;
 /** Maximum number of staff with an assigned job in one team: all its members, and as many receptionists. */
 export const TEAM_STAFF_MAX = 2 * TEAM_MEMBERS_MAX;
 /**
- * Maximum number of repair links to one earlier team key. They cannot be verified, so a new one must not evict another.
+ * Maximum number of repair links to one earlier team key. Links cannot be verified, so a new link must not
+ * evict an old one.
  */
 export const TEAM_LINKS_MAX = 256;
 /** Maximum number of fallback grounds for a team's care period, besides the current one. */
 export const OTHER_GROUNDS_MAX = 4;
 /**
- * Maximum number of a patient's live shares that depend on teams, in all and from one team. A bar revokes them in one
- * block.
+ * Maximum number of a patient's live shares that depend on teams, in total and per team. Barring a team
+ * revokes them in one block.
  */
 export const TEAM_SHARES_MAX = 256;
 export const SHARES_OF_TEAM_MAX = 64;
@@ -77,17 +84,20 @@ export const SHARES_OF_TEAM_MAX = 64;
 export const DUPLICATES_MAX = 16;
 /** Maximum number of teams that care for one patient at a time. */
 export const CARE_PERIODS_MAX = 32;
-/** Boxes with two locks in one transaction: enough for every team, the card's two scopes and the emergency service. */
+/**
+ * Maximum boxes with two locks in one transaction: enough for every team, the card's two scopes and the
+ * emergency service.
+ */
 export const LOCKED_READERS_MAX = CARE_PERIODS_MAX + 3;
 /** Maximum number of a patient's care periods at one institution, so that a copied card cannot fill the whole list. */
 export const INSTITUTION_PERIODS_MAX = 24;
 export const INSTITUTION_PERIODS_BEFORE_V5_MAX = 8;
 export const BARRED_TEAMS_MAX = 64;
-/** Number of a patient's most recent card uses that can be found without reading her whole audit list. */
+/** Number of a patient's most recent card uses that can be found without reading the whole audit list. */
 export const CARD_USES_MAX = 8;
-/** How long care lasts after the last consent of the patient or her card. */
+/** How long care lasts after the last consent, given by the patient or with the patient's card. */
 export const CARE_LIFETIME_MS_MAX = 92 * DAY_MS;
-/** Maximum number of boxes with two locks in one generation, in all and for one reader and scope. */
+/** Maximum number of boxes with two locks in one generation, in total and per reader and scope. */
 export const LOCKED_BOXES_MAX = 160;
 export const READER_BOXES_MAX = 4;
 /** Maximum number of people who are recorded as having obtained one generation's secret through a team. */
@@ -98,7 +108,7 @@ export const LATE_REPORT_GENERATIONS = 16;
 export const TEAM_STARTS_MAX = 32;
 /** The age from which a discharge or a departure makes a generation stale. */
 export const GENERATION_AGE_MS = DAY_MS;
-/** How long the desk may write for a patient whom it has enrolled. */
+/** How long the front desk may write to the record of a patient whom it has just enrolled. */
 export const ENROLMENT_WINDOW_MS = HOUR_MS;
 /** How long a joint act waits for its second sender. */
 export const JOINT_ACT_LIFETIME_MS = 7 * DAY_MS;
@@ -119,7 +129,10 @@ export const RUNNING_GRANTS_MAX = 64;
 export const GRANT_PARTS_MAX = 32;
 /** Number of extensions that every running grant is allowed. A revocation rewrites all of them in one block. */
 export const GRANT_EXTENSIONS_MAX = 512;
-/** From version 5, a grant gets further extensions while the patient's running grants have fewer than this together. */
+/**
+ * From version 5, a grant gets further extensions while the patient's running grants have fewer than this in
+ * total.
+ */
 export const PATIENT_EXTENSIONS_MAX = 8192;
 export const ACCESS_ITEMS_MAX = 64;
 export const KEY_REQUEST_ITEMS_MAX = 64;
@@ -162,7 +175,8 @@ export const KEY_CHANGES_MAX = 64;
 /** A recovery can be finished this long after its start, in block time. */
 export const RECOVERY_WINDOW_MS = 7 * DAY_MS;
 /**
- * How long a patient's move waits before the new institution can receive her, unless her old one has left the network.
+ * Waiting period before the new institution can receive a moving patient. It is skipped if the old
+ * institution has left the network.
  */
 export const MOVE_WINDOW_MS = 3 * DAY_MS;
 export const COVER_DOCTORS_MAX = 16;
@@ -173,19 +187,25 @@ export const COVER_LIFETIME_MS_MAX = 92 * DAY_MS;
 export const GUARDIANS_MAX = 16;
 /** A guardianship must be renewed at least every two years, so that its end date does not reveal a birthday. */
 export const GUARDIANSHIP_LIFETIME_MS_MAX = 2 * 366 * DAY_MS;
-/** How long a guardianship that nobody accepted, or a requested erasure, waits for objections, in block time. */
+/**
+ * The objection period, in block time, for a guardianship that nobody has accepted and for a requested
+ * erasure.
+ */
 export const OBJECTION_WINDOW_MS = 7 * DAY_MS;
 /** An erasure request lapses this long after it was made. */
 export const ERASURE_REQUEST_LIFETIME_MS = 37 * DAY_MS;
 /** Maximum number of open erasure requests for one patient. */
 export const ERASURE_REQUESTS_MAX = 16;
-/** How long a doctor whom administrators took off a patient's care can still object on her behalf. */
+/**
+ * How long a doctor whom administrators removed from a patient's care can still object on the patient's
+ * behalf.
+ */
 export const DISMISSED_STANDING_MS = 92 * DAY_MS;
 /** An emergency request that was not countersigned within this time is void. */
 export const COUNTERSIGN_WINDOW_MS = HOUR_MS;
-/** Maximum number of reviews of one emergency, by institutions and by the patient's side together. */
+/** Maximum number of reviews of one emergency, including those by institutions, the patient and guardians. */
 export const REVIEWS_MAX = 24;
-/** Number of those reviews that are reserved for the patient and her guardians. */
+/** Number of an emergency's reviews that are reserved for the patient and guardians. */
 export const REVIEWS_OF_PATIENT = 8;
 /** Maximum number of waiting or open emergencies that are tracked for the renewal of a patient's deposit. */
 export const RUNNING_EMERGENCIES_MAX = 32;

@@ -1,6 +1,7 @@
 /**
- * Who reads a patient's record through a team, her card or an emergency. Rules, nodes and clients all ask these functions.
- * None of them checks that a person is active, and each reads only the patient's `care` entry if she has no team.
+ * Determines who can read a patient's record through a team, a card or an emergency. Rules, nodes and clients
+ * all use these functions. None of them checks that a person is active. For a patient without a team, they
+ * read only the `care` entry.
  */
 import { encode, equalBytes, type LockedBoxReader, type Scope } from '#crypto';
 import { ENROLMENT_WINDOW_MS } from './bounds.ts';
@@ -29,13 +30,13 @@ import {
   type TeamStaff,
 } from './schema/index.ts';
 
-/** A reader with two locks, and the keys under which its next box must be. */
+/** A reader with two locks, and the keys to which its next box must be sealed. */
 export interface LockedReader extends LockedBoxReader {
   readonly keyNumber: number;
   readonly networkKeyNumber: number;
 }
 
-/** The right to have one reader's boxes of one scope unlocked, and the team that gives this right. */
+/** The right to have one reader's boxes of one scope unlocked, and the team that confers this right. */
 export interface UnlockRight extends Pick<LockedBox, 'reader' | 'scope'> {
   readonly team: Uint8Array | null;
 }
@@ -76,13 +77,16 @@ export const findReceptionist = (get: Get, team: Uint8Array, id: Uint8Array): Te
 export const worksFor = (get: Get, team: Uint8Array, id: Uint8Array): boolean =>
   (findMember(get, team, id) ?? findReceptionist(get, team, id)) !== undefined;
 
-/** The running periods of the teams that `id` is in. */
+/** The running care periods of the teams that `id` belongs to. */
 export const periodsOfCarer = (get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): CarePeriod[] =>
   runningPeriods(readCare(get, patient), timeMs).filter(
     ({ team }) => findMember(get, team, id) !== undefined,
   );
 
-/** The home team's period. A patient who was enrolled for one stay has none, so that hospital's full periods stand in. */
+/**
+ * The home team's care period. A patient who was enrolled for one stay has no home team, so that hospital's
+ * full-scope periods are used instead.
+ */
 export function homePeriods(get: Get, patient: Uint8Array, timeMs: number): CarePeriod[] {
   const care = readCare(get, patient);
   const periods = runningPeriods(care, timeMs);
@@ -100,7 +104,7 @@ export const homeTeamDoctors = (get: Get, patient: Uint8Array, timeMs: number): 
     .flatMap(({ team }) => readTeam(get, team)?.members ?? [])
     .flatMap((member) => (member.role === 'doctor' && isPresent(get, member) ? [member.person] : []));
 
-/** A doctor's open emergency under the patient's present emergency access. */
+/** A doctor's open emergency under the patient's current emergency access. */
 export function openEmergencyOf(
   get: Get,
   patient: Uint8Array,
@@ -115,7 +119,10 @@ export function openEmergencyOf(
     : undefined;
 }
 
-/** Whether `id` has just enrolled the patient, and may still start her first generation and write her name. */
+/**
+ * Whether `id` has just enrolled the patient, and may still start the first key generation and write the
+ * patient's name.
+ */
 export function isEnrolling(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean {
   const { enrolment } = readCare(get, patient);
   return (
@@ -126,7 +133,7 @@ export function isEnrolling(get: Get, patient: Uint8Array, id: Uint8Array, timeM
   );
 }
 
-/** Whether the patient's card has consented to the keys that her account has now. */
+/** Whether the patient's card has consented to the account's current keys. */
 export function isClaimedByCard(get: Get, patient: Uint8Array): boolean {
   const { consent, enrolment } = readCare(get, patient);
   return (
@@ -145,7 +152,7 @@ export function unlockRights(get: Get, patient: Uint8Array, id: Uint8Array, time
   const rights = runningPeriods(care, timeMs).flatMap(({ team, scope, card: shown }): UnlockRight[] => {
     const byCard = card && isSameId(shown, card) ? [{ reader: card, scope, team }] : [];
     if (findMember(get, team, id)) return [{ reader: team, scope, team }, ...byCard];
-    // A receptionist has no team key. She needs the card's box to seal one to the team.
+    // A receptionist has no team key, and needs the card's box in order to seal a box to the team.
     return byCard.length > 0 && findReceptionist(get, team, id) ? byCard : [];
   });
   return openEmergencyOf(get, patient, id, timeMs)
@@ -158,7 +165,10 @@ export const coversBox = (
   box: Pick<LockedBox, 'reader' | 'scope'>,
 ): boolean => right.scope === box.scope && equalBytes(right.reader, box.reader);
 
-/** A team, a card or the emergency service under its newest keys; undefined if it has none, or the network has none. */
+/**
+ * A team, card or emergency service with its newest keys; undefined if it has no keys, or there is no network
+ * key.
+ */
 export function lockedReaderOf(get: Get, id: Uint8Array, scope: Scope): LockedReader | undefined {
   const network = readNewestNetworkKey(get);
   const keyNumber = readTeam(get, id)?.keyNumber ?? 0;
@@ -170,7 +180,10 @@ export function lockedReaderOf(get: Get, id: Uint8Array, scope: Scope): LockedRe
   );
 }
 
-/** The caring and dormant teams, the card and the emergency service to which every generation of this patient must be sealed. */
+/**
+ * The readers to which every key generation of this patient must be sealed: caring and dormant teams, the
+ * card and the emergency service.
+ */
 export function lockedReaders(get: Get, patient: Uint8Array, timeMs: number): LockedReader[] {
   const care = readCare(get, patient);
   const { card, emergency } = care;

@@ -12,7 +12,7 @@ export function duplicatesErasedWith(get: Get, patient: Uint8Array): Uint8Array[
   return found.slice(1);
 }
 
-/** The record into which this one was merged, the record into which that was merged, and so on. */
+/** Follows the chain of merges from this record, and returns each surviving record in order. */
 export function survivorsOf(get: Get, patient: Uint8Array): Uint8Array[] {
   const survivors: Uint8Array[] = [];
   let next = readCare(get, patient).closure?.survivor;

@@ -40,14 +40,17 @@ export function emergencyPhase(
   return status === 'open' && timeMs < expiresAtMs ? 'open' : 'over';
 }
 
-/** Whether a key generation began after the deposit was made, so that the deposit opens nothing written now. */
+/**
+ * Whether a key generation began after the deposit was made. If so, the deposit cannot open newly written
+ * records.
+ */
 export function isDepositOutdated(get: Get, { patient, height }: EmergencySharing): boolean {
   return height <= (readKitSince(get, patient, readKitSerial(get, patient)) ?? 0);
 }
 
 /**
- * Whether an emergency blocks the renewal of a deposit. Any doctor can send one request after another, so waiting
- * requests block it for only an hour from the first.
+ * Whether an emergency blocks the renewal of a deposit. Any doctor can send requests indefinitely, so pending
+ * requests block it for only an hour after the first one.
  */
 export function holdsDeposit(
   emergency: Emergency,
@@ -94,6 +97,9 @@ export function readReleasable(
   return isDeposited && isOpen && isDoctorServed ? emergency : undefined;
 }
 
-/** Whether others can act on this patient's record. From version 5 a suspension stops only her own signature. */
+/**
+ * Whether others can act on this patient's record. From version 5, a suspension blocks only the patient's own
+ * transactions.
+ */
 export const isCaredFor = (patient: Person | undefined, rules: number): boolean =>
   patient?.status === 'active' || (patient?.status === 'suspended' && rules >= RULES.suspendedPatients);

@@ -157,7 +157,7 @@ function applyRule<K extends TransactionKind>(
 ): Outcome {
   const rule: Rule<K> = RULE_OF[transaction.kind];
   const outcome = rule(run, transaction);
-  // Judged on the state before the rule's writes, so that no transaction can qualify its own sender.
+  // Check against the state before the rule's writes, so that a transaction cannot authorize its own sender.
   if (run.sender.role === 'patient' && outcome.patient && !equalBytes(outcome.patient, run.sender.id))
     requireGuardianIsReader({ ...run, state: new Overlay(below) }, transaction.kind, outcome.patient);
   return outcome;
@@ -193,7 +193,8 @@ function admit(
     return refusal('sender-not-active', { status: sender.status });
   const isAdded = alsoBy?.roles.includes(sender.role) === true && rulesAt(get, height) >= alsoBy.since;
   if (!by.includes(sender.role) && !isAdded) return refusal('role-not-allowed', { role: sender.role, kind });
-  // Staff act for their institution and need it to be a member. Patients and their devices do not.
+  // Staff act for their institution, so it must be a member. This does not apply to patients and their
+  // devices.
   const isStaff = sender.role !== 'patient' && sender.role !== 'device';
   if (isStaff && !isMemberAt(get, height, sender.home))
     return refusal('institution-not-member', { institution: toHex(sender.home) });

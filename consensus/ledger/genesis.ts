@@ -50,7 +50,7 @@ export interface Institution {
   peerId: string;
   /** Multiaddresses of the node. */
   addresses: string[];
-  /** First administrators. Two or more, so that doctors (dual control) can be approved. */
+  /** The founding administrators. At least two are needed to approve doctors (dual control). */
   administrators: PublicKeys[];
 }
 
@@ -109,7 +109,7 @@ export function isDevnetName(name: string): boolean {
   return name.startsWith(DEVNET_NAME_PREFIX);
 }
 
-/** The parameters for `n` institutions unless a consortium chooses otherwise. */
+/** The default parameters for `n` institutions. */
 export function defaultParameters(n: number): GenesisParameters {
   return { grantThresholdMin: quorum(n), accessWindowHeights: 32 };
 }
@@ -158,7 +158,7 @@ export function verifyGenesis(backend: Backend, genesis: Genesis): void {
   }
 }
 
-/** hash(DOMAIN.genesis, canonical genesis), 32 bytes: signed by every transaction and vote. */
+/** The 32-byte chain id: hash(DOMAIN.genesis, canonical genesis). Every transaction and vote signs it. */
 export function chainIdOf(genesis: Genesis): Uint8Array {
   return hash(DOMAIN.genesis, encodeGenesis(genesis));
 }

@@ -1,4 +1,7 @@
-/** Finds the people who have a ground towards a patient. Whether they are active, and what they may do, is in `standing.ts`. */
+/**
+ * Finds the people who have a ground for accessing a patient's record. `standing.ts` decides whether they are
+ * active and what they may do.
+ */
 import { equalBytes } from '#crypto';
 import {
   homePeriods,
@@ -35,11 +38,11 @@ export interface PositionQuery {
   readonly timeMs: number;
   readonly person?: Uint8Array;
   readonly isWanted?: (ground: Ground) => boolean;
-  /** Whether the cover that this person named still counts. */
+  /** Whether the cover named by this person is still valid. */
   readonly backsCover?: (id: Uint8Array) => boolean;
 }
 
-/** A person appears once for each ground, and for each team that gives it. */
+/** Returns one entry for each person and ground, and for each team that confers that ground. */
 export function positionsOf(get: Get, patient: Uint8Array, query: PositionQuery): Position[] {
   const { timeMs, person, backsCover } = query;
   const holders = (ground: Ground, find: () => readonly Uint8Array[]): Position[] =>
@@ -74,7 +77,7 @@ export function positionsOf(get: Get, patient: Uint8Array, query: PositionQuery)
   ];
 }
 
-/** The members and receptionists of the team of one running period, each with the ground that the team gives. */
+/** The members and receptionists of a running period's team, each with the ground that the team confers. */
 export function positionsInTeam(
   get: Get,
   patient: Uint8Array,

@@ -1,4 +1,7 @@
-/** The ledger: transactions, the deterministic state they make, its proofs, and the light client that checks them. */
+/**
+ * The ledger: transactions, the deterministic state that they produce, state proofs, and the light client
+ * that verifies them.
+ */
 export {
   applyTransactions,
   checkTransaction,

@@ -5,7 +5,7 @@ function keyChangeBytes(chainId: Uint8Array, person: Uint8Array, keys: PublicKey
 }
 
 /**
- * Signs, with the new key, that its holder wants `keys` to become this person's. Returns 64 bytes, under
+ * Signs the request to assign `keys` to this person, using the new key. Returns 64 bytes, under
  * DOMAIN.keyChange.
  */
 export function signKeyChange(

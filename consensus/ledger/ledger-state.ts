@@ -19,12 +19,12 @@ export type StateChange = [key: Uint8Array, value: Uint8Array | null];
 export class LedgerState {
   readonly tree: Tree | null;
   /**
-   * A token that is shared with all states derived from this one. The node keeps a weak reference to it, to learn when
-   * none of them reads its stored pages any more. See `StoredStates.renew`.
+   * A token that is shared with all states derived from this one. The node holds a weak reference to it, to
+   * detect when none of those states needs its stored pages any more. See `StoredStates.renew`.
    */
   readonly reader: object;
   /**
-   * The cache of `readsOf`. In a WeakMap it would keep each state and its changes alive until the next full garbage
+   * The cache of `readsOf`. A WeakMap would keep each state and its changes alive until the next full garbage
    * collection.
    */
   reads: Reads | undefined;
@@ -36,7 +36,7 @@ export class LedgerState {
     this.#root = tree === null ? new Uint8Array(32) : wordsToBytes(tree);
   }
 
-  /** 32 bytes; zeros for the empty state. */
+  /** The 32-byte state root; all zeros for the empty state. */
   get root(): Uint8Array {
     return this.#root.slice();
   }

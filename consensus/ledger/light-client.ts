@@ -132,7 +132,10 @@ export class ValidatorHistory {
   }
 }
 
-/** `ValidatorHistory.verifyHead` along the given changes from the genesis. Throws LedgerError('head-invalid'). */
+/**
+ * Runs `ValidatorHistory.verifyHead` after applying the given changes to the genesis. Throws
+ * LedgerError('head-invalid').
+ */
 export function verifyHead(
   backend: Backend,
   genesis: Genesis,

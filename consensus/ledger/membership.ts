@@ -26,8 +26,8 @@ import {
 import type { Given } from './shape.ts';
 
 /**
- * Minimum number of heights between a decision and its effect. Header h commits to the validators of h+1, so they must
- * be settled before block h.
+ * Minimum number of heights between a decision and its effect. Header h commits to the validators of h+1, so
+ * they must be fixed before block h.
  */
 export const CHANGE_DELAY_HEIGHTS = 2;
 
@@ -150,7 +150,7 @@ type NewNodeKey = Omit<MemberChange<'node-key'>, 'kind' | 'signature'>;
 const nodeKeyChangeBytes = (chainId: Uint8Array, institution: Uint8Array, key: NewNodeKey): Uint8Array =>
   encode([chainId, institution, key.validatorKey, key.sealKey, key.peerId, key.isLost]);
 
-/** Signs, with the new validator key, that these keys are meant for this member of this chain. */
+/** Signs, with the new validator key, a statement that these keys belong to this member of this chain. */
 export function signNodeKeyChange(
   backend: Backend,
   chainId: Uint8Array,
@@ -167,7 +167,9 @@ export function signNodeKeyChange(
   return { kind: 'node-key', ...key, signature };
 }
 
-/** Also checks the seal key: if nothing could be sealed to it, nobody could make a grant. */
+/**
+ * Verifies a node key change. It also checks the seal key, because an unusable one would block all grants.
+ */
 export function verifyNodeKeyChange(
   backend: Backend,
   chainId: Uint8Array,

@@ -1,4 +1,4 @@
-/** When network keys are created and re-shared, and by how many members (spec/NETWORK-KEY.md). */
+/** Determines when network keys are created and re-shared, and by how many members (spec/NETWORK-KEY.md). */
 import { equalBytes } from '#crypto';
 import { faultBound } from '../block.ts';
 import { DEPOSIT_THRESHOLD_LEAST } from './resharing.ts';
@@ -14,11 +14,13 @@ import {
   type NetworkKey,
 } from './schema/index.ts';
 
-/** 2f+1, but never one member alone. A network of one therefore has no key. */
+/** The threshold of a network key: 2f+1, and at least two. A single-member network therefore has no key. */
 export const networkKeyThreshold = (members: number): number =>
   Math.max(DEPOSIT_THRESHOLD_LEAST, 2 * faultBound(members) + 1);
 
-/** t+f, so that t honest members hold a share even if f confirmed falsely. */
+/**
+ * The number of confirmations needed: t+f, so that t honest members hold a share even if f confirmed falsely.
+ */
 export const keyConfirmationsNeeded = (members: number): number =>
   networkKeyThreshold(members) + faultBound(members);
 
@@ -38,8 +40,8 @@ export function dueNetworkKeys(get: Get, epoch: Epoch): number[] {
 }
 
 /**
- * Whether a holder has left or changed its node key since the key was created. Each epoch is one join, removal or key
- * replacement, so that is so if the network grew by less than the number of epochs.
+ * Whether a holder has left or changed its node key since the key was created. Each epoch is one join,
+ * removal or key replacement, so this is true if the network grew by less than the number of epochs.
  */
 function hasFormerHolders(get: Get, { createdEpoch }: NetworkKey, { number, members }: Epoch): boolean {
   if (number === createdEpoch) return false;

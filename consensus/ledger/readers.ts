@@ -1,9 +1,8 @@
 /**
- * Readers are the people to whom clients seal a patient's new keys automatically.
- *
- * Administrators can appoint a guardian and recover an account, so being in charge of a patient is not enough. A reader
- * is in charge and was also given the keys, by another reader, during the present appointment and under the present
- * account keys. The chain of gifts starts with the patient herself.
+ * Readers are the people to whom clients automatically seal a patient's new keys. Administrators can appoint
+ * a guardian and recover an account, so being in charge of a patient is not enough. A reader must also have
+ * been given the keys by another reader, during the current appointment and under the current account keys.
+ * This chain of trust starts with the patient.
  */
 import { equalBytes } from '#crypto';
 import { homeTeamDoctors } from './carers.ts';
@@ -34,8 +33,8 @@ export const inChargeKeys = (patient: Uint8Array): Uint8Array[] => [
 ];
 
 /**
- * Who is in charge of a patient at `timeMs` of block time: she herself first, then her doctors, guardians and covering
- * doctors. `standing` says what each of them may do.
+ * The people in charge of a patient at block time `timeMs`: the patient first, then doctors, guardians and
+ * covering doctors. `standing` determines what each of them may do.
  */
 export function inChargeOf(
   get: Get,
@@ -53,7 +52,10 @@ const patientAndAppointees = (get: Get, patient: Uint8Array, timeMs: number): Ui
   ...readGuardians(get, patient, timeMs),
 ];
 
-/** A cover counts while the person who named it could still do so, and `backsCover` accepts that person's status. */
+/**
+ * The covers that are still valid: the person who named the cover must still have that right, and
+ * `backsCover` must accept that person's status.
+ */
 export function standingCovers(
   get: Get,
   patient: Uint8Array,
@@ -87,21 +89,27 @@ export function wasGivenKeys(get: Get, patient: Uint8Array, id: Uint8Array, time
 }
 
 /**
- * The block from which gifts and running grants count. Whoever restarted a patient's keys may not have been the patient, so
- * that person's choices lapse when the account is recovered again. Needs `keyringRestart` and her `recoveredKeys`.
+ * The height from which `keyring.give` transactions and running grants are trusted. The person who restarted
+ * a patient's keys may not have been the patient, so that person's choices lapse when the account is
+ * recovered again. Needs the patient's `keyringRestart` and `recoveredKeys`.
  */
 export function trustedSince(get: Get, patient: Uint8Array): number {
   const restartHeight = readRestartHeight(get, patient);
   return restartHeight === 0 ? 0 : Math.max(restartHeight, readRecoveredHeight(get, patient) + 1);
 }
 
-/** Whether a box was sealed to a person's present keys in or after the block `height`, and since the last restart. */
+/**
+ * Whether a box was sealed to a person's current keys at or after `height`, and since the last key restart.
+ */
 export function hasBoxSince(get: Get, patient: Uint8Array, id: Uint8Array, height: number): boolean {
   const from = Math.max(height, readRecoveredHeight(get, id) + 1, readRestartHeight(get, patient));
   return readKeyringEntries(get, patient, id).some((entry) => entry.height >= from);
 }
 
-/** Whether only `keyring.give` can seal keys to this person: a guardian or a recovered account that is no reader yet. */
+/**
+ * Whether only `keyring.give` can seal keys to this person: a guardian or a recovered account that is not a
+ * reader yet.
+ */
 export function needsGift(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean {
   const isByAdministrators =
     readRecoveredHeight(get, id) > 0 ||
@@ -109,7 +117,10 @@ export function needsGift(get: Get, patient: Uint8Array, id: Uint8Array, timeMs:
   return isByAdministrators && !wasGivenKeys(get, patient, id, timeMs);
 }
 
-/** The block in which the oldest running assignment, guardianship or cover of a person began; infinity without one. */
+/**
+ * The height at which a person's oldest active assignment, guardianship or cover began; infinity if there is
+ * none.
+ */
 function appointedHeight(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): number {
   const assignment = readAssignment(get, patient, id);
   return Math.min(

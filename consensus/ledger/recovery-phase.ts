@@ -16,9 +16,9 @@ export interface Recoverable {
 }
 
 /**
- * Returns what a node needs to release its part of a recovery secret, or undefined if it must not. The recovery must be
- * finished, the person must be active and still have exactly the keys that it installed, and her deposit must not be
- * withdrawn.
+ * Returns what a node needs to release its part of a recovery secret, or undefined if it must not. The
+ * recovery must be finished, the person must be active and still have exactly the keys that it installed, and
+ * the deposit must not be withdrawn.
  */
 export function readRecoverable(get: Get, id: Uint8Array): Recoverable | undefined {
   const [person, recovery, sharing] = [

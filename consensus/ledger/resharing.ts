@@ -42,7 +42,7 @@ export function isLive(get: Get, held: Held, timeMs: number): boolean {
   const isOver = isGrant(held)
     ? held.revokedHeight !== null || held.expiresAtMs <= timeMs
     : held.endedHeight !== null;
-  // Erasing a patient ends all her grants and deposits.
+  // Erasing a patient ends all of the patient's grants and deposits.
   return !isOver && readPerson(get, held.patient)?.status !== 'revoked';
 }
 

@@ -1,4 +1,4 @@
-/** Responders: the doctors who are told of a patient's urgent values, and who may acknowledge them. */
+/** Responders are the doctors who are notified of a patient's urgent values and may acknowledge them. */
 import { toHex } from '#crypto';
 import {
   readFormerKeys,
@@ -15,7 +15,10 @@ import {
 } from './schema/index.ts';
 import { peopleWith, type Moment } from './standing.ts';
 
-/** The active doctors who may acknowledge by their standing, and those with a running grant that they can still open. */
+/**
+ * The active doctors whose standing lets them acknowledge, plus those with a running grant that they can
+ * still open.
+ */
 export function respondersOf(get: Get, patient: Uint8Array, moment: Moment): Uint8Array[] {
   const checksKeys = rulesAt(get, moment.height + 1) >= RULES.oneModelOfCare;
   const delegates = readRunningGrants(get, patient, moment.timeMs)
@@ -29,13 +32,19 @@ export function respondersOf(get: Get, patient: Uint8Array, moment: Moment): Uin
   return [...new Map(doctors.map((id) => [toHex(id), id])).values()];
 }
 
-/** Whether the delegate's keys have changed since the grant was made, so that she can no longer open it. */
+/**
+ * Whether the delegate's keys have changed since the grant was made. If so, the delegate can no longer open
+ * it.
+ */
 export const isForFormerKeys = (
   get: Get,
   { delegate, height }: Pick<Grant, 'delegate' | 'height'>,
 ): boolean => (readFormerKeys(get, delegate).at(-1)?.untilHeight ?? 0) > height;
 
-/** The patient's notices without those of erased records, which nobody can look at any more. Reads each open record. */
+/**
+ * The patient's notices, excluding those about erased records. Reads the entry of each record with an open
+ * notice.
+ */
 export function standingNotices(get: Get, patient: Uint8Array): Notices {
   const { isOn, open, mailed } = readNotices(get, patient);
   const standing = open.filter(({ record }) => readRecord(get, record)?.erasedHeight === null);

@@ -7,18 +7,21 @@
  */
 import { RULES } from './schema/index.ts';
 
-/** Why a person has anything to do with a patient. */
+/** The relationships that a person can have with a patient. */
 export const GROUNDS = [
   'patient',
   'guardian',
   /** A doctor in charge. */
   'doctor',
   'cover',
-  /** A doctor of the home team or, while she has none, of a team at the hospital that enrolled her for a stay. */
+  /**
+   * A doctor of the home team or, if the patient has none, of a team at the hospital that enrolled the
+   * patient for a stay.
+   */
   'home-doctor',
   /** A doctor of any other team with the full scope. */
   'team-doctor',
-  /** Any other clinician of a team with the full scope, and staff whose job no lead has chosen. */
+  /** Any other clinician of a team with the full scope, and staff who have not been assigned a job. */
   'nurse',
   'program',
   /** A member of a team that has only the summary scope. */
@@ -38,9 +41,12 @@ export type Ground = (typeof GROUNDS)[number];
 export interface Right {
   /** The person must have been given the patient's keys. This is checked from `RULES.readers` on. */
   readonly needsKeys?: true;
-  /** Only while the patient has no keys of her own. From `RULES.suspendedPatients` on, `absent` includes a suspension. */
+  /**
+   * The right applies only while the patient has no keys. From `RULES.suspendedPatients` on, `absent`
+   * includes a suspension.
+   */
   readonly whilePatient?: 'without-keys' | 'absent';
-  /** The version of the rules that introduced it. */
+  /** The rules version that introduced this right. */
   readonly since?: number;
 }
 type Rights = Readonly<Partial<Record<Ground, Right>>>;
@@ -51,7 +57,10 @@ const STANDS_IN: Right = { whilePatient: 'without-keys' };
 const since = RULES.oneModelOfCare;
 
 const KEY_HOLDERS = { patient: KEYS, guardian: KEYS, doctor: KEYS, cover: KEYS } satisfies Rights;
-/** The ledger asks only guardians for keys here. In practice nobody can write or share without them. */
+/**
+ * The ledger requires keys only from guardians here, although in practice nobody can write or share without
+ * keys.
+ */
 const IN_CHARGE = { patient: YES, guardian: KEYS, doctor: YES, cover: YES } satisfies Rights;
 const TEAM_DOCTORS = { 'home-doctor': YES, 'team-doctor': YES } satisfies Rights;
 const FULL_TEAM = { ...TEAM_DOCTORS, nurse: YES, program: YES } satisfies Rights;
@@ -61,9 +70,9 @@ export const RIGHTS = {
   /** Read the whole record, correct anybody's entry and renew the keys. */
   read: { ...KEY_HOLDERS, ...FULL_TEAM },
   write: { ...IN_CHARGE, ...FULL_TEAM, 'summary-team': YES, emergency: YES, enrolment: YES },
-  /** Close an alert. A doctor with a running share can too, see `respondersOf`. */
+  /** Close an alert. A doctor with a running share can also do this; see `respondersOf`. */
   acknowledge: { doctor: YES, cover: YES, ...TEAM_DOCTORS, nurse: YES },
-  /** Give and stop shares, be asked for one, and end an emergency. */
+  /** Create and revoke shares, receive share requests, and end an emergency. */
   share: { ...IN_CHARGE, ...TEAM_DOCTORS },
   /** Decline a request that was sent to somebody else. */
   answer: { patient: YES, guardian: KEYS, 'home-doctor': { ...STANDS_IN, since } },
@@ -80,17 +89,17 @@ export const RIGHTS = {
   },
   /** Exchange messages in the patient's record. */
   message: { ...KEY_HOLDERS, 'home-doctor': YES },
-  /** Be told of an emergency, and read its reason. */
+  /** Be notified of an emergency, and read its reason. */
   'emergency-reason': { ...PATIENT_CIRCLE, cover: YES },
   /** Give the keys to anybody who is in charge. */
   'give-keys': { ...KEY_HOLDERS, 'home-doctor': { since } },
-  /** Give the keys back to the patient herself. */
+  /** Give the keys back to the patient. */
   'restore-keys': { ...KEY_HOLDERS, 'home-doctor': YES, 'team-doctor': { since } },
   /** Vouch for a guardian or a disputed recovery. */
   vouch: { doctor: KEYS, 'home-doctor': YES },
   /** Accept and dismiss doctors, move to another institution and review an emergency. */
   manage: { patient: YES, guardian: KEYS },
-  /** Admit a team without the card, choose the home team and replace the card alone. */
+  /** Admit a team without the card, choose the home team, and replace the card without a second person. */
   'choose-care': { patient: KEYS, guardian: KEYS },
   /** Decide on emergency access and alert emails, lift a bar, and replace the card with an administrator. */
   consent: { patient: KEYS, guardian: KEYS, 'home-doctor': STANDS_IN },
@@ -101,15 +110,18 @@ export const RIGHTS = {
     doctor: { ...KEYS, whilePatient: 'absent', since },
     'home-doctor': { whilePatient: 'absent' },
   },
-  /** Ask for a doctor or an erasure. */
+  /** Request a doctor or an erasure. */
   request: { patient: YES, guardian: YES },
   /** Stop a recovery outright. */
   veto: PATIENT_CIRCLE,
-  /** Object to a recovery, guardianship or erasure, and block the card. A suspended person keeps this right alone. */
+  /**
+   * Object to a recovery, guardianship or erasure, and block the card. This is the only right that a
+   * suspended person keeps.
+   */
   object: { ...PATIENT_CIRCLE, 'former-doctor': YES },
 } satisfies Record<string, Rights>;
 
-/** Something that a person may do for a patient, or with her record. */
+/** An action that a person may take for a patient or on the patient's record. */
 export type Act = keyof typeof RIGHTS;
 export const ACTS = Object.keys(RIGHTS) as Act[];
 

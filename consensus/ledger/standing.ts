@@ -1,6 +1,7 @@
 /**
- * A person's standing towards a patient: the single authorization check for the ledger's rules, the SDK and the pages.
- * The keys that it reads depend on the values that it finds, so clients call it through `followState`.
+ * A person's standing with respect to a patient: the single authorization check for the ledger's rules, the
+ * SDK and the web app. The keys that it reads depend on the values that it finds, so clients call it through
+ * `followState`.
  */
 import { equalBytes, toHex, type Scope } from '#crypto';
 import { positionsOf, type PositionQuery } from './grounds.ts';
@@ -8,27 +9,29 @@ import { wasGivenKeys } from './readers.ts';
 import { ACTS, rightOf, type Act, type Ground, type Right } from './rights.ts';
 import { readInstitution, readPerson, RULES, rulesAt, type Get } from './schema/index.ts';
 
-/** The newest committed block. An answer holds for the block after it. */
+/** The newest committed block. A result applies to the block after it. */
 export interface Moment {
   readonly timeMs: number;
   readonly height: number;
 }
 
-/** Why a person has access to a patient's record, and what she may do. */
+/** A person's grounds for accessing a patient's record, and the resulting permissions. */
 export interface Standing {
   /** Empty for a stranger, and for a delegate, whose rights come from the share alone. */
   readonly grounds: readonly Ground[];
-  /** What these grounds let the person read while she is active. */
+  /** The scope that these grounds let the person read while active. */
   readonly scope: Scope | null;
-  /** The person is in charge and has the patient's keys in a box of her own, rather than through a team. */
+  /**
+   * Whether the person is in charge and has the patient's keys in a personal box, rather than through a team.
+   */
   readonly hasKeys: boolean;
   /** False if the person is suspended or works for an institution that has left. */
   readonly isActive: boolean;
-  /** What the person may do now. */
+  /** The acts that the person may perform now. */
   readonly acts: ReadonlySet<Act>;
 }
 
-/** The grounds of people who get a key box of their own. */
+/** The grounds of people who get a personal key box. */
 const IN_CHARGE: ReadonlySet<Ground> = new Set<Ground>(['patient', 'guardian', 'doctor', 'cover']);
 const SUMMARY_READERS: ReadonlySet<Ground> = new Set<Ground>(['summary-team', 'emergency']);
 
@@ -57,7 +60,7 @@ export function standing(get: Get, patient: Uint8Array, person: Uint8Array, mome
   };
 }
 
-/** Everybody who may do an act now, each once. */
+/** Everybody who may currently perform an act, without duplicates. */
 export function peopleWith(get: Get, patient: Uint8Array, act: Act, moment: Moment): Uint8Array[] {
   const judge = new Judge(get, patient, moment);
   const entitled = judge
@@ -69,7 +72,10 @@ export function peopleWith(get: Get, patient: Uint8Array, act: Act, moment: Mome
   return [...new Map(entitled.map(({ person }) => [toHex(person), person])).values()];
 }
 
-/** Everybody who is told of a recovery, guardianship or erasure that concerns a person, and can object to it. */
+/**
+ * Everybody who is notified of a recovery, guardianship or erasure that concerns a person, and can object to
+ * it.
+ */
 export const objectorsOf = (get: Get, person: Uint8Array, timeMs: number): Uint8Array[] =>
   positionsOf(get, person, { timeMs, isWanted: (ground) => rightOf(ground, 'object') !== undefined }).map(
     (position) => position.person,
@@ -79,7 +85,7 @@ export const objectorsOf = (get: Get, person: Uint8Array, timeMs: number): Uint8
 export const isInCharge = ({ grounds }: Pick<Standing, 'grounds'>): boolean =>
   grounds.some((ground) => IN_CHARGE.has(ground));
 
-/** Whether one of the person's grounds would permit the act if she had been given the keys. */
+/** Whether one of the person's grounds would permit the act if the person had been given the keys. */
 export const lacksKeysFor = ({ grounds, hasKeys }: Standing, act: Act): boolean =>
   !hasKeys && grounds.some((ground) => rightOf(ground, act)?.needsKeys === true);
 

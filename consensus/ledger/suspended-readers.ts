@@ -1,6 +1,7 @@
 /**
- * A suspended reader gets no box of new keys, because somebody else may have her account keys. She gets a box with two locks
- * instead: her own key and the network's. Nodes unlock it once she is reinstated, so she need not wait for another holder.
+ * A suspended reader gets no ordinary box of new keys, because the account's keys may be stolen. The reader
+ * gets a box with two locks instead: the reader's key and the network key. Nodes unlock it after
+ * reinstatement, so the reader need not wait for another key holder.
  */
 import { equalBytes } from '#crypto';
 import { LOCKED_READERS_MAX } from './bounds.ts';
@@ -20,7 +21,10 @@ import { standing, type Moment } from './standing.ts';
 const isInForce = (get: Get, { height }: Moment): boolean =>
   rulesAt(get, height + 1) >= RULES.suspendedReaders;
 
-/** A person as a reader with two locks. Her keys count from 1, like a team's. Undefined without a network key. */
+/**
+ * A person as a reader with two locks. Key numbers start at 1, as for a team. Undefined if there is no
+ * network key.
+ */
 export function personalLockOf(get: Get, id: Uint8Array): LockedReader | undefined {
   const network = readNewestNetworkKey(get);
   const keyNumber = readFormerKeys(get, id).length + 1;
@@ -38,7 +42,10 @@ export function personalLockOf(get: Get, id: Uint8Array): LockedReader | undefin
   );
 }
 
-/** A patient who was enrolled at a desk has the id of her first card, whose boxes have the key number 0. */
+/**
+ * Whether a box is a personal one. A patient enrolled at a front desk shares an id with their first card,
+ * whose boxes have key number 0.
+ */
 export const isPersonalBox = ({ reader, keyNumber }: LockedBox, id: Uint8Array): boolean =>
   keyNumber > 0 && equalBytes(reader, id);
 
@@ -53,7 +60,10 @@ export function lockedRecipients(get: Get, patient: Uint8Array, moment: Moment):
   return [...readers, ...suspended.slice(0, Math.max(0, LOCKED_READERS_MAX - readers.length))];
 }
 
-/** Whether nodes unlock the boxes that were made for this person while she was suspended. A recovery ends that right. */
+/**
+ * Whether nodes unlock the boxes that were made for this person during a suspension. A recovery ends that
+ * right.
+ */
 export function mayUnlockOwnBox(get: Get, patient: Uint8Array, id: Uint8Array, moment: Moment): boolean {
   if (!isInForce(get, moment)) return false;
   const { hasKeys, isActive } = standing(get, patient, id, moment);

@@ -1,9 +1,9 @@
-/** Counts the votes on a proposal. The rules decide by this count, and clients show it. */
+/** Counts the votes on a proposal. The rules use this count to decide, and clients display it. */
 import { equalBytes } from '#crypto';
 import { membershipMajority } from './membership.ts';
 import { readPerson, type Ballot, type Get, type MemberUpdate } from './schema/index.ts';
 
-/** An institution agrees through two of its administrators. */
+/** An institution's agreement takes the votes of two of its administrators. */
 const VOTES_PER_MEMBER = 2;
 
 export interface Tally {
@@ -20,9 +20,10 @@ export interface Tally {
 }
 
 /**
- * More than two thirds of the members must agree. A member's node key and addresses change only if it is one of them.
- * A member that needs new administrators agrees through a single one, unless a suspended colleague disputes the update.
- * `get` must know the voters.
+ * Tallies a proposal. More than two thirds of the members must agree. A change to a member's node key or
+ * addresses also needs that member's agreement. A member that needs new administrators can agree with a
+ * single vote, unless a suspended administrator disputes the update. `get` must be able to read the voters'
+ * entries.
  */
 export function tallyOf(
   get: Get,

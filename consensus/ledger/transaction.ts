@@ -16,13 +16,13 @@ import {
 /** A transaction of one kind. The signature covers every field. */
 export interface TransactionOf<K extends TransactionKind> {
   readonly version: 1;
-  /** 32 bytes: a transaction of another chain is refused. */
+  /** The 32-byte chain id. A transaction for another chain is refused. */
   readonly chainId: Uint8Array;
   /** Person or device id, 32 bytes. */
   readonly sender: Uint8Array;
   /** The sender's next nonce, exactly (see `readNonce`). The registration has nonce 0. */
   readonly nonce: number;
-  /** The last height at which it may be committed, at most EXPIRY_HEIGHTS_MAX ahead. */
+  /** The last height at which the transaction may be committed, at most EXPIRY_HEIGHTS_MAX ahead. */
   readonly expiresAtHeight: number;
   readonly kind: K;
   readonly body: Bodies[K];
@@ -30,7 +30,7 @@ export interface TransactionOf<K extends TransactionKind> {
 
 export type Transaction = { [K in TransactionKind]: TransactionOf<K> }[TransactionKind];
 
-/** A transaction of the right shape. Nothing is verified: see `verifyTransaction` and `checkTransaction`. */
+/** A well-formed but unverified transaction. See `verifyTransaction` and `checkTransaction`. */
 export interface DecodedTransaction {
   readonly transaction: Transaction;
   /** hash(DOMAIN.transaction, wire): the id of the transaction. */
@@ -91,7 +91,7 @@ export function decodeTransaction(wire: Uint8Array): DecodedTransaction {
   return decodeWithId(wire, hashTransaction(wire));
 }
 
-/** A transaction of a later version of the rules: its kind is new, or its body has another shape. */
+/** A transaction from a later version of the rules: its kind is new, or its body has a different shape. */
 export interface UnknownTransaction {
   readonly transaction: {
     readonly kind: 'unknown';
@@ -102,9 +102,9 @@ export interface UnknownTransaction {
 }
 
 /**
- * Like `decodeTransaction`, for a client that looks through certified blocks and must not fail at a transaction that it
- * does not know. A node never uses it.
- * @throws LedgerError `transaction-malformed` if even the envelope is wrong
+ * Like `decodeTransaction`, but tolerates unknown transactions, for clients that scan certified blocks. Nodes
+ * never use it.
+ * @throws LedgerError `transaction-malformed` if the envelope itself is invalid
  */
 export function decodeAnyTransaction(wire: Uint8Array): DecodedTransaction | UnknownTransaction {
   try {

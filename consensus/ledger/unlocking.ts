@@ -26,7 +26,7 @@ export function isUnlockable(
   );
 }
 
-/** What the present holders' answers to a request are bound to. */
+/** The context to which the current holders' answers to a request are bound. */
 export function unlockContextOf(chainId: Uint8Array, request: KeyRequest, key: NetworkKey): UnlockContext {
   return {
     chainId,

@@ -54,7 +54,7 @@ export class Ballots<B> {
     ]);
   }
 
-  /** The votes of a kind, of all rounds kept. */
+  /** The stored votes of one kind, from all rounds. */
   votes(kind: VoteKind): SignedVote[] {
     const found: SignedVote[] = [];
     for (const rounds of this.#slots.get(kind)?.values() ?? []) {
@@ -63,7 +63,7 @@ export class Ballots<B> {
     return found;
   }
 
-  /** The highest round each validator has a message of this kind for, in descending order. */
+  /** Each validator's highest round with a message of this kind, in descending order. */
   highestRounds(kind: VoteKind): number[] {
     const highest: number[] = [];
     for (const rounds of this.#slots.get(kind)?.values() ?? []) highest.push(Math.max(...rounds.keys()));

@@ -31,7 +31,7 @@ export class CatchUp {
    * The peer to try first. It follows the last one asked, so a slow peer delays this node only once in each rotation.
    */
   #cursor = 0;
-  /** When a peer last failed. */
+  /** When each peer last failed. */
   readonly #bannedAtMs = new Map<number, number>();
 
   /** `voters` are the numbers of the peers that decide the next height. They may or may not include this node. */
@@ -45,14 +45,16 @@ export class CatchUp {
     this.#voters = voters;
   }
 
-  /** `peer` says, or shows by a vote for the next height, that it has committed `height`. */
+  /**
+   * Records that `peer` claims to have committed `height`, either directly or by voting at the next height.
+   */
   claim(peer: number, height: number): void {
     if (peer === this.#self || !Number.isInteger(peer) || peer < 0) return;
     while (this.#claims.length <= peer) this.#claims.push(0);
     this.#claims[peer] = height;
   }
 
-  /** This node has committed `height`. */
+  /** Records that this node has committed `height`. */
   reached(height: number, nowMs: number): void {
     if (height === this.#head) return;
     this.#head = height;

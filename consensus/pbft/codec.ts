@@ -34,7 +34,10 @@ export interface BlockBody {
   readonly bytes: Uint8Array;
 }
 
-/** A block, up to 64 round changes and 64 prepares of at most 160 bytes each, and CBOR heads. */
+/**
+ * Maximum message size: a block, up to 64 round changes and 64 prepares of at most 160 bytes each, and CBOR
+ * headers.
+ */
 export const MESSAGE_BYTES_MAX = BLOCK_BYTES_MAX + 2 * VALIDATORS_MAX * 160 + 1024;
 
 /** Lowercase hex of 32 bytes as a block hash. */
@@ -126,7 +129,7 @@ export function encodeMessage(message: UnverifiedMessage<BlockBody>): Uint8Array
   return encode([voteFields(message.vote), block, roundChanges.map(voteFields), prepares.map(voteFields)]);
 }
 
-/** Inverse of `encodeMessage`: sizes, shapes and canonical form; no signature is checked. */
+/** Inverse of `encodeMessage`. It checks sizes, shapes and canonical form, but no signatures. */
 export function decodeMessage(bytes: Uint8Array): UnverifiedMessage<BlockBody> {
   const fields = asArray(decode(bytes, MESSAGE_BYTES_MAX), 4, 4, 'message');
   const vote = voteFrom(fields[0]);

@@ -48,7 +48,7 @@ export class PbftCore<B> {
     };
   }
 
-  /** The body of a block this node holds at its current height, to answer a peer that misses it. */
+  /** Returns a block that this node holds at its current height, for a peer that lacks it. */
   bodyOf(height: number, hash: BlockHash): Proposal<B> | undefined {
     return height === this.#at.height ? this.#at.bodyOf(hash) : undefined;
   }
@@ -320,7 +320,7 @@ export class PbftCore<B> {
 
   #onTimeout(): void {
     const { active, deciding, round, term } = this.#at;
-    // Timeouts never lead into the next term.
+    // A timeout never advances into the next term.
     if (active && !deciding && this.#mayVote() && termOf(round + 1) === term)
       this.#enterRound(round + 1, 'change');
   }

@@ -14,7 +14,7 @@ export type Event<B> =
   | { readonly kind: 'message'; readonly message: Message<B> }
   /** The answer to `sign`, given before any other event. */
   | { readonly kind: 'signed'; readonly message: Message<B> }
-  /** There is something to decide: transactions wait, or a heartbeat block is due. */
+  /** There is something to decide: transactions are pending, or a heartbeat block is due. */
   | { readonly kind: 'work' }
   | { readonly kind: 'timeout'; readonly height: number; readonly round: number }
   | { readonly kind: 'resend'; readonly height: number; readonly round: number; readonly count: number }
@@ -27,7 +27,7 @@ export type Event<B> =
       readonly block: Proposal<B> | null;
     }
   | { readonly kind: 'validated'; readonly height: number; readonly hash: BlockHash; readonly ok: boolean }
-  /** A body asked for by `needBlock`; its hash was checked. */
+  /** A block that `needBlock` requested. Its hash has been checked. */
   | { readonly kind: 'block'; readonly block: Proposal<B> }
   /** A block with its checked certificate, from a peer. */
   | { readonly kind: 'certified'; readonly block: Proposal<B>; readonly certificate: Certificate }
@@ -38,7 +38,10 @@ export type Event<B> =
       readonly hash: BlockHash;
       readonly next: Seat;
     }
-  /** The members agreed to decide the current height afresh in a later term. The journal already says so. */
+  /**
+   * The members agreed to decide the current height again in a later term. The journal has already recorded
+   * this.
+   */
   | { readonly kind: 'restart'; readonly term: number }
   /** While on, the node signs nothing, because it is catching up or may have lost its record of earlier votes. */
   | { readonly kind: 'abstain'; readonly on: boolean };

@@ -16,10 +16,10 @@ export class Height<B> {
   /** Only messages of this term count. */
   readonly term: number;
   round: number;
-  /** True from the first sign that there is something to decide; timers run only then. */
+  /** Set at the first sign that there is something to decide. Timers run only while it is set. */
   active = false;
   work = false;
-  /** A quorum decided; the block is being made durable. */
+  /** Set once a quorum has decided, while the block is being written to disk. */
   deciding = false;
   /** The justified proposal of the current round. */
   accepted: PrePrepare<B> | undefined;
@@ -111,14 +111,14 @@ export class Height<B> {
     this.#validated.set(block.hash, block);
   }
 
-  /** Keeps a fetched body that was asked for. */
+  /** Stores a fetched block if it was requested. */
   fetched(block: Proposal<B>): boolean {
     if (!this.missing.delete(block.hash)) return false;
     this.#fetched.set(block.hash, block);
     return true;
   }
 
-  /** The body of `hash`, wherever this node has it. */
+  /** Looks up a block by hash among all the blocks that this node holds for the height. */
   bodyOf(hash: BlockHash): Proposal<B> | undefined {
     if (this.accepted?.block.hash === hash) return this.accepted.block;
     if (this.lock?.block.hash === hash) return this.lock.block;

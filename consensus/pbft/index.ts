@@ -1,4 +1,4 @@
-/** QBFT as a pure state machine, its messages, and the checks they pass before they enter it. */
+/** QBFT as a pure state machine, with its messages and their verification. */
 export {
   CatchUp,
   isWithin,

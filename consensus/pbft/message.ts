@@ -1,6 +1,6 @@
 import type { VoteKind } from '../block.ts';
 
-/** Lowercase hex of a block hash (64 characters): the core compares and keys by it. */
+/** A block hash as 64 lowercase hex characters. The core uses it for comparisons and map keys. */
 export type BlockHash = string & { readonly brand: 'BlockHash' };
 
 /**
@@ -19,7 +19,7 @@ export interface SignedVote {
   readonly signature: Uint8Array;
 }
 
-/** A vote before its signature. */
+/** An unsigned vote. */
 export type Vote = Omit<SignedVote, 'signature'>;
 
 /** A block as the core sees it: identity and linkage; the body is opaque. */
@@ -45,7 +45,7 @@ export interface UnverifiedBallot {
   readonly vote: SignedVote;
 }
 
-/** ROUND-CHANGE: when something was prepared, with the prepares that prove it and the prepared block. */
+/** ROUND-CHANGE. If a block was prepared, it includes that block and the prepares that prove it. */
 export interface UnverifiedRoundChange<B> {
   readonly kind: 'round-change';
   readonly vote: SignedVote;
@@ -53,7 +53,7 @@ export interface UnverifiedRoundChange<B> {
   readonly block: Proposal<B> | null;
 }
 
-/** A message of well-formed shape whose signatures nobody has checked. */
+/** A well-formed message whose signatures have not been verified. */
 export type UnverifiedMessage<B> = UnverifiedPrePrepare<B> | UnverifiedBallot | UnverifiedRoundChange<B>;
 
 declare const verified: unique symbol;

@@ -25,7 +25,10 @@ export interface Rules {
   proposerOf(height: number, round: number, n: number): number;
   /** Whether a round change for `round` may cite a block that was prepared in `preparedRound`. */
   mayCite(preparedRound: number, round: number): boolean;
-  /** The round change whose block the new proposer must take; undefined when none prepared anything. */
+  /**
+   * The round change whose block the new proposer must re-propose; undefined if none of them prepared a
+   * block.
+   */
   binding(roundChanges: readonly SignedVote[]): SignedVote | undefined;
   /** The votes of one kind that agree with `sample` and count towards its quorum, one for each validator. */
   agreeing(votes: readonly SignedVote[], sample: SignedVote): SignedVote[];
@@ -101,7 +104,7 @@ export function isPrepared(
   return rules.agreeing(prepares, sample).length >= rules.quorum(n);
 }
 
-/** A round change counts when it prepared nothing, or proves what it prepared. */
+/** A round change is justified if it prepared nothing, or if it proves what it prepared. */
 export function isJustifiedRoundChange<B>(rules: Rules, message: RoundChange<B>, n: number): boolean {
   return message.vote.preparedRound === null || isPrepared(rules, message.vote, message.prepares, n);
 }

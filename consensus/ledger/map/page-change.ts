@@ -11,7 +11,8 @@ import { hashBranch, setWords, zeroWords, type Words } from './tree-hash.ts';
 export function changedPage({ page, from, to }: Ends, { key, value }: Change): Page | undefined {
   if (value === null || page.hasPages) return undefined;
   const apart = page.difference(page.beside(key, from, to, KEY_BITS).from, key);
-  // A new key goes directly before or after the subtree whose keys share more bits with each other than with it.
+  // A new key goes directly before or after the subtree whose keys share a longer prefix with each other than
+  // with the new key.
   const beside = page.beside(key, from, to, apart);
   const isPresent = apart === KEY_BITS;
   if (isPresent && page.value(beside.from) === value) return undefined;

@@ -95,7 +95,10 @@ export class StoredPage extends Folded {
     return this.#released !== undefined;
   }
 
-  /** Call when the subtree moves into another page. Trees that still hold this reference then read a copy in memory. */
+  /**
+   * Call this when the subtree moves into another page. Trees that still hold this reference then read a copy
+   * in memory.
+   */
   release(): void {
     this.#released = this.page;
   }

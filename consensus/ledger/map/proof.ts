@@ -70,7 +70,7 @@ function writeLeaf(writer: ByteWriter, leaf: Leaf, wanted: boolean): void {
   }
 }
 
-/** A node of a proof: `value` is undefined for a leaf that only shows the absence of others. */
+/** A node of a proof. `value` is undefined for a leaf that only proves the absence of other keys. */
 type Shown =
   | { kind: 'hash'; words: Words }
   | { kind: 'branch'; words: Words; bit: number; left: Shown; right: Shown }

@@ -95,7 +95,7 @@ export function wordsToBytes({ h0, h1, h2, h3, h4, h5, h6, h7 }: Words): Uint8Ar
   return bytesOfWords(Int32Array.of(h0, h1, h2, h3, h4, h5, h6, h7));
 }
 
-/** Fresh words, all zero. */
+/** Returns a new all-zero hash. */
 export function zeroWords(): Words {
   return { h0: 0, h1: 0, h2: 0, h3: 0, h4: 0, h5: 0, h6: 0, h7: 0 };
 }

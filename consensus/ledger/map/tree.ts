@@ -133,7 +133,7 @@ export function textToBytes(text: string): Uint8Array {
   return bytes;
 }
 
-/** Bit `bit` of a key, 0 being the first of its first byte. */
+/** Returns bit number `bit` of a key. Bit 0 is the most significant bit of the first byte. */
 export function bitOf(key: string, bit: number): 0 | 1 {
   return ((key.charCodeAt(bit >> 3) >> (7 - (bit & 7))) & 1) as 0 | 1;
 }

@@ -1,4 +1,7 @@
-/** Keeps the lists of `schema/changes.ts`. They follow from every transaction's outcome, so no rule can forget them. */
+/**
+ * Maintains the lists in `schema/changes.ts`. They are derived from every transaction's outcome, so no rule
+ * has to update them.
+ */
 import { equalBytes, toHex } from '#crypto';
 import { CHANGED_PATIENTS_MAX, RECENT_WRITERS_MAX } from '../bounds.ts';
 import type { Overlay } from '../overlay.ts';
@@ -21,7 +24,8 @@ import type { Transaction } from '../transaction.ts';
 import type { Outcome } from './rule.ts';
 
 /**
- * Reads do not count as changes. Otherwise each clinician's check of a patient would make her colleagues check again.
+ * Reads do not count as changes. Otherwise, whenever one clinician checked a patient, the others would be
+ * prompted to check again.
  */
 const READINGS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'access.report',
@@ -30,7 +34,9 @@ const READINGS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'key.request',
 ]);
 
-/** @param before the state without this transaction, so that the act that ends somebody's care reaches her list too */
+/**
+ * @param before the state before this transaction, so that somebody whose care it ends also sees the change
+ */
 export function listChanges(
   state: Overlay,
   before: Get,
@@ -51,7 +57,8 @@ export function listChanges(
       erasures: head.erasures + Number(!isAnchor),
     });
   }
-  // An assignment that is proposed, a share or a request concerns a doctor who is not in charge.
+  // Include named doctors: a proposed assignment, a share or a request concerns a doctor who is not in
+  // charge.
   const named = persons.filter((id) => readPerson(state.get, id)?.role === 'doctor');
   for (const one of patients) {
     const earlier = isAnchor ? [] : watchersOf(before, one, timeMs);

@@ -1,4 +1,7 @@
-/** Acts that need two people: both send the same body, in either order, and the second one makes it take effect. */
+/**
+ * Joint acts need two people. Both send the same body, in either order, and the act takes effect with the
+ * second transaction.
+ */
 import { DOMAIN, encode, equalBytes, hash, utf8 } from '#crypto';
 import { JOINT_ACT_LIFETIME_MS } from '../bounds.ts';
 import { readPerson, STATE, type JointKind, type Person } from '../schema/index.ts';
@@ -12,8 +15,9 @@ export const administratorOf =
     role === 'administrator' && equalBytes(home, institution);
 
 /**
- * The other party, if she has sent this act already and is still entitled to. Otherwise the act waits in the list of
- * `listedAt`. @throws Refused unless the sender is one of the parties
+ * Returns the other party if they have already sent this act and are still entitled to. Otherwise the act is
+ * added to the pending list of `listedAt`.
+ * @throws Refused unless the sender is one of the parties
  */
 export function completeJointAct(
   { state, sender, context }: Run,

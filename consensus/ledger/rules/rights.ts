@@ -26,8 +26,9 @@ export function requireRight(run: Run, patient: Uint8Array, act: Act): void {
 }
 
 /**
- * Whether the sender is a reader of what was written in block `height`. A recovered account that restarted its keys
- * made itself a reader, so neither it nor those to whom it gave keys have any authority over earlier records.
+ * Whether the sender is a reader of data written in block `height`. A recovered account that restarted its
+ * keys made itself a reader, so neither it nor anybody to whom it gave keys has authority over earlier
+ * records.
  */
 export function isReaderSince(run: Run, patient: Uint8Array, height: number): boolean {
   const { get } = run.state;
@@ -45,7 +46,10 @@ export function isReaderOf(run: Run, { patient, writer, height }: RecordEntry): 
 export const objectors = ({ state, context }: Run, person: Uint8Array): Uint8Array[] =>
   objectorsOf(state.get, person, context.timeMs);
 
-/** The teams on whose care the sender's access rests, with those that referred to them. Empty if it rests on no team. */
+/**
+ * The teams that the sender's access depends on, including the teams that referred to them. Empty if it
+ * depends on no team.
+ */
 export function teamsBehindSender(run: Run, patient: Uint8Array): Uint8Array[] {
   const { state, sender, context } = run;
   const isPersonal = (id: Uint8Array): boolean =>

@@ -61,9 +61,9 @@ export interface Outcome {
   persons?: Uint8Array[];
   /** Details of the audit line of `patient`; null when the kind leaves none. */
   audit: LineDetails | null;
-  /** Further lines: for other patients, or for what ended as a consequence. */
+  /** Additional audit lines: for other patients, or for things that ended as a consequence. */
   audited?: (LineDetails & { patient: Uint8Array })[];
-  /** What happened, where the kind of the audit line does not say it. */
+  /** The specific act, if the kind of the audit line does not identify it. */
   act?: keyof typeof AUDIT_ACTS;
 }
 
@@ -99,7 +99,7 @@ export function allDistinct(ids: readonly Uint8Array[]): boolean {
   return new Set(ids.map(toHex)).size === ids.length;
 }
 
-/** A patient on whose record others can act, see `isCaredFor`. */
+/** Returns a patient whose record others can act on; see `isCaredFor`. */
 export function requirePatient({ state, rules }: Run, id: Uint8Array): Person {
   const patient = readPerson(state.get, id);
   if (patient === undefined) refuse('person-unknown', { person: toHex(id) });
@@ -108,7 +108,7 @@ export function requirePatient({ state, rules }: Run, id: Uint8Array): Person {
   return patient;
 }
 
-/** A doctor who is active. */
+/** Returns an active doctor, or refuses the transaction. */
 export function requireDoctor({ state }: Run, id: Uint8Array): Person {
   const doctor = readPerson(state.get, id);
   if (doctor === undefined) refuse('person-unknown', { person: toHex(id) });
@@ -125,7 +125,7 @@ export function recordOf({ state }: Run, patient: Uint8Array, id: Uint8Array): R
   return record;
 }
 
-/** Whether the person is active. The first of two approvals counts only while its author is. */
+/** Whether the person is active. The first of two approvals is valid only while its author is active. */
 export function isInOffice({ state }: Pick<Run, 'state'>, id: Uint8Array): boolean {
   return readPerson(state.get, id)?.status === 'active';
 }

@@ -19,7 +19,7 @@ export const ACCOUNT_KINDS = {
   /** Signed with the key that is being replaced. */
   'person.rotate-keys': kind({ by: PERSON_ROLES, body: newKeys }),
   'person.erase': kind({ by: ['patient'], body: { patient: idShape } }),
-  /** A patient asks to move to another institution. Naming her current one withdraws the request. */
+  /** A patient asks to move to another institution. Naming the current one withdraws the request. */
   'person.move': kind({
     by: ['patient'],
     body: {
@@ -49,7 +49,10 @@ export const ACCOUNT_KINDS = {
     body: { person: idShape, key: idShape },
   }),
   'recovery.finish': kind({ by: ['administrator'], body: { person: idShape } }),
-  /** The keys from before the latest recovery vouch for the present ones: the same person holds both. */
+  /**
+   * The keys from before the latest recovery vouch for the current keys, proving that the same person holds
+   * both.
+   */
   'recovery.prove': kind({ by: PERSON_ROLES, since: RULES.readers, body: { signature: signatureShape } }),
 };
 export type RotateKeysBody = BodyOf<(typeof ACCOUNT_KINDS)['person.rotate-keys']>;
@@ -71,10 +74,10 @@ export const ACCOUNT_STATE = {
     keys: publicKeysShape,
     startedBy: idShape,
     startedHeight: heightShape,
-    /** The block time from which it can be finished. */
+    /** The block time from which the recovery can be finished. */
     finishFromMs: timeShape,
     status: oneOf(RECOVERY_STATUSES),
-    /** Who vetoed or finished it. */
+    /** The person who vetoed or finished the recovery. */
     decidedBy: idOrNull,
   }),
   /**
@@ -85,14 +88,18 @@ export const ACCOUNT_STATE = {
   /** See `readRecoveredHeight`. `previous` is the value that `recovery.prove` restores. */
   recovered: at<[person: Id]>('recovered', 1).holds(32, { height: heightShape, previous: heightShape }),
   /**
-   * A patient's pending request to move. She has at most one, and it is removed when the new institution receives her.
+   * A patient's pending request to move. There is at most one, and it is removed when the new institution
+   * receives the patient.
    */
   move: at<[person: Id]>('move', 1).holds(256, {
     person: idShape,
     home: idShape,
     profile: linkOrNull,
     height: heightShape,
-    /** The block time from which she may be received. There is no wait if her home has left the network. */
+    /**
+     * The block time from which the patient may be received. There is no wait if the home institution has
+     * left the network.
+     */
     receiveFromMs: timeShape,
   }),
 };
@@ -103,7 +110,7 @@ export const readRecovery = ACCOUNT_STATE.recovery.read;
 export const readRecoveryDispute = ACCOUNT_STATE.recoveryDispute.read;
 export const readMove = ACCOUNT_STATE.move.read;
 
-/** Oldest first. */
+/** A person's former keys, oldest first. */
 export const readFormerKeys = (get: Get, person: Id): FormerKeys[] =>
   ACCOUNT_STATE.keyHistory.read(get, person)?.former ?? [];
 

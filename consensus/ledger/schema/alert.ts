@@ -1,6 +1,6 @@
 /**
- * Alerts about urgent values: the patient's consent, open notices, her limits and acknowledgements. The ledger holds no
- * clinical value.
+ * Alerts about urgent values: the patient's consent, open notices, limits and acknowledgements. The ledger
+ * holds no clinical values.
  */
 import {
   ACKNOWLEDGE_RECORDS_MAX,
@@ -23,7 +23,7 @@ const limitsFields = {
    * Hours without a record after which a device counts as silent. 0 means never, and null means the clients' default.
    */
   silenceHours: orNull(integerShape(0, SILENCE_HOURS_MAX)),
-  /** The same limits for each device, which cannot open the record. */
+  /** A sealed copy of the limits for each device, since devices cannot open the record. */
   boxes: listShape(objectShape({ device: idShape, box: linkShape }), 0, LIMIT_BOXES_MAX),
 };
 
@@ -63,7 +63,7 @@ export const ALERT_STATE = {
   }),
   limits: at<[patient: Id]>('limits', 1).holds(SMALL + LIMIT_BOXES_MAX * 96, {
     ...limitsFields,
-    /** Who sealed the boxes. */
+    /** The person who sealed the boxes. */
     by: idShape,
     height: heightShape,
   }),
@@ -71,7 +71,10 @@ export const ALERT_STATE = {
     /** The first doctor who acknowledged the record, and when. */
     doctor: idShape,
     timeMs: timeShape,
-    /** When it was last acknowledged. A device's last record is acknowledged again for the silence after it. */
+    /**
+     * Time of the latest acknowledgement. A device's last record is acknowledged again if the device then
+     * goes silent.
+     */
     lastMs: timeShape,
   }),
 };

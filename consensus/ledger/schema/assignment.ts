@@ -1,4 +1,4 @@
-/** Which doctors are in charge of a patient. */
+/** Assignments, which put doctors in charge of a patient. */
 import { CUSTODIANS_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape, oneOf } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -50,8 +50,9 @@ export const readCustodians = (get: Get, patient: Id): Id[] =>
   ASSIGNMENT_STATE.custodians.read(get, patient)?.ids ?? [];
 
 /**
- * Doctors who were readers until administrators, or an account that they recovered, ended the assignment. They can still
- * object on the patient's behalf at `timeMs`, so that removing them first gains nothing.
+ * Doctors who were readers until their assignment was ended by administrators, or by an account that
+ * administrators recovered. They can still object on the patient's behalf at `timeMs`, so that removing them
+ * first gains nothing.
  */
 export const readDismissed = (get: Get, patient: Id, timeMs: number): { doctor: Id; untilMs: number }[] =>
   (ASSIGNMENT_STATE.dismissed.read(get, patient)?.doctors ?? []).filter(({ untilMs }) => timeMs < untilMs);

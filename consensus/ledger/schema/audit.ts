@@ -1,6 +1,5 @@
 /**
- * The audit list of what happened to a patient's data. Its length is in the state too, so a client can prove it
- * complete.
+ * A patient's audit list. Its length is also in the state, so a client can verify that the list is complete.
  */
 import { DUPLICATES_MAX, TEAM_SHARES_MAX } from '../bounds.ts';
 import { idShape, listShape, oneOfOrUnknown, orNull, textShape, type Given } from '../shape.ts';
@@ -26,7 +25,7 @@ export const AUDIT_STATE = {
     /** The action that a client reported; `card` if the patient's card consented; `bar` if a team was barred. */
     action: orNull(oneOfOrUnknown([...REPORT_ACTIONS, 'card', 'bar'])),
   }),
-  /** What a transaction really was, if its lines show the nearest older kind: its own kind, or `care.wake`. */
+  /** A transaction's actual kind (or `care.wake`), for when its audit lines show the nearest older kind. */
   auditDetail: at<[transaction: Id]>('audit-detail', 1).holds(128, { act: textShape(1, 64) }),
   /** The shares that a bar revoked, or the duplicates that were erased with a patient. Nodes delete their blocks. */
   endedWith: at<[transaction: Id]>('ended-with', 1).holds(4 * SMALL, {

@@ -1,4 +1,4 @@
-/** Which teams care for a patient, her card and her emergency access, and the key boxes that these readers get. */
+/** A patient's care teams, card and emergency access, and the key boxes that these readers get. */
 import { SEAL_PUBLIC_KEY_BYTES } from '#crypto';
 import {
   BARRED_TEAMS_MAX,
@@ -43,7 +43,10 @@ const enrolmentFields = {
   /** The id of the card. */
   patient: idShape,
   card: objectShape(cardFields),
-  /** A key whose secret the desk discards. It stands in until she has an account key to seal notes to. */
+  /**
+   * A placeholder key whose secret the front desk discards. Notes are sealed to it until the patient has an
+   * account key.
+   */
   seal: sealKeyShape,
   profile: linkOrNull,
   identifiers: listShape(idShape, 0, IDENTIFIERS_MAX),
@@ -91,7 +94,7 @@ export const CARE_KINDS = {
     body: enrolmentFields,
     about: itsPatient,
   }),
-  /** The team cares for her until `untilMs`, and does not become her home team. */
+  /** The team cares for the patient until `untilMs`, and does not become the home team. */
   'person.enrol-stay': kind({
     by: TEAM_ROLES,
     since: RULES.singleStays,
@@ -137,7 +140,7 @@ const periodShape = objectShape({
   referrers: listShape(idShape, 0, CARE_PERIODS_MAX),
   consentedAtMs: timeShape,
   sinceMs: timeShape,
-  /** The block that last opened it. */
+  /** The block that last opened the period. */
   height: heightShape,
   /** Null for the home team. */
   untilMs: orNull(timeShape),
@@ -147,10 +150,10 @@ export const CARE_STATE = {
   care: at<[patient: Id]>('care', 1).holds(
     16 * SMALL,
     {
-      /** May include periods that have run out, see `runningPeriods`. */
+      /** May include expired periods; see `runningPeriods`. */
       periods: listShape(periodShape, 0, CARE_PERIODS_MAX),
       barred: listShape(idShape, 0, BARRED_TEAMS_MAX),
-      /** Null if she has none, or it was blocked. */
+      /** Null if the patient has no card, or the card was blocked. */
       card: idOrNull,
       /** The transaction that switched emergency access on. Emergencies name it in place of a deposit. */
       emergency: idOrNull,
@@ -159,24 +162,32 @@ export const CARE_STATE = {
       enrolment: orNull(objectShape({ by: idShape, timeMs: timeShape })),
       /** The last `card.consent`. */
       consent: orNull(objectShape({ subject: idShape, isByCard: booleanShape })),
-      /** The number of consents that her cards have given. */
+      /** The number of consents given with the patient's cards. */
       consentCount: countShape,
-      /** Positions in her audit list of the latest of those consents, so that other lines cannot bury them. */
+      /**
+       * Positions of the latest card consents in the audit list, so that they can be found among other lines.
+       */
       cardUses: listShape(countShape, 0, CARD_USES_MAX),
       closure: closureShape,
-      /** Care was extended, or her card blocked, since she last consented. */
+      /** Whether care was extended, or the card blocked, since the patient last consented. */
       needsOutsideApproval: booleanShape,
-      /** Generations that her teams have started since `sinceMs`. */
+      /** Number of generations that the patient's teams have started since `sinceMs`. */
       starts: objectShape({ count: countShape, sinceMs: timeShape }),
     },
     64,
   ),
   card: at<[id: Id]>('card', 1).holds(SMALL, cardFields),
-  /** A card that an administrator has handled admits nobody before this time. */
+  /** A card that an administrator has handled cannot be used for an admission before this time. */
   cardHold: at<[card: Id]>('card-hold', 1).holds(32, { untilMs: timeShape }),
-  /** Consent to a guardian for an unclaimed patient: by this card, or without one by another institution. */
+  /**
+   * Consent to a guardian for an unclaimed patient, given with this card or, if there is no card, by another
+   * institution.
+   */
   guardianConsent: at<[patient: Id, guardian: Id]>('guardian-consent', 2).holds(64, { card: idOrNull }),
-  /** The team that enrolled her for one stay. Every generation is sealed to it, but only a care period gives it rights. */
+  /**
+   * The team that enrolled the patient for one stay. Every generation is sealed to it, but it has rights only
+   * during a care period.
+   */
   dormantTeam: at<[patient: Id]>('dormant-team', 1).holdsId(),
   /** Grounds of running periods that a longer or wider referral or emergency has outranked. */
   otherGrounds: at<[patient: Id]>('other-grounds', 1).holds(16 * SMALL * OTHER_GROUNDS_MAX, {
@@ -196,7 +207,10 @@ export const CARE_STATE = {
   }),
   /** A patient's position in a team's `team-patients` list. */
   teamPatient: at<[team: Id, patient: Id]>('team-patient', 2).holds(16, { position: countShape }),
-  /** The boxes with two locks of one generation, and who got its secret through a team. Both lists are append-only. */
+  /**
+   * One generation's boxes with two locks, and the people who got its secret through a team. Both lists are
+   * append-only.
+   */
   lockedBoxes: at<[patient: Id, serial: number]>('locked-boxes', 2).holds(16 * SMALL, {
     boxes: listShape(
       objectShape({ ...lockedReaderFields, label: idShape, box: linkShape, E: idShape }),

@@ -1,6 +1,7 @@
 /**
- * What changed, so that a client need not ask about each thing: who wrote to a chart lately, and which patients of a doctor
- * or a team had a change. Both are lists of the newest changes with one item for each id, so their size has a bound.
+ * Change lists, which save a client from polling each item: the recent writers of a chart, and the recently
+ * changed patients of a doctor or team. Both lists hold only the newest changes, with one item per id, so
+ * their size is bounded.
  */
 import { CHANGE_BUCKETS, CHANGED_PATIENTS_MAX, RECENT_WRITERS_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape } from '../shape.ts';
@@ -13,7 +14,7 @@ const CHANGE_BYTES_MAX = 64;
 const recentFields = (max: number) => ({
   /** Newest first, each with the block time of its last change. */
   recent: listShape(objectShape({ id: idShape, timeMs: timeShape }), 0, max),
-  /** The time of the newest item that was dropped to make room; 0 if none was. */
+  /** The time of the newest item that was dropped to make room; 0 if none has been dropped. */
   droppedMs: timeShape,
 });
 
@@ -68,7 +69,10 @@ export const changedSince = ({ recent, droppedMs }: RecentChanges, sinceMs: numb
     ? undefined
     : recent.flatMap(({ id, timeMs }) => (timeMs >= sinceMs ? [id] : []));
 
-/** The writers who anchored for a patient at or after `sinceMs`; undefined if the state cannot say. */
+/**
+ * The writers who anchored a record for a patient at or after `sinceMs`; undefined if the state does not go
+ * back that far.
+ */
 export const writersSince = (get: Get, patient: Id, sinceMs: number): Id[] | undefined =>
   sinceMs >= (readChangesStart(get) ?? Number.POSITIVE_INFINITY)
     ? changedSince(readChartHead(get, patient), sinceMs)

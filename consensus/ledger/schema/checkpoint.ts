@@ -1,4 +1,4 @@
-/** A chart's checkpoint: a sealed table of contents that spares its readers the whole history. */
+/** A chart's checkpoint: a sealed table of contents that saves readers from loading the whole history. */
 import { idShape, linkShape } from '../shape.ts';
 import { at } from './entry.ts';
 import { countShape, heightShape, SMALL, timeShape, type Id } from './field.ts';
@@ -22,12 +22,15 @@ export const CHECKPOINT_STATE = {
     author: idShape,
     kitSerial: countShape,
     block: linkShape,
-    /** How many records people had written when it was set. */
+    /** Number of records that people had written when the checkpoint was set. */
     byPeople: countShape,
     height: heightShape,
     timeMs: timeShape,
   }),
-  /** How many records people and devices have written for a patient. Absent until her first anchor under version 5. */
+  /**
+   * Number of records that people and devices have written for a patient. Absent until the first anchor under
+   * version 5.
+   */
   recordCounts: at<[patient: Id]>('record-counts', 1).holds(32, {
     byPeople: countShape,
     byDevices: countShape,

@@ -20,7 +20,7 @@ import { PERSON_ROLES } from './person.ts';
 const SHARING_NONCE_BYTES = 16;
 
 const depositFields = {
-  /** For a recovery deposit this is the sender, whatever her role. */
+  /** For a recovery deposit, this is the sender, who may have any role. */
   patient: idShape,
   nonce: bytesShape(SHARING_NONCE_BYTES),
   threshold: thresholdShape,
@@ -56,7 +56,7 @@ const sharingFields = {
   ...holderFields,
   height: heightShape,
   timeMs: timeShape,
-  /** The block in which it was withdrawn. */
+  /** The block in which the deposit was withdrawn. */
   endedHeight: heightOrNull,
 };
 

@@ -32,7 +32,10 @@ const requestFields = {
 };
 const reviewFields = { verdict: oneOf(EMERGENCY_VERDICTS), text: linkOrNull };
 
-/** How many of a patient's records were taken into account for the summary that the deposit `sharing` opens. */
+/**
+ * Number of the patient's records that the emergency summary covers. `sharing` is the deposit that opens the
+ * summary.
+ */
 const coverageFields = { sharing: idShape, byPeople: countShape, byDevices: countShape };
 
 export const EMERGENCY_KINDS = {
@@ -83,7 +86,7 @@ export const EMERGENCY_STATE = {
     status: oneOf(EMERGENCY_STATUSES),
     countersignedBy: idOrNull,
     countersignedHeight: heightOrNull,
-    /** The block time at which it expires; null before the countersignature. */
+    /** The block time at which the emergency expires; null before the countersignature. */
     expiresAtMs: orNull(timeShape),
     endedBy: idOrNull,
     endedHeight: heightOrNull,
@@ -92,11 +95,11 @@ export const EMERGENCY_STATE = {
   }),
   /** The newest emergency of a doctor for a patient. */
   emergencyFor: at<[patient: Id, doctor: Id]>('emergency-for', 2).holdsId(),
-  /** What can delay the renewal of a patient's deposit, see `holdsDeposit`. */
+  /** The emergencies that can delay the renewal of a patient's deposit; see `holdsDeposit`. */
   runningEmergencies: at<[patient: Id]>('running-emergencies', 1).holds(RUNNING_EMERGENCIES_MAX * 40, {
     /** The emergencies that were waiting or open when this entry was written. */
     ids: listShape(idShape, 0, RUNNING_EMERGENCIES_MAX),
-    /** Block time of the first request under the present deposit. */
+    /** Block time of the first request under the current deposit. */
     firstRequestMs: orNull(timeShape),
   }),
   /** The newest `emergency.confirm`; an erasure removes it. */

@@ -1,4 +1,7 @@
-/** Erasures that wait for objections: those of a guardian, and those of an account that administrators recovered. */
+/**
+ * Erasures with an objection period: those requested by a guardian, or by an account that administrators
+ * recovered.
+ */
 import { ERASE_RECORDS_MAX, ERASURE_REQUEST_LIFETIME_MS, ERASURE_REQUESTS_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape, orNull, type ValueOf } from '../shape.ts';
 import { at, type Get } from './entry.ts';

@@ -17,7 +17,7 @@ const by = ['doctor', 'researcher', 'administrator', 'auditor'] as const;
 export const EVIDENCE_KINDS = {
   /** `votes`: canonical `[vote, vote]` as validators exchange them. */
   'evidence.equivocation': kind({ by, body: { votes: bytesShape(1, EVIDENCE_BYTES_MAX) } }),
-  /** A proxy's signed answer as it was received, and the index of the false item. */
+  /** A proxy's signed answer as it was received, and the index of the invalid item. */
   'evidence.proxy': kind({
     by,
     body: {

@@ -95,7 +95,7 @@ export const ballotFields = {
   fromHeight: heightShape,
   proposedBy: idShape,
   height: heightShape,
-  /** The block time at which it expires if it is still undecided. */
+  /** The block time at which the ballot expires if it is still undecided. */
   openUntilMs: timeShape,
   voices: listShape(
     objectShape({ institution: idShape, administrator: idShape }),
@@ -104,6 +104,6 @@ export const ballotFields = {
   ),
   status: oneOf(['open', 'decided']),
   decidedHeight: heightOrNull,
-  /** The height at which it takes effect, once decided. */
+  /** The height at which the change takes effect, once decided. */
   effectiveHeight: heightOrNull,
 };

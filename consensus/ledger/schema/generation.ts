@@ -15,7 +15,10 @@ const generationFields = {
   /** A key box for each person, and sealed writer kits for each device. */
   entries: listShape(objectShape({ recipient: idShape, box: linkShape }), 0, GENERATION_BOXES_MAX),
 };
-/** `after` is the number of supplements that the sender knew of, so that nobody replaces one unseen. */
+/**
+ * `after` is the number of supplements that the sender knew of, so that nobody replaces a supplement that
+ * they have not seen.
+ */
 const supplementShape = objectShape({ block: linkShape, after: countShape });
 
 /**
@@ -56,7 +59,7 @@ export const GENERATION_KINDS = {
 };
 
 export const GENERATION_STATE = {
-  /** Absent until the patient's first `keyring.start`. The newest serial is that of her kits. */
+  /** Absent until the patient's first `keyring.start`. The newest serial equals the kit serial. */
   generations: at<[patient: Id]>('generations', 1).holds(SMALL, {
     firstSerial: countShape,
     /** Oldest first. */
@@ -67,7 +70,7 @@ export const GENERATION_STATE = {
     ),
     /** The number of supplements that were ever sent. */
     supplementCount: countShape,
-    /** Who sealed boxes last, and the hash of that transaction. */
+    /** The person who last sealed boxes, and the hash of that transaction. */
     sealedBy: idShape,
     sealedIn: idShape,
   }),
@@ -84,7 +87,10 @@ export type GenerationEntry = EntryOf<typeof GENERATION_STATE.generation>;
 export const readGenerations = GENERATION_STATE.generations.read;
 export const readGeneration = GENERATION_STATE.generation.read;
 
-/** Whether a patient's first generation may have the serial 0. Reads `generations`, `kits` and her own keyring places. */
+/**
+ * Whether a patient's first generation may have the serial 0. Reads `generations`, `kits` and the patient's
+ * own keyring slots.
+ */
 export const hasNeverHadKeys = (get: Get, patient: Id): boolean =>
   readGenerations(get, patient) === undefined &&
   readKitSerial(get, patient) === 0 &&

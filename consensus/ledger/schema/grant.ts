@@ -113,7 +113,7 @@ export const GRANT_KINDS = {
       action: oneOf(REPORT_ACTIONS),
     },
     orWith: {
-      /** Makes it a late report: when the access happened, by the sender's clock. */
+      /** The time of the access, by the sender's clock. Its presence marks a late report. */
       accessedAtMs: integerShape(1, TIME_MS_MAX),
       /**
        * The recipient of a server's response, encrypted under the patient's keys. With a time, it is also a late
@@ -142,7 +142,7 @@ export const GRANT_STATE = {
     to: idShape,
     message: linkOrNull,
     status: oneOf(REQUEST_STATUSES),
-    /** The grant that answered it. */
+    /** The grant that was issued in response. */
     grant: idOrNull,
     reason: linkOrNull,
     height: heightShape,
@@ -209,7 +209,7 @@ export const readAccess = GRANT_STATE.access.read;
 export type RunningGrant = EntryOf<typeof GRANT_STATE.runningGrant>;
 export const readRunningGrant = GRANT_STATE.runningGrant.read;
 
-/** The running grants of a patient that have not ended at `timeMs` of block time. */
+/** A patient's running grants that have not ended at block time `timeMs`. */
 export const readRunningGrants = (
   get: Get,
   patient: Id,
@@ -219,7 +219,7 @@ export const readRunningGrants = (
     ({ expiresAtMs }) => timeMs < expiresAtMs,
   );
 
-/** Whether a running grant may take one more extension in a block with these rules and this time. */
+/** Whether a running grant may get one more extension in a block with these rules and this time. */
 export function hasRoomForExtension(
   get: Get,
   { id, patient }: Pick<Grant, 'id' | 'patient'>,

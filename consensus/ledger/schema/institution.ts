@@ -1,4 +1,4 @@
-/** What an institution publishes about itself. */
+/** The keys and declarations that an institution publishes. */
 import { INSTITUTIONS_MAX } from '../bounds.ts';
 import { idShape } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -32,9 +32,9 @@ export const INSTITUTION_STATE = {
       id: idShape,
       ...nodeFields,
       index: seatShape,
-      /** The first height at which it is a member. */
+      /** The first height at which the institution is a member. */
       fromHeight: heightShape,
-      /** The first height at which it is no longer a member; null until a removal is decided. */
+      /** The first height at which the institution is no longer a member; null until a removal is decided. */
       untilHeight: heightOrNull,
     },
     INSTITUTIONS_MAX,
@@ -47,7 +47,7 @@ export const INSTITUTION_STATE = {
   /** The dashboard release that the institution declared most recently. */
   dashboard: at<[institution: Id]>('dashboard', 1).holds(160, {
     release: idShape,
-    /** The administrator who declared it. */
+    /** The administrator who declared the release. */
     by: idShape,
     height: heightShape,
   }),

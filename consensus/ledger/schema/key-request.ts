@@ -11,7 +11,7 @@ export const KEY_REQUEST_STATE = {
   keyRequest: at<[transaction: Id]>('key-request', 1).holds(512 * KEY_REQUEST_ITEMS_MAX, {
     id: idShape,
     requester: idShape,
-    /** The signing key that the requester had. A change of keys voids the request. */
+    /** The requester's signing key at the time of the request. A change of keys voids the request. */
     requesterKey: idShape,
     height: heightShape,
     timeMs: timeShape,

@@ -1,4 +1,4 @@
-/** The sealed keys of a patient's record, and the serial of her writer kits. */
+/** The sealed keys of a patient's record, and the serial of the patient's writer kits. */
 import { KEYRING_ENTRIES_MAX } from '../bounds.ts';
 import { idShape, linkShape, listShape, objectShape, orNull } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -6,7 +6,10 @@ import { countShape, heightShape, SMALL, type Id } from './field.ts';
 import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
-/** A box's slot depends on who sealed it: the recipient, the patient, or somebody else who is in charge of her. */
+/**
+ * A box's slot depends on who sealed it: the recipient, the patient, or somebody else in charge of the
+ * patient.
+ */
 export const KEYRING_PLACES = ['own', 'patient', 'custodian'] as const;
 export type KeyringPlace = (typeof KEYRING_PLACES)[number];
 
@@ -23,14 +26,17 @@ export const KEYRING_KINDS = {
     },
     about: itsPatient,
   }),
-  /** The deliberate act that makes a guardian or a recovered account a reader. */
+  /** Explicitly gives the keys to a guardian or a recovered account, making it a reader. */
   'keyring.give': kind({
     by: ['patient', 'doctor'],
     since: RULES.readers,
     body: {
       patient: idShape,
       recipient: idShape,
-      /** The recipient's signing key, so that a delayed gift cannot apply after the recipient's keys have changed. */
+      /**
+       * The recipient's signing key, so that a delayed transaction cannot apply after the recipient's keys
+       * have changed.
+       */
       recipientKey: idShape,
       box: linkShape,
       kitSerial: countShape,
@@ -64,11 +70,11 @@ export const readKeyring = KEYRING_STATE.keyring.read;
 export const readKeyringEntries = (get: Get, patient: Id, recipient: Id): KeyringEntry[] =>
   KEYRING_PLACES.flatMap((place) => readKeyring(get, patient, recipient, place) ?? []);
 
-/** The block in which a recovered patient last restarted with keys of her own; 0 if she never did. */
+/** The block in which a recovered patient last restarted with new keys; 0 if that never happened. */
 export const readRestartHeight = (get: Get, patient: Id): number =>
   KEYRING_STATE.keyringRestart.read(get, patient)?.height ?? 0;
 
-/** The serial that a patient's writer kits have now; 0 before the first renewal. */
+/** The current serial of a patient's writer kits; 0 before the first renewal. */
 export const readKitSerial = (get: Get, patient: Id): number =>
   KEYRING_STATE.kits.read(get, patient)?.serial ?? 0;
 

@@ -16,13 +16,15 @@ export interface Sent<Body = unknown> {
 type About<Body> = (transaction: Sent<Body>, get: Get) => Id;
 
 interface Terms {
-  /** The roles that may send it. Its rule checks any further conditions. */
+  /** The roles that may send this kind. Its rule checks any further conditions. */
   readonly by: readonly Role[];
   /** Uses the mempool's priority lane, which goes first in a block. This is for revocations and emergencies. */
   readonly priority?: true;
-  /** From `RULES.objections` on, a suspended sender may send it too. Its rule checks which ones. */
+  /**
+   * From `RULES.objections` on, suspended people may also send this kind. Its rule checks which of them may.
+   */
   readonly objection?: true;
-  /** The version of the rules that introduced it. The default is 1. */
+  /** The rules version that introduced this kind. The default is 1. */
   readonly since?: number;
   /** Roles that a later version added to `by`. */
   readonly alsoBy?: { readonly roles: readonly Role[]; readonly since: number };

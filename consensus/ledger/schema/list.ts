@@ -23,9 +23,9 @@ export const LISTS = [
   'deals-of',
   'wards-of',
   'teams-at',
-  // Every team that a person has joined, once for each time.
+  // Every team that a person has joined, with one item per join.
   'teams-of',
-  // A team's patients. One whose period ran out stays until her entry next changes.
+  // A team's patients. A patient whose period has expired stays listed until their care entry next changes.
   'team-patients',
   // Joint acts that waited for a second sender at an institution. CONSORTIUM's list has those that need an outside
   // administrator.

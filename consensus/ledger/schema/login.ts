@@ -8,7 +8,10 @@ import type { Id } from './field.ts';
 import { kind } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
-/** Administrators cannot link: they must be able to act when the provider or their own node is lost. */
+/**
+ * Administrators cannot link their accounts, because they must be able to act when the provider or their own
+ * node is down.
+ */
 export const LINKABLE_ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 
 export const LOGIN_KINDS = {

@@ -59,7 +59,7 @@ const CHANGE_SHAPES = {
   administrators: objectShape({
     kind: oneOf(['administrators']),
     appoint: listShape(publicKeysShape, 1, ADMINISTRATORS_MAX),
-    /** The administrators whom they replace. */
+    /** The administrators who are being replaced. */
     suspend: listShape(idShape, 0, ADMINISTRATORS_MAX),
   }),
 };
@@ -91,14 +91,16 @@ export const MEMBER_UPDATE_STATE = {
     finishFromMs: timeShape,
     openUntilMs: timeShape,
     status: oneOf(['open', 'decided', 'stopped']),
-    /** Who stopped the update or, while it is open, the suspended administrator who disputes it. */
+    /**
+     * The person who stopped the update or, while it is open, the suspended administrator who disputes it.
+     */
     objectedBy: idOrNull,
   }),
-  /** Every open update. Closed ones are dropped with the next proposal. */
+  /** Every open update. Closed updates are dropped with the next proposal. */
   recentUpdates: at<[]>('recent-updates', 0).holds(INSTITUTIONS_MAX * OPEN_UPDATES_MAX * 40, {
     ids: listShape(idShape, 1, INSTITUTIONS_MAX * OPEN_UPDATES_MAX),
   }),
-  /** Every replaced node key, oldest first. `epoch` is the first one without it. */
+  /** Every replaced node key, oldest first. `epoch` is the first epoch without that key. */
   formerNodeKeys: at<[]>('former-node-keys', 0).holds(
     NODE_KEY_CHANGES_MAX * 640,
     {
@@ -116,7 +118,10 @@ export const MEMBER_UPDATE_STATE = {
     },
     2,
   ),
-  /** How an institution's administrators differ from its first ones. Applicants seal their profiles by it. */
+  /**
+   * Changes to an institution's administrators since it joined. Applicants use this to choose whom to seal
+   * their profiles to.
+   */
   administrators: at<[institution: Id]>('administrators', 1).holds(32 * 1024, {
     added: listShape(publicKeysShape, 0, ADMINISTRATORS_MAX),
     suspended: listShape(idShape, 0, SUSPENDED_ADMINISTRATORS_MAX),

@@ -22,7 +22,8 @@ const EPOCH_BYTES_MAX = INSTITUTIONS_MAX * 128;
 const applicantFields = {
   ...nodeFields,
   /**
-   * Its first administrators. It needs at least two, because one alone can neither approve a doctor nor cast its vote.
+   * The applicant's first administrators. It needs at least two, because one alone can neither approve a
+   * doctor nor cast its vote.
    */
   administrators: listShape(publicKeysShape, 2, ADMINISTRATORS_MAX),
   /** The block time at which the application expires. After that, nobody can propose or approve it. */

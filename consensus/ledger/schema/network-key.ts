@@ -21,7 +21,7 @@ import { RULES } from './rule-versions.ts';
 const idsShape = listShape(idShape, 1, INSTITUTIONS_MAX);
 const sealShape = bytesShape(SEAL_PUBLIC_KEY_BYTES);
 const boxShape = bytesShape(NETWORK_SHARE_BOX_BYTES);
-/** In the order of the epoch's members. */
+/** One box for each of the epoch's members, in the same order. */
 const boxesShape = listShape(boxShape, 1, INSTITUTIONS_MAX);
 const dealerShape = objectShape({ id: idShape, index: seatShape, signPublicKey: idShape });
 const publicFields = {
@@ -91,10 +91,13 @@ export const NETWORK_KEY_STATE = {
       1,
       INSTITUTIONS_MAX,
     ),
-    /** The dealers whose boxes the holder has declared false. */
+    /** The dealers whose boxes the holder has declared invalid. */
     accused: listShape(idShape, 0, INSTITUTIONS_MAX),
   }),
-  /** A creation or re-sharing in progress. It is removed with its deals when it settles or a later epoch's begins. */
+  /**
+   * A creation or re-sharing in progress. It is removed with its deals when it settles, or when dealing
+   * begins for a later epoch.
+   */
   keyDealing: at<[number: number]>('key-dealing', 1).holds(STATE_VALUE_BYTES_MAX, {
     epoch: countShape,
     deals: idsShape,

@@ -22,7 +22,10 @@ export const RESTART_KINDS = {
       /** Height and hash of the last block that is kept. */
       height: heightShape,
       hash: idShape,
-      /** Id of the vote journal of the sender's node, so that an old approval cannot release a node that lost it since. */
+      /**
+       * Id of the vote journal of the sender's node, so that an old approval cannot let a node vote after it
+       * has lost that journal.
+       */
       journal: idShape,
     },
   }),

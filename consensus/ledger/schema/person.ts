@@ -38,7 +38,7 @@ const decision = {
 
 export const PERSON_KINDS = {
   'person.register': kind({
-    // The sender has no role until she is registered.
+    // The sender has no role before registration.
     by: [],
     body: {
       role: oneOf(PERSON_ROLES),
@@ -69,7 +69,7 @@ export const PERSON_KINDS = {
     body: {
       person: idShape,
       profile: linkShape,
-      /** Replace the patient's identity tags; null keeps them. */
+      /** New identity tags for the patient; null keeps the existing ones. */
       identifiers: orNull(listShape(idShape, 0, IDENTIFIERS_MAX)),
     },
     about: decision.about,
@@ -119,7 +119,7 @@ export const PERSON_STATE = {
       /** The administrators who approved the current or most recent application or reinstatement. */
       approvals: listShape(idShape, 0, ADMINISTRATORS_MAX),
       registeredHeight: heightShape,
-      /** Height of the newest decision; null while none was made. */
+      /** Height of the newest decision; null if there has been none. */
       decidedHeight: heightOrNull,
       reason: linkOrNull,
       /** Position in the home's `pending-at` list; null unless pending. */
@@ -143,6 +143,6 @@ export const readIdentified = PERSON_STATE.identifier.read;
 /** The nonce that the sender's next transaction must carry; 0 before registration. */
 export const readNonce = (get: Get, sender: Id): number => PERSON_STATE.nonce.read(get, sender)?.count ?? 0;
 
-/** The tags under which a person was approved; none after her erasure. */
+/** The tags under which a person was approved; empty after erasure. */
 export const readIdentifiers = (get: Get, person: Id): Uint8Array[] =>
   PERSON_STATE.identifiersOf.read(get, person)?.ids ?? [];

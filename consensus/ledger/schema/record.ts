@@ -98,7 +98,7 @@ export const RECORD_STATE = {
     previous: idOrNull,
     /** The record that amends this one. */
     amendedBy: idOrNull,
-    /** The block that erased it. An erased record must not be opened, converted or served. */
+    /** The block that erased the record. An erased record must not be opened, converted or served. */
     erasedHeight: heightOrNull,
     height: heightShape,
     timeMs: timeShape,
@@ -146,6 +146,9 @@ export const readStanding = (get: Get, patient: Id, writer: Id): number =>
 export const readWriters = (get: Get, patient: Id): Id[] =>
   RECORD_STATE.writers.read(get, patient)?.ids ?? [];
 
-/** The block from which this writer's keyword tags are only in anchors; undefined while the index has all of them. */
+/**
+ * The height from which this writer's keyword tags are only in anchors; undefined while the index has all of
+ * them.
+ */
 export const readWordsSince = (get: Get, patient: Id, writer: Id): number | undefined =>
   RECORD_STATE.wordsSince.read(get, patient, writer)?.height;

@@ -33,7 +33,10 @@ export const RULES = {
   objections: 4,
   /** A running grant is extended to later key generations by `grant.extend`. */
   runningGrants: 4,
-  /** `access.report` is accepted for a suspended patient, and as a late report from anybody who once held her keys. */
+  /**
+   * `access.report` is accepted for a suspended patient, and as a late report from anybody who once held the
+   * patient's keys.
+   */
   lateReports: 4,
   /** A server's `access.report` can name its recipient, encrypted. */
   disclosures: 4,
@@ -45,7 +48,7 @@ export const RULES = {
   networkKey: 4,
   /** The members can vote a new node key, new addresses or new administrators for a member. */
   memberUpdates: 4,
-  /** A patient's profile can be replaced, and a founding administrator can set her own, by `person.correct`. */
+  /** `person.correct` can replace a patient's profile, and lets founding administrators set their own. */
   corrections: 4,
   /** Doctors and administrators publish a work phone number by `person.phone`. */
   phones: 4,
@@ -53,15 +56,21 @@ export const RULES = {
   logins: 4,
   /** Notices of urgent records, limits for devices, and acknowledgements. */
   alerts: 4,
-  /** The rights that `rights.ts` marks with it, rights that end with their ground, and closing that reaches every mechanism. */
+  /**
+   * The rights marked with this version in `rights.ts`. Rights also end with their ground, and closing a
+   * record ends every kind of access.
+   */
   oneModelOfCare: 5,
-  /** A patient's suspension stops only her own signature. */
+  /** A patient's suspension blocks only the patient's own transactions. */
   suspendedPatients: 5,
-  /** A suspended reader gets boxes with two locks, which nodes unlock after her reinstatement. */
+  /** A suspended reader gets boxes with two locks, which nodes unlock after reinstatement. */
   suspendedReaders: 5,
   /** Receptionists, programs, the roster and repairs of a team's key chain. */
   teamJobs: 5,
-  /** A card that an administrator has handled waits for objections, and clinical staff record a card's consent. */
+  /**
+   * A card that an administrator has handled has an objection period, and clinical staff record a card's
+   * consent.
+   */
   cardHolds: 5,
   /** A hospital enrols a patient for one stay, and remains a dormant reader. */
   singleStays: 5,
@@ -69,7 +78,7 @@ export const RULES = {
   changeLists: 5,
   /** A sealed table of contents for each chart (`checkpoint.set`), and counts of its records. */
   checkpoints: 5,
-  /** More writers of one patient, extensions of a running grant and teams of one institution. */
+  /** Higher limits on a patient's writers, a running grant's extensions and an institution's teams. */
   lifetimeBounds: 5,
   /** An applicant's seal key must be one that boxes can be sealed to. */
   usableMemberKeys: 5,
@@ -118,8 +127,8 @@ export function rulesAt(get: Get, height: number): number {
 }
 
 /**
- * The header version at a height. It rises so that a program that would miss what newer rules wrote cannot read the
- * header.
+ * The header version at a height. It increases with some rule versions, so that an older program fails on the
+ * header instead of missing newer data.
  */
 export function headerVersionAt(get: Get, height: number): Header['version'] {
   const rules = rulesAt(get, height);

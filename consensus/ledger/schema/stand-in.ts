@@ -74,13 +74,22 @@ export const STAND_IN_STATE = {
   covers: at<[patient: Id]>('covers', 1).holds(COVERS_MAX * 160, {
     covers: listShape(coverShape, 0, COVERS_MAX),
   }),
-  /** Says that the patient is in the doctor's list `covered-by`, so that weekly cover does not make the list grow. */
+  /**
+   * Marks the patient as already in the doctor's `covered-by` list, so that weekly cover does not make the
+   * list grow.
+   */
   covered: at<[patient: Id, doctor: Id]>('covered', 2).holds(32, { height: heightShape }),
-  /** Those who named cover as a doctor of the home team. Their cover lasts while they are one. */
+  /**
+   * The people who named cover as doctors of the home team. Their cover lasts only while they have that
+   * position.
+   */
   teamCovers: at<[patient: Id]>('team-covers', 1).holds(COVERS_MAX * 40, {
     namers: listShape(idShape, 0, COVERS_MAX),
   }),
-  /** A later end for a running guardianship. It takes effect when the patient or her doctor accepts it. */
+  /**
+   * A later end date for an active guardianship. It takes effect when the patient or the patient's doctor
+   * accepts it.
+   */
   guardianRenewal: at<[patient: Id, guardian: Id]>('guardian-renewal', 2).holds(320, {
     untilMs: timeShape,
     reason: linkOrNull,
@@ -91,7 +100,10 @@ export const STAND_IN_STATE = {
   guardians: at<[patient: Id]>('guardians', 1).holds(GUARDIANS_MAX * 320, {
     guardianships: listShape(guardianshipShape, 0, GUARDIANS_MAX),
   }),
-  /** When each confirmed guardianship starts, and who agreed to it. One from before `RULES.objections` has no item. */
+  /**
+   * When each confirmed guardianship starts, and who agreed to it. Guardianships from before
+   * `RULES.objections` are not listed.
+   */
   guardianStarts: at<[patient: Id]>('guardian-starts', 1).holds(GUARDIANS_MAX * 128, {
     starts: listShape(
       objectShape({ guardian: idShape, fromMs: timeShape, agreedBy: idOrNull }),
@@ -115,7 +127,7 @@ export const readGuardianships = (get: Get, patient: Id): Guardianship[] =>
 export interface GuardianshipAt extends Omit<Guardianship, 'status'> {
   readonly status: Guardianship['status'] | 'waiting';
   readonly fromMs: number;
-  /** The patient who accepted it, or the doctor who vouched for it. */
+  /** The patient who accepted the guardianship, or the doctor who vouched for it. */
   readonly agreedBy: Id | null;
 }
 
@@ -125,7 +137,7 @@ export const guardianKeys = (patient: Id): Uint8Array[] => [
   STAND_IN_STATE.guardianStarts.key(patient),
 ];
 
-/** Guardianships of a patient at `timeMs` of block time. One that has run out keeps its last status. */
+/** A patient's guardianships at block time `timeMs`. An expired one keeps its last status. */
 export function readGuardianshipsAt(get: Get, patient: Id, timeMs: number): GuardianshipAt[] {
   const starts = STAND_IN_STATE.guardianStarts.read(get, patient)?.starts ?? [];
   return readGuardianships(get, patient).map((stored) => {
@@ -136,7 +148,7 @@ export function readGuardianshipsAt(get: Get, patient: Id, timeMs: number): Guar
   });
 }
 
-/** Guardians who act for the patient at `timeMs` of block time. */
+/** The guardians who act for the patient at block time `timeMs`. */
 export function readGuardians(get: Get, patient: Id, timeMs: number): Id[] {
   return readGuardianshipsAt(get, patient, timeMs)
     .filter(({ status, untilMs }) => status === 'active' && timeMs < untilMs)

@@ -1,4 +1,4 @@
-/** Care teams, their members and their keys, and the acts that two people must send. */
+/** Care teams, their members and keys, and joint acts, which need two senders. */
 import { SEAL_PUBLIC_KEY_BYTES } from '#crypto';
 import {
   JOINT_ACT_BYTES_MAX,
@@ -43,11 +43,11 @@ export type JointKind = (typeof JOINT_KINDS)[number];
 const TEAMS_REMEMBERED_MAX = 256;
 const teamFields = {
   nonce: bytesShape(16),
-  /** The widest scope that its care periods may have. */
+  /** The widest scope that the team's care periods may have. */
   scope: scopeShape,
-  /** A block with its name. */
+  /** A block that holds the team's name. */
   profile: linkShape,
-  /** The team to which it may hand its home patients over without their cards. */
+  /** The team to which this team may hand over its home patients without their cards. */
   successor: idOrNull,
 };
 const keyFields = { seal: bytesShape(SEAL_PUBLIC_KEY_BYTES), backLink: idShape };
@@ -64,7 +64,7 @@ export const TEAM_KINDS = {
     since: RULES.careTeams,
     body: {
       team: idShape,
-      /** The key that the boxes hold: the next one if `key` is given, else the present one. */
+      /** The number of the key in the boxes: the next key if `key` is given, or else the current one. */
       keyNumber: countShape,
       key: orNull(objectShape(keyFields)),
       /** The team's revision that the lead saw, so that a late change cannot bring back somebody who was removed. */
@@ -113,7 +113,7 @@ export const TEAM_KINDS = {
     body: { team: idShape, patient: idShape, keyNumber: countShape, entry: linkShape },
     about: itsPatient,
   }),
-  /** The team's worklist has nothing open from before the block time `throughMs`. */
+  /** Records that the team's worklist has no open items from before the block time `throughMs`. */
   'team.check': kind({
     by: TEAM_ROLES,
     since: RULES.teamJobs,
@@ -142,7 +142,7 @@ export const TEAM_STATE = {
       ),
       /** 0 until a lead has made the first key. */
       keyNumber: countShape,
-      /** Somebody who holds the newest key has left. */
+      /** Whether somebody who holds the newest key has left the team. */
       isKeyOutdated: booleanShape,
       revision: countShape,
     },
@@ -155,13 +155,13 @@ export const TEAM_STATE = {
     boxes: listShape(objectShape({ person: idShape, box: linkShape }), 1, TEAM_BOXES_MAX),
   }),
   /**
-   * Repair links for an earlier key whose back link is false: its secret, sealed to the later key `keyNumber`. Each
-   * sender has one.
+   * Repair links for an earlier key whose back link is invalid. Each holds that key's secret, sealed to the
+   * later key `keyNumber`. There is one per sender.
    */
   teamLinks: at<[team: Id, number: number]>('team-links', 2).holds(128 * TEAM_LINKS_MAX, {
     links: listShape(objectShape({ by: idShape, keyNumber: countShape, box: linkShape }), 1, TEAM_LINKS_MAX),
   }),
-  /** The jobs that leads have chosen. A member without one has a clinician's rights. */
+  /** The jobs that leads have assigned. A member without a job has a clinician's rights. */
   teamStaff: at<[team: Id]>('team-staff', 1).holds(
     160 * TEAM_STAFF_MAX,
     {
@@ -192,7 +192,7 @@ export const TEAM_STATE = {
   }),
   /** The latest time that a `team.check` named, and who sent it. */
   teamCheck: at<[team: Id]>('team-check', 1).holds(128, { throughMs: timeShape, by: idShape }),
-  /** An act that waits for its second sender, under the hash of institution, kind and body. */
+  /** An act that is waiting for its second sender, keyed by the hash of institution, kind and body. */
   jointAct: at<[id: Id]>('joint-act', 1).holds(SMALL + JOINT_ACT_BYTES_MAX, {
     id: idShape,
     kind: oneOfOrUnknown(JOINT_KINDS),

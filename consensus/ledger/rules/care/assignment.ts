@@ -36,8 +36,8 @@ function putCustodians(state: Overlay, patient: Uint8Array, ids: Uint8Array[]): 
 }
 
 /**
- * The doctor, the patient or a guardian requests an assignment. The home must then propose it, and the patient accept
- * it.
+ * The doctor, the patient or a guardian requests an assignment. The home institution must then propose it,
+ * and the patient must accept it.
  */
 const requestAssignment: Rule<'assignment.request'> = (run, { body }) => {
   const { sender, hash, context } = run;
@@ -52,7 +52,10 @@ const requestAssignment: Rule<'assignment.request'> = (run, { body }) => {
   return outcome(body);
 };
 
-/** The patient's home proposes an assignment, with or without a request. It has no effect until the patient accepts. */
+/**
+ * The patient's home institution proposes an assignment, with or without a request. It has no effect until
+ * the patient accepts.
+ */
 const createAssignment: Rule<'assignment.create'> = (run, { body }) => {
   const patient = requirePatient(run, body.patient);
   require(equalBytes(patient.home, run.sender.home), 'other-institution');
@@ -86,7 +89,7 @@ function begin(
   }
 }
 
-/** Only the patient, or a guardian in her place, makes a doctor a custodian. */
+/** Only the patient, or a guardian acting for the patient, can make a doctor a custodian. */
 const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
   const { state, context } = run;
   requireRight(run, body.patient, 'manage');
@@ -102,7 +105,10 @@ const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
   return outcome(body);
 };
 
-/** Either party, or an administrator of the patient's home, ends an assignment, a request or a proposal. */
+/**
+ * Either party, or an administrator of the patient's home institution, ends an assignment, a request or a
+ * proposal.
+ */
 const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
   const { state, sender, context } = run;
   const assignment = assignmentIn(run, body, ['requested', 'proposed', 'active']);
@@ -136,7 +142,7 @@ function noteDismissal(run: Run, assignment: Assignment): void {
   if (isImposed) {
     if (!hadKeys(run, assignment)) return;
     if (doctors.length === CUSTODIANS_MAX) {
-      // A restarted account can create readers, so it could fill the list with doctors of its own.
+      // A restarted account can create readers, so it could fill the list with doctors whom it controls.
       require(readRestartHeight(state.get, patient) === 0, 'too-many-custodians', { max: CUSTODIANS_MAX });
       return;
     }

@@ -1,4 +1,7 @@
-/** Patients who never sign in: enrolment at a desk, the card, and closing a record after a death or a duplicate. */
+/**
+ * Rules for patients who never sign in: enrolment at a front desk, cards, and closing the record of a
+ * deceased or duplicate patient.
+ */
 import { areCardKeys, cardIdOf, equalBytes, isSealPublicKey, toHex, type CardPublicKeys } from '#crypto';
 import { CARE_LIFETIME_MS_MAX, DUPLICATES_MAX, OBJECTION_WINDOW_MS, SIGNATURE_BYTES } from '../../bounds.ts';
 import { homePeriods, isSameId, worksFor } from '../../carers.ts';
@@ -25,7 +28,10 @@ const NO_KEY = new Uint8Array(32);
 
 const enrolAtHome: Rule<'person.enrol'> = (run, { body }) => enrol(run, body, null);
 
-/** The team stays a dormant reader after the stay, because the card would otherwise be the only way to her record. */
+/**
+ * The team remains a dormant reader after the stay, because the card would otherwise be the only way to
+ * access the record.
+ */
 const enrolForStay: Rule<'person.enrol-stay'> = (run, { body }) => {
   const { timeMs } = run.context;
   const latest = timeMs + CARE_LIFETIME_MS_MAX;
@@ -35,7 +41,10 @@ const enrolForStay: Rule<'person.enrol-stay'> = (run, { body }) => {
   return outcome;
 };
 
-/** An unclaimed patient cannot sign, and counts as recovered: she gets keys only by a gift, once she has claimed her account. */
+/**
+ * An unclaimed patient cannot sign, and is treated like a recovered account: keys arrive only through
+ * `keyring.give`, after the account is claimed.
+ */
 function enrol(run: Run, body: Bodies['person.enrol'], untilMs: number | null): Outcome {
   const { state, sender, context, hash } = run;
   const { height, timeMs } = context;
@@ -82,7 +91,7 @@ const setCard: Rule<'card.set'> = (run, transaction) => {
       standingOf(run, patient, person.id).grounds.includes('home-doctor');
     require(!standingOf(run, patient, patient).hasKeys, 'not-permitted');
     const first = completeJointAct(run, transaction, home, [isHomeDoctor, administratorOf(home)]);
-    // Whoever sends a card first has drawn its secret. The hold starts again when the card takes effect.
+    // The first sender of a card generated its secret. The hold restarts when the card takes effect.
     const isFromOffice = first
       ? STATE.cardHold.read(state.get, id) !== undefined
       : run.sender.role === 'administrator';
@@ -94,7 +103,10 @@ const setCard: Rule<'card.set'> = (run, transaction) => {
   return { patient, persons: objectors(run, patient), audit: {} };
 };
 
-/** An administrator who has seen a card could admit her to a team of his own, so her doctors get time to block it. */
+/**
+ * An administrator who has seen a card could use it to admit the patient to a team, so the patient's doctors
+ * get time to block it.
+ */
 function holdCard({ state, context, rules }: Run, card: Uint8Array): void {
   if (rules >= RULES.cardHolds)
     STATE.cardHold.write(state, card, { untilMs: context.timeMs + OBJECTION_WINDOW_MS });
@@ -112,7 +124,8 @@ const blockCard: Rule<'card.block'> = (run, { body: { patient, card } }) => {
 };
 
 /**
- * The former card may be in the wrong hands, so its consent lapses, and extending care then needs an outside approval.
+ * The old card may be in the wrong hands, so its consent lapses, and extending care then needs another
+ * institution's approval.
  */
 function replaceCard(run: Run, patient: Uint8Array, card: Uint8Array | null): void {
   const care = readCare(run.state.get, patient);
@@ -144,7 +157,10 @@ const recordConsent: Rule<'card.consent'> = (run, transaction) => {
   return { patient, persons: objectors(run, patient), audit: { action: consent && 'card' } };
 };
 
-/** Nothing is erased and no readers are merged, so a mistake can be undone. The card and emergency access stay off then. */
+/**
+ * Closing erases nothing and merges no readers, so a mistake can be undone. After an undo, the card and
+ * emergency access stay disabled.
+ */
 const closeRecord: Rule<'person.close'> = (run, transaction) => {
   const { patient, closure } = transaction.body;
   const { home } = requirePatient(run, patient);

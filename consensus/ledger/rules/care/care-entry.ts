@@ -28,19 +28,19 @@ export function updateCare(run: Run, patient: Uint8Array, change: Partial<Patien
   pruneGrounds(run, patient, periods);
 }
 
-/** Ends all her periods, her card and her emergency access, if she ever had any. */
+/** Ends all of a patient's care periods, and disables any card and emergency access. */
 export function endAllCare(run: Run, patient: Uint8Array): void {
   if (STATE.care.read(run.state.get, patient) !== undefined)
     updateCare(run, patient, { periods: [], card: null, emergency: null, consent: null });
   endDormancy(run, patient);
 }
 
-/** Later generations are no longer sealed to the team that enrolled her for a stay. */
+/** Stops later generations from being sealed to the team that enrolled the patient for a stay. */
 export function endDormancy({ state, rules }: Run, patient: Uint8Array): void {
   if (rules >= RULES.singleStays) state.remove(STATE.dormantTeam.key(patient));
 }
 
-/** Ends the periods that one doctor's emergency opened or, without a doctor, emergency access as a whole. */
+/** Ends the periods that one doctor's emergency opened. Without `doctor`, ends emergency access entirely. */
 export function endEmergencyCare(run: Run, patient: Uint8Array, doctor?: Uint8Array): void {
   const care = readCare(run.state.get, patient);
   if (care.emergency === null) return;
@@ -52,13 +52,16 @@ export function endEmergencyCare(run: Run, patient: Uint8Array, doctor?: Uint8Ar
   updateCare(run, patient, { periods, emergency: doctor ? care.emergency : null });
 }
 
-/** @throws Refused if the patient has died, or her record is a duplicate */
+/** @throws Refused if the patient has died or the record is a duplicate */
 export function requireOpenRecord({ state }: Run, patient: Uint8Array): void {
   const { closure } = readCare(state.get, patient);
   require(closure === null, 'record-closed', { reason: closure?.reason ?? null });
 }
 
-/** From version 5 a closed record takes no new doctor, cover, guardian, device or emergency either. @throws Refused */
+/**
+ * From version 5, a closed record also accepts no new doctor, cover, guardian, device or emergency. @throws
+ * Refused
+ */
 export function requireNewCare(run: Run, patient: Uint8Array): void {
   if (run.rules >= RULES.oneModelOfCare) requireOpenRecord(run, patient);
 }
@@ -77,13 +80,16 @@ export function useCardConsent(
   require(verifyTagged(backend, DOMAIN.cardConsent, message, signature, keys.sign), 'consent-invalid');
   updateCare(run, body.patient, {
     consentCount: consentCount + 1,
-    // This transaction's line is the next in her list.
+    // This transaction's audit line will be the next one in the patient's list.
     cardUses: [...cardUses, readAuditCount(state.get, body.patient)].slice(-CARD_USES_MAX),
   });
   return card;
 }
 
-/** An unclaimed patient cannot object, so her card or another institution must agree to a claim or a guardian. @throws Refused */
+/**
+ * An unclaimed patient cannot object, so a claim or a guardian needs the consent of the card or of another
+ * institution. @throws Refused
+ */
 export function requireConsentIfUnclaimed(run: Run, patient: Uint8Array, subject: Uint8Array): void {
   const { enrolment, consent } = readCare(run.state.get, patient);
   if (enrolment === null) return;

@@ -1,4 +1,7 @@
-/** Care periods. A team becomes a reader only by the act of a reader: the patient, her card, or a doctor who has her keys. */
+/**
+ * Care periods. A team can be made a reader only by an existing reader: the patient, the patient's card, or a
+ * doctor who has the keys.
+ */
 import { equalBytes, type Scope } from '#crypto';
 import {
   BARRED_TEAMS_MAX,
@@ -40,7 +43,7 @@ import { may, standingOf, teamsBehindSender } from '../rights.ts';
 import { includesId, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
 import { hasEnoughKeyHolders, teamOf } from './team.ts';
 
-/** Why a period may be opened. */
+/** The authority under which a period is opened. */
 type Authority = Pick<CarePeriod, 'ground' | 'consentedAtMs' | 'referrers'> & { readonly latestMs: number };
 type PeriodName = Bodies['care.extend'];
 
@@ -62,7 +65,8 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
       after: context.timeMs,
       latest: latestMs,
     });
-  // Care without keys would lock the ward out at night. After a scan, the ward gets them from the card's box.
+  // Require keys, or the ward could be locked out at night. After a card scan, the ward gets them from the
+  // card's box.
   require(authority.ground === 'card' || body.locked.length > 0, 'readers-changed');
   require(body.locked.every(({ reader }) => equalBytes(reader, team.id)), 'readers-changed');
 
@@ -77,7 +81,7 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
     height: context.height,
     untilMs,
   };
-  // Opening never takes anything away; that is what `care.end` is for.
+  // Opening a period never narrows access. Use `care.end` for that.
   require(present?.scope !== 'full' || scope === 'full', 'wrong-status', { status: 'full' });
   const isLonger =
     present !== undefined && present.scope === scope && (present.untilMs ?? Infinity) > (untilMs ?? Infinity);
@@ -86,7 +90,7 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
   );
   const atHome = others.filter((one) => equalBytes(teamOf(run, one.team).home, team.home));
   if (untilMs === null) endDormancy(run, patient);
-  // A dormant team's box takes the place of a period's in `keyring.start`.
+  // A dormant team counts too, because its box uses one of the slots in `keyring.start`.
   const taken = others.length + Number(STATE.dormantTeam.read(state.get, patient) !== undefined);
   const homeMax =
     run.rules >= RULES.lifetimeBounds ? INSTITUTION_PERIODS_MAX : INSTITUTION_PERIODS_BEFORE_V5_MAX;
@@ -122,7 +126,8 @@ function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Aut
   if (hasCard && worksForTeam && body.untilMs !== null) return consented('card');
   const { acts, grounds, hasKeys } = standingOf(run, patient);
   if (acts.has('choose-care')) {
-    // Whoever restarted her keys may not be the patient, so a team must meet her before it writes under them.
+    // The person who restarted the keys may not be the patient, so a team must see the patient before it
+    // writes under those keys.
     require(readRestartHeight(state.get, patient) === 0 ||
       findPeriod(run, body) !== undefined, 'consent-needed');
     return consented('patient');
@@ -142,7 +147,7 @@ function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Aut
     return { ...consented('referral', consentOf(source)), referrers: body.untilMs === null ? [] : referrers };
   }
   if (acts.has('refer')) {
-    // This is cover. If a team's doctor named it, the referral rests on that team.
+    // The sender is a covering doctor. If a team's doctor named the cover, the referral depends on that team.
     return {
       ...consented('referral'),
       referrers: teamsBehindSender(run, patient).slice(0, CARE_PERIODS_MAX),
@@ -155,8 +160,9 @@ function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Aut
 }
 
 /**
- * Only the patient's side chooses a home team. Her present one hands over with her card, or to its named successor. For a
- * patient who was enrolled for one stay, any doctor who can refer her names the first one, with her card.
+ * Only the patient or a guardian can choose a home team freely. The current home team can hand over with the
+ * patient's card, or to its named successor. For a patient who was enrolled for one stay, any doctor with the
+ * right to refer can name the first home team, using the card.
  */
 function requireHandover(run: Run, { patient, team, scope }: Bodies['care.open'], hasCard: boolean): void {
   const { state } = run;
@@ -170,7 +176,10 @@ function requireHandover(run: Run, { patient, team, scope }: Bodies['care.open']
   require(hasCard || isSameId(teamOf(run, home.team).successor, team), 'consent-needed');
 }
 
-/** For a patient who can neither show her card nor sign in. An institution can approve this only once by itself. */
+/**
+ * Extends care for a patient who can neither show a card nor sign in. An institution can do this only once
+ * without outside approval.
+ */
 const extendCare: Rule<'care.extend'> = (run, transaction) => {
   const { state, context } = run;
   const { body } = transaction;
@@ -208,7 +217,10 @@ function wakeTeam(run: Run, transaction: TransactionOf<'care.extend'>): Outcome 
   return { ...outcome(run, transaction.body), act: 'care.wake' };
 }
 
-/** Whether both a doctor of the team and an administrator, of its own institution or of another, have sent this. */
+/**
+ * Whether both a doctor of the team and an administrator, of its own institution or of another, have sent
+ * this transaction.
+ */
 function isApproved(run: Run, transaction: TransactionOf<'care.extend'>, isOutside: boolean): boolean {
   const { id: team, home } = teamOf(run, transaction.body.team);
   const isDoctor = ({ id }: Person): boolean => findMember(run.state.get, team, id)?.role === 'doctor';
@@ -262,7 +274,8 @@ const endCare: Rule<'care.end'> = (run, { body }) => {
   updateCare(run, patient, { periods, barred, ...(bar && { starts: { count: 0, sinceMs: 0 } }) });
   if (!bar) return outcome(run, body);
   if (isSameId(STATE.dormantTeam.read(state.get, patient), team)) {
-    // Otherwise a lost card would lose the record of a patient for whom nobody else holds keys.
+    // Barring the dormant team needs this right, because if nobody else holds keys, losing the card would
+    // then lose the record.
     require(acts.has('choose-care'), 'home-team-needed');
     endDormancy(run, patient);
   }

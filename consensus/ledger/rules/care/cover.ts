@@ -24,7 +24,7 @@ function runningCovers({ state, context }: Run, patient: Uint8Array): Cover[] {
   return readCovers(state.get, patient).filter(({ untilMs }) => context.timeMs < untilMs);
 }
 
-/** Enters the patient once in the list of each doctor who covers for her, where that doctor's worklist finds her. */
+/** Adds the patient once to each covering doctor's list, from which that doctor's worklist is built. */
 export function listCovers(run: Run, patient: Uint8Array): void {
   const { state, context, rules } = run;
   if (rules < RULES.alerts) return;
@@ -75,8 +75,8 @@ function noteTeamCover(run: Run, patient: Uint8Array): void {
 }
 
 /**
- * Ends a doctor's covers. The doctor herself and the patient's side end all of them; others end only those that they
- * named.
+ * Ends a doctor's covers. The covering doctor, and anybody with the `manage` or `end-access` right, can end
+ * all of them. Others end only those that they named.
  */
 const endCover: Rule<'cover.end'> = (run, { body }) => {
   const { sender } = run;

@@ -31,7 +31,10 @@ import {
   type Run,
 } from '../rule.ts';
 
-/** What a guardian may send before he is a reader: requests, objections, and erasures that have waited. */
+/**
+ * The kinds that a guardian may send before becoming a reader: requests, objections, and erasures whose
+ * waiting period is over.
+ */
 const OPEN_TO_ANY_GUARDIAN: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'assignment.request',
   'access.report',
@@ -45,8 +48,9 @@ const OPEN_TO_ANY_GUARDIAN: ReadonlySet<TransactionKind> = new Set<TransactionKi
 ]);
 
 /**
- * Administrators alone can make a guardian, so he changes nothing for the patient until a reader has given him her keys.
- * Checked for every kind, after its rule has said which patient it concerns. @throws Refused
+ * Administrators can appoint a guardian on their own, so a guardian cannot act for the patient until a reader
+ * has shared the keys. This is checked for every kind, after its rule has identified the patient. @throws
+ * Refused
  */
 export function requireGuardianIsReader(run: Run, kind: TransactionKind, patient: Uint8Array): void {
   const { state, sender, context } = run;
@@ -97,8 +101,8 @@ const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
 };
 
 /**
- * A second administrator confirms. From `RULES.objections` on this opens the objection window; before, it started the
- * guardianship.
+ * A second administrator confirms. From `RULES.objections` on, this opens the objection window; under earlier
+ * rules it starts the guardianship.
  */
 const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
   const { state, sender, context } = run;
@@ -129,7 +133,10 @@ const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
   return outcome(run, body);
 };
 
-/** A consent counts for one guardianship, and only while the card that gave it is not blocked. @throws Refused */
+/**
+ * A consent is valid for one guardianship, and only while the card that gave it is not blocked. @throws
+ * Refused
+ */
 function useGuardianConsent(run: Run, { patient, guardian }: GuardianBody): void {
   const { state } = run;
   const card = STATE.guardianConsent.read(state.get, patient, guardian)?.card;
@@ -140,8 +147,8 @@ function useGuardianConsent(run: Run, { patient, guardian }: GuardianBody): void
 }
 
 /**
- * The patient accepts, or her doctor vouches, and the guardianship starts at once. A renewal never takes effect without
- * this, or administrators alone could keep a former guardian reading.
+ * The patient accepts, or the patient's doctor vouches, and the guardianship starts at once. A renewal always
+ * needs this step, or administrators alone could extend a former guardian's access.
  */
 const acceptGuardianship: Rule<'guardianship.accept'> = (run, { body }) => {
   const { state, sender, context } = run;
@@ -157,18 +164,22 @@ const acceptGuardianship: Rule<'guardianship.accept'> = (run, { body }) => {
     after: context.timeMs,
   });
   require(equalBytes(guardian.keys.sign, body.guardianKey), 'keys-invalid');
-  // The account could change hands between this consent and the keys that follow it.
+  // With a recovery open, the guardian's account could change hands between this consent and the delivery of
+  // the keys.
   require(readRecovery(state.get, guardian.id)?.status !== 'open', 'recovery-open');
   if (isRenewal) {
     const { confirmedHeight: _, ...terms } = renewal;
-    // `changedHeight` stays, so the guardian's keys go on counting.
+    // Keep `changedHeight`, so that the guardian's keys remain valid.
     put(run, body, { ...guardianshipOf(run, body), ...terms });
   }
   putStart(run, body, { fromMs: Math.min(fromMs, context.timeMs), agreedBy: sender.id });
   return outcome(run, body);
 };
 
-/** An administrator of the home, the guardian, or somebody whom `mayObject` allows ends a guardianship. */
+/**
+ * An administrator of the home institution, the guardian, or anybody whom `mayObject` allows ends a
+ * guardianship.
+ */
 const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
   const { sender, context } = run;
   const hasObjections = run.rules >= RULES.objections;
@@ -189,8 +200,9 @@ const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
 };
 
 /**
- * Before the start, every objector may. Afterwards the patient may unless a doctor vouched for it, and her doctors may
- * unless she accepted it. A suspended patient's key may be stolen, so it does not undo what she accepted.
+ * Whether the sender may end a guardianship. Before it starts, any objector may. Afterwards, the patient may
+ * unless a doctor vouched for it, and the patient's doctors may unless the patient accepted it. A suspended
+ * patient's key may be stolen, so it cannot undo the patient's acceptance.
  */
 function mayObject(run: Run, patient: Uint8Array, { status, agreedBy }: GuardianshipAt): boolean {
   const { sender } = run;
@@ -200,7 +212,10 @@ function mayObject(run: Run, patient: Uint8Array, { status, agreedBy }: Guardian
   return agreedBy === null || (isPatientsChoice && sender.status === 'active');
 }
 
-/** A patient of the sender's own institution, active or not: a suspended ward can lose a guardian too. */
+/**
+ * Returns a patient of the sender's institution, active or not, since a suspended patient's guardianship can
+ * also be ended.
+ */
 function patientOfOwnInstitution({ state, sender }: Run, id: Uint8Array): Person {
   const patient = readPerson(state.get, id);
   if (patient === undefined) refuse('person-unknown', { person: toHex(id) });

@@ -1,6 +1,7 @@
 /**
- * A team has one care period, but may have several grounds for it: the patient's consent, referrals and an emergency. The
- * period shows the strongest. The others are kept aside, so that ending one ground takes no other with it.
+ * A team has one care period, but may have several grounds for it: the patient's consent, referrals and an
+ * emergency. The period shows the strongest ground. The others are stored separately, so that ending one
+ * ground does not end the rest.
  */
 import { equalBytes } from '#crypto';
 import { OTHER_GROUNDS_MAX } from '../../bounds.ts';
@@ -27,7 +28,7 @@ function putOthers({ state }: Run, patient: Uint8Array, periods: CarePeriod[]): 
   else if (STATE.otherGrounds.read(state.get, patient)) state.remove(STATE.otherGrounds.key(patient));
 }
 
-/** Keeps a ground that `shown` has outranked. The patient's own consent is never dropped to make room. */
+/** Stores a ground that `shown` has outranked. The patient's own consent is never dropped to make room. */
 export function keepGround(run: Run, patient: Uint8Array, outranked: CarePeriod, shown: CarePeriod): void {
   if (!isDerived(shown)) return;
   const isOfTeam = ({ team }: CarePeriod): boolean => equalBytes(team, shown.team);

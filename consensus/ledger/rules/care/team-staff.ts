@@ -44,7 +44,10 @@ const assignJobs: Rule<'team.assign'> = (run, { body }) => {
   return { ...putTeam(run, next), persons: [...memberIds, ...named] };
 };
 
-/** The entry is a block about the patient, so it is erased with her. It leaves the state when she leaves the team's list. */
+/**
+ * A roster entry is a block about the patient, so it is erased with the patient. It is removed from the state
+ * when the patient leaves the team's list.
+ */
 const setRosterEntry: Rule<'roster.set'> = (run, { body: { patient, keyNumber, entry, ...body } }) => {
   const { state, sender, context } = run;
   const team = teamOf(run, body.team);
@@ -56,7 +59,10 @@ const setRosterEntry: Rule<'roster.set'> = (run, { body: { patient, keyNumber, e
   return { patient, audit: null };
 };
 
-/** Only those who can acknowledge the team's urgent values may say that none is open. An earlier time changes nothing. */
+/**
+ * Only people who can acknowledge the team's urgent values may record that none is open. A time before the
+ * recorded one is ignored.
+ */
 const recordCheck: Rule<'team.check'> = (run, { body: { throughMs, ...body } }) => {
   const { state, sender, context } = run;
   const team = teamOf(run, body.team);

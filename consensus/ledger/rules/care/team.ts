@@ -1,6 +1,7 @@
 /**
- * Teams. Administrators create them and take people out, but only a lead puts people in, and once a team has a key every
- * lead comes from among its members. So administrators alone never get into a team that has patients.
+ * Teams. Administrators create teams and remove members, but only a lead can add members, and once a team has
+ * a key, every lead must be a member. Administrators therefore cannot add themselves to a team that has
+ * patients.
  */
 import { equalBytes, isSealPublicKey, teamIdOf, toHex } from '#crypto';
 import {
@@ -71,7 +72,7 @@ const setTeam: Rule<'team.set'> = (run, transaction) => {
   });
 };
 
-/** Gives the team's key to the people named, and makes them members if they are not yet. */
+/** Gives the team's key to the listed people, and adds any who are not yet members. */
 const changeTeam: Rule<'team.change'> = (run, { body }) => {
   const { state, sender, context } = run;
   const { key, keyNumber } = body;
@@ -163,7 +164,9 @@ const removeMember: Rule<'team.remove'> = (run, { body }) => {
   return { ...putTeam(run, next), persons: [body.person, ...team.members.map(({ person }) => person)] };
 };
 
-/** The doctor stays an objector for a while, so that removing her before a takeover gains nothing. */
+/**
+ * A removed doctor can still object for a while, so that removing the doctor before a takeover gains nothing.
+ */
 function noteFormerDoctor({ state, context, rules }: Run, team: Uint8Array, member: TeamMember): void {
   if (rules < RULES.oneModelOfCare || !isPresent(state.get, member)) return;
   const { person: doctor } = member;
@@ -174,7 +177,10 @@ function noteFormerDoctor({ state, context, rules }: Run, team: Uint8Array, memb
   STATE.formerDoctors.write(state, team, { doctors: doctors.slice(-TEAM_MEMBERS_MAX) });
 }
 
-/** Repairs the link to an earlier key. The ledger cannot check a box, so a member replaces only her own. */
+/**
+ * Repairs the link to an earlier key. The ledger cannot verify a box, so members can replace only their own
+ * links.
+ */
 const linkKey: Rule<'team.link'> = (run, { body: { number, keyNumber, box, ...body } }) => {
   const { state, sender } = run;
   const team = teamOf(run, body.team);
@@ -190,7 +196,7 @@ const linkKey: Rule<'team.link'> = (run, { body: { number, keyNumber, box, ...bo
   return { patient: null, audit: null };
 };
 
-/** Whether the team would keep its key if one member lost hers. */
+/** Whether the team would still have its key if one member lost their copy. */
 export function hasEnoughKeyHolders({ state }: Run, team: Team): boolean {
   const holders = new Set(
     readTeamKey(state.get, team.id, team.keyNumber)?.boxes.map(({ person }) => toHex(person)),
@@ -201,7 +207,10 @@ export function hasEnoughKeyHolders({ state }: Run, team: Team): boolean {
   );
 }
 
-/** Validates a new member. The institutions must not hold her root key in a deposit, or they would have both locks. */
+/**
+ * Validates a new member. The member's root key must not be in a deposit, or the institutions could open both
+ * locks.
+ */
 function newMember({ state, context }: Run, home: Uint8Array, id: Uint8Array, isLead: boolean): TeamMember {
   const person = readPerson(state.get, id) ?? refuse('person-unknown', { person: toHex(id) });
   const role =

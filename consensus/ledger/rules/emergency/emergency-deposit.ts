@@ -26,8 +26,9 @@ import { may, requireRight } from '../rights.ts';
 import { refuse, require, requirePatient, type Rule, type Run } from '../rule.ts';
 
 /**
- * Deposits a box for every institution (SCHEME 7), replacing the previous deposit. Only the patient and her guardians
- * turn emergency access on or choose its threshold. A deposit from a doctor is always a renewal.
+ * Deposits a box for every institution (SCHEME 7), replacing the previous deposit. Only the patient and
+ * guardians can turn emergency access on or choose its threshold. A deposit from a doctor is always a
+ * renewal.
  */
 const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
   const { renewsFor, ...deposit } = body;
@@ -111,7 +112,10 @@ const allowEmergency: Rule<'emergency.allow'> = (run, { body }) => {
   return { patient, audit: {} };
 };
 
-/** What an emergency of this patient opens: her emergency access, or else her deposit. @throws Refused */
+/**
+ * The id of what an emergency opens: the patient's emergency access, or else the patient's deposit. @throws
+ * Refused
+ */
 export function accessOf(run: Run, patient: Uint8Array): Uint8Array {
   const access = readCare(run.state.get, patient).emergency ?? sharingOf(run, patient).id;
   // A record that was closed before version 5 may still have its deposit.
@@ -120,8 +124,8 @@ export function accessOf(run: Run, patient: Uint8Array): Uint8Array {
 }
 
 /**
- * A reader's statement of how many records the summary takes into account. Lanes only grow, so a doctor in an emergency
- * who finds that many on the ledger knows that nothing was written since.
+ * Records a reader's statement of how many records the summary covers. Lanes only grow, so if an emergency
+ * doctor finds the same number on the ledger, nothing has been written since.
  */
 const confirmSummary: Rule<'emergency.confirm'> = (run, { body: { patient, ...coverage } }) => {
   const { state, context } = run;
@@ -134,7 +138,7 @@ const confirmSummary: Rule<'emergency.confirm'> = (run, { body: { patient, ...co
   return { patient: null, audit: null };
 };
 
-/** Keeps track of an emergency that was just requested or countersigned. Requests never displace one that is open. */
+/** Tracks an emergency that was just requested or countersigned. A request never evicts an open emergency. */
 export function noteRunning(run: Run, emergency: Emergency): void {
   if (run.rules < RULES.currentSummary) return;
   const { state } = run;
@@ -151,7 +155,7 @@ export function noteRunning(run: Run, emergency: Emergency): void {
   });
 }
 
-/** The emergencies that wait or are open under a deposit. */
+/** The pending and open emergencies under a deposit. */
 function runningUnder(run: Run, patient: Uint8Array, sharing: Uint8Array): Emergency[] {
   const { get } = run.state;
   const ids = readRunningEmergencies(get, patient)?.ids ?? newestRequests(run, patient);
@@ -161,14 +165,17 @@ function runningUnder(run: Run, patient: Uint8Array, sharing: Uint8Array): Emerg
     .filter((one) => ['waiting', 'open'].includes(emergencyPhase(one, run.context.timeMs)));
 }
 
-/** Earlier versions of the rules kept no track of running emergencies. */
+/**
+ * The patient's most recent emergency requests. This is the fallback for earlier rules, which did not track
+ * running emergencies.
+ */
 function newestRequests({ state }: Run, patient: Uint8Array): Uint8Array[] {
   const count = readCount(state.get, 'emergencies-of', patient);
   const positions = Array.from({ length: Math.min(count, RUNNING_EMERGENCIES_MAX) }, (_, i) => count - 1 - i);
   return positions.flatMap((position) => readItem(state.get, 'emergencies-of', patient, position) ?? []);
 }
 
-/** Returns the patient's deposit, unless she has none or has withdrawn it. @throws Refused */
+/** Returns the patient's deposit, which must exist and not be withdrawn. @throws Refused */
 function sharingOf({ state }: Run, patient: Uint8Array): EmergencySharing {
   const sharing = readSharing(state.get, patient);
   if (sharing === undefined || sharing.endedHeight !== null) refuse('sharing-off');

@@ -86,8 +86,8 @@ const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
 };
 
 /**
- * The doctor, the patient's side, or an administrator of the doctor's or patient's institution ends an emergency at
- * once.
+ * The doctor, anybody with the `share` right, or an administrator of the doctor's or patient's institution
+ * ends an emergency at once.
  */
 const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
   const { sender, context } = run;
@@ -158,7 +158,7 @@ function isOfEitherInstitution({ state, sender }: Run, { patient, doctor }: Emer
   });
 }
 
-/** Patient, guardians and doctors in charge are told of every step, and so is the doctor. */
+/** The patient, guardians, doctors in charge and the requesting doctor are notified of every step. */
 function outcome(run: Run, patient: Uint8Array, doctor: Uint8Array, emergency: Uint8Array): Outcome {
   return {
     patient,

@@ -54,13 +54,13 @@ export function makeDeposit(run: Run, kind: DepositKind, body: EmergencyShareBod
   });
 }
 
-/** Whether this is its owner's emergency deposit or her recovery deposit. */
+/** Whether this is its owner's emergency deposit or recovery deposit. */
 export function depositKind({ state }: Run, { id, patient }: EmergencySharing): DepositKind {
   const emergency = readSharing(state.get, patient);
   return emergency !== undefined && equalBytes(emergency.id, id) ? 'emergency' : 'recovery';
 }
 
-/** Withdraws a person's deposit, if she has one. */
+/** Withdraws a person's deposit, if there is one. */
 export function endDeposit(run: Run, kind: DepositKind, person: Uint8Array): void {
   const deposit = (kind === 'emergency' ? STATE.sharing : STATE.recoverySharing).read(run.state.get, person);
   if (deposit?.endedHeight === null) putDeposit(run, kind, { ...deposit, endedHeight: run.context.height });

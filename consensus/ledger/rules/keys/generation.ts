@@ -1,4 +1,7 @@
-/** Starts a key generation, and keeps its supplements. Readers check what the boxes hold; the ledger checks who gets one. */
+/**
+ * Starts a key generation and stores its supplements. The ledger checks who gets a box; readers check its
+ * contents.
+ */
 import { equalBytes } from '#crypto';
 import { GENERATION_AGE_MS, SUPPLEMENTS_MAX, TEAM_STARTS_MAX } from '../../bounds.ts';
 import { isEnrolling } from '../../carers.ts';
@@ -18,7 +21,7 @@ import { noteRequester, storeLockedBoxes } from './locked-box.ts';
 import { requireRight } from '../rights.ts';
 import { isInOffice, require, requirePatient, type Rule, type Run } from '../rule.ts';
 
-/** Of two starts under one serial, the first counts and the second is refused. */
+/** If two transactions start the same serial, the first wins and the second is refused. */
 const startGeneration: Rule<'keyring.start'> = (run, { body }) => {
   const { state, sender, context, hash } = run;
   const { patient, kitSerial, commitments, backLinks, entries, supplement } = body;
@@ -66,7 +69,10 @@ function countTeamStart(run: Run, patient: Uint8Array, serial: number): void {
   noteRequester(run, patient, serial);
 }
 
-/** Somebody who uses up the limit and is then suspended must not keep the newest keys. */
+/**
+ * Whether a new generation locks out a suspended person. Somebody who exhausts the limit and is then
+ * suspended must not keep the newest keys.
+ */
 const shutsOutSuspended = ({ state, rules }: Run, patient: Uint8Array, serial: number): boolean =>
   rules >= RULES.oneModelOfCare &&
   readLockedBoxes(state.get, patient, serial).requesters.some(({ person }) => !isInOffice({ state }, person));

@@ -28,9 +28,10 @@ import {
 } from '../rule.ts';
 
 /**
- * Stores sealed keys (SCHEME 7) for the patient, custodians and devices. The ledger checks the recipients, but cannot
- * see the contents. A box replaces the one in its slot, and the slot depends on the sealer. So nobody overwrites what a
- * recipient sealed to herself, and no custodian overwrites what the patient sealed.
+ * Stores sealed keys (SCHEME 7) for the patient, custodians and devices. The ledger checks the recipients,
+ * but cannot see the contents. A box replaces the one in its slot, and the slot depends on the sealer. So
+ * nobody can overwrite a box that the recipient sealed, and no custodian can overwrite one that the patient
+ * sealed.
  */
 const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   const { get } = run.state;
@@ -38,7 +39,7 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   const wasReader = standingOf(run, patient).scope === 'full';
   const persons = requireRecipients(run, body);
   if (readGenerations(get, patient) !== undefined) {
-    // From her first committed generation on, only `keyring.start` brings new keys.
+    // Once the patient has a committed generation, only `keyring.start` can introduce new keys.
     require(wasReader, 'not-a-reader');
     const current = readKitSerial(get, patient);
     require(kitSerial === current, 'kit-serial-wrong', { current, given: kitSerial });
@@ -52,8 +53,8 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
 };
 
 /**
- * Checks the sealer and the recipients, and returns the recipients. If the sender is a recovered patient who is not a
- * reader, this restarts her keys.
+ * Checks the sealer and the recipients, and returns the recipients. If the sender is a recovered patient who
+ * is not a reader, this restarts the patient's keys.
  */
 export function requireRecipients(run: Run, body: KeyringBody): Uint8Array[] {
   const { state, sender, context } = run;
@@ -66,7 +67,7 @@ export function requireRecipients(run: Run, body: KeyringBody): Uint8Array[] {
   require(allDistinct(recipients), 'duplicate', { field: 'recipient' });
   const isCarer = own.scope === 'full' && !own.hasKeys && !own.acts.has('give-keys');
   for (const recipient of recipients) {
-    // Most of a team only renews the keys of readers and devices, and makes nobody a reader.
+    // Most team members can only renew the keys of existing readers and devices, and cannot add a reader.
     const isNew =
       isCarer &&
       readPerson(state.get, recipient)?.role !== 'device' &&
@@ -104,8 +105,8 @@ export function storeBox(
 }
 
 /**
- * A recovered patient restarts with keys of her own when no reader is left to give her any. Earlier boxes and devices
- * no longer count, and each doctor's client waits for that doctor to confirm who she is.
+ * A recovered patient restarts with new keys when no reader is left to share the old ones. Earlier boxes and
+ * devices become invalid, and each doctor's client waits for that doctor to confirm the patient's identity.
  */
 function restart(run: Run, { patient, entries }: KeyringBody): void {
   const { state, sender, context } = run;
@@ -124,9 +125,9 @@ function restart(run: Run, { patient, entries }: KeyringBody): void {
 }
 
 /**
- * Makes somebody who is in charge a reader. A recovered patient may also get her keys back from a doctor who had them
- * during an earlier assignment and is assigned again, from a doctor of her teams, or from the card that
- * consented to her claim.
+ * Makes a person in charge a reader. A recovered patient may also get the keys back from a doctor who had
+ * them during an earlier assignment and is assigned again, from a doctor in one of the patient's teams, or
+ * from the card that consented to the claim.
  */
 const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
   const { state, sender } = run;
@@ -158,12 +159,13 @@ const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
   const current = readKitSerial(state.get, patient);
   require(kitSerial <= current, 'kit-serial-wrong', { current, given: kitSerial });
   storeBox(run, patient, body, kitSerial);
-  // With keys of her own, a lost card no longer loses her record.
+  // Once the patient has the keys, a lost card no longer means a lost record, so the dormant team is not
+  // needed.
   if (equalBytes(recipient, patient)) endDormancy(run, patient);
   return { patient, persons: [recipient], audit: { subject: recipient } };
 };
 
-/** Whether the sender has the keys through a team alone. */
+/** Whether the sender has the keys only through a team. */
 export function isCarerOnly(run: Run, patient: Uint8Array): boolean {
   const { scope, hasKeys } = standingOf(run, patient);
   return scope === 'full' && !hasKeys;

@@ -1,4 +1,6 @@
-/** Boxes with two locks: adding them, and the request without which no node unlocks one. */
+/**
+ * Rules for boxes with two locks: adding them, and the key request that nodes require before they unlock one.
+ */
 import { boxLabel, equalBytes, toHex, verifyLockCapsule } from '#crypto';
 import { LOCKED_BOXES_MAX, READER_BOXES_MAX, REQUESTERS_MAX } from '../../bounds.ts';
 import { coversBox, isBoxFor, runningPeriods, unlockRights, worksFor } from '../../carers.ts';
@@ -65,7 +67,7 @@ const sealBoxes: Rule<'keyring.seal'> = (run, { body }) => {
   const isForOwnTeam =
     own.length > 0 && locked.every(({ reader }) => own.some(({ team }) => equalBytes(team, reader)));
   require(isForOwnTeam || may(run, patient, 'read'), 'not-in-care');
-  // A receptionist seals only what a card has opened for her.
+  // A receptionist can seal only keys that were opened with the card.
   require(own.length === 0 ||
     unlockRights(state.get, patient, sender.id, context.timeMs).length > 0, 'not-in-care');
   storeLockedBoxes(run, body);
@@ -92,7 +94,8 @@ const requestKeys: Rule<'key.request'> = (run, { body: { networkKey, items: name
       ? undefined
       : (rights.find((one) => coversBox(one, found) && !isPersonalBox(found, patient)) ??
         refuse('not-in-care'));
-    // A line without a subject is read as an emergency, so a person who opens her own box is its subject.
+    // An audit line without a subject denotes an emergency, so a person who opens their own box is recorded
+    // as the subject.
     const subject = right ? right.team : sender.id;
     lines.set(toHex(patient), { patient, subject });
     noteRequester(run, patient, serial);

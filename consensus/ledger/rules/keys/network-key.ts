@@ -208,8 +208,9 @@ export function requireKeyHolders(run: Run, staying: Epoch['members'], leaver?: 
 }
 
 /**
- * How many of the confirmed holders who stay may be faulty. If a member without a share accuses the leaver, one of those two
- * is faulty, and neither is among these holders. So the complaint need not be proven.
+ * The number of remaining confirmed holders that may be faulty. If a member without a share accuses the
+ * departing member, one of those two is faulty, and neither is among these holders. The complaint therefore
+ * need not be proven.
  */
 function spareHolders(
   { state }: Run,

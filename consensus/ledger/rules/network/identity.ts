@@ -12,7 +12,8 @@ export function identityKeyBytes(
 }
 
 /**
- * An institution publishes only one identity key. With a second, the same person would get other tags and not be found.
+ * An institution publishes only one identity key. With a second key, the same person would get different tags
+ * and not be found.
  */
 const publishIdentityKey: Rule<'identity.publish'> = ({ backend, state, sender, context }, { body }) => {
   const { publicKey, signature } = body;

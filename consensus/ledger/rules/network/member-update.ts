@@ -1,4 +1,7 @@
-/** A member gets a new node key, new addresses or new administrators: propose, vote, wait for objections, finish. */
+/**
+ * Updates a member's node key, addresses or administrators. The steps are: propose, vote, wait for
+ * objections, finish.
+ */
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import { quorum } from '../../../block.ts';
 import {
@@ -70,8 +73,9 @@ export function voteOnUpdate(run: Run, update: MemberUpdate): Outcome {
 }
 
 /**
- * One active administrator of the member stops an update, and so can its proposer. A suspended one may be a thief, or may
- * have been silenced by a colleague: her objection only takes away the colleague's right to agree alone.
+ * Any active administrator of the member can stop an update, and so can its proposer. A suspended
+ * administrator's account may be stolen, or a colleague may have suspended it to silence it. Such an
+ * objection therefore only removes the colleague's right to agree alone.
  */
 const objectToUpdate: Rule<'membership.object'> = (run, { body }) => {
   const { sender } = run;
@@ -104,7 +108,7 @@ const finishUpdate: Rule<'membership.finish'> = (run, { body }) => {
   return { ...put(run, { ...update, status: 'decided' }), persons };
 };
 
-/** Checked when the update is proposed, and again when it is finished. Returns the member. */
+/** Checks that an update applies, both when it is proposed and when it is finished. Returns the member. */
 function requireApplicable(run: Run, { institution, change }: MembershipUpdateBody): InstitutionEntry {
   const { state, context } = run;
   const member = readInstitution(state.get, institution);
@@ -127,7 +131,10 @@ function requireApplicable(run: Run, { institution, change }: MembershipUpdateBo
   return member;
 }
 
-/** Only unknown keys and this member's applicants for the office are appointed, so no existing account changes hands. */
+/**
+ * Only unregistered keys and this member's pending administrators can be appointed, so no existing account
+ * changes hands.
+ */
 function requireAppointable(
   { state }: Run,
   member: InstitutionEntry,
@@ -174,7 +181,7 @@ function appoint(run: Run, member: InstitutionEntry, change: MemberChange<'admin
  */
 function replaceNodeKey(run: Run, member: InstitutionEntry, change: MemberChange<'node-key'>): void {
   const { state, context, sender } = run;
-  // The member chooses the moment, because its node is cut off until its operator installs the key.
+  // The member chooses when to finish, because its node is cut off until its operator installs the key.
   require(equalBytes(sender.home, member.id), 'other-institution');
   const { last } = readSchedule(state.get);
   require(last.fromHeight <= context.height, 'change-scheduled', { fromHeight: last.fromHeight });

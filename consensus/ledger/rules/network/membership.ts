@@ -177,7 +177,8 @@ function requireGood({ context }: Run, { expiresAtMs }: Given<Applicant>): void 
 }
 
 /**
- * The applicant's administrators must be distinct and not registered yet, so that one account holds only one office.
+ * The applicant's administrators must be distinct and not registered yet, so that each account has only one
+ * role.
  */
 function requireNewAdministrators(state: Overlay, { administrators }: Given<Applicant>): void {
   const ids = administrators.map((keys) => personIdOf(keys));

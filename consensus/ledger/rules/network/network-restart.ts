@@ -3,8 +3,8 @@ import { readNetworkRestarts, RESTARTS_KEPT_MAX, STATE } from '../../schema/inde
 import { includesId, require, type Rule } from '../rule.ts';
 
 /**
- * An approval is valid only in the block that directly follows the one it names. Nodes count approvals while they wait in
- * the mempool, and begin the new term once enough are there; this rule then puts the restart on record.
+ * An approval is valid only in the block that directly follows the one it names. Nodes count approvals in the
+ * mempool, and begin the new term once there are enough. This rule then records the restart on the ledger.
  */
 const approveRestart: Rule<'network.restart'> = ({ state, context, sender }, { body }) => {
   const { term, height } = body;

@@ -30,7 +30,10 @@ const proposeRules: Rule<'rules.propose'> = (run, { body }) => {
   return OUTCOME;
 };
 
-/** The vote that completes the majority decides. As with members, only one change can be scheduled at a time. */
+/**
+ * The vote that completes the majority decides. As with membership changes, only one change can be scheduled
+ * at a time.
+ */
 export function voteOnRules(run: Run, proposal: RulesProposal): Outcome {
   const { state, context } = run;
   const { height } = context;

@@ -1,4 +1,6 @@
-/** Wearables and gateways. A device is a sender of its own, which may anchor records for its patient and nothing else. */
+/**
+ * Wearables and gateways. A device sends its own transactions, and may only anchor records for its patient.
+ */
 import { personIdOf, toHex, type PublicKeys } from '#crypto';
 import { readPerson, STATE, type Person } from '../../schema/index.ts';
 import { requireNewCare } from '../care/care-entry.ts';

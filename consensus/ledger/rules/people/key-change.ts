@@ -21,8 +21,8 @@ import { may, objectors, standingOf } from '../rights.ts';
 import { isInOffice, refuse, require, type Outcome, type Rule, type Run } from '../rule.ts';
 
 /**
- * Replaces a person's keys and keeps her id, which is fixed at registration. A person who can still sign needs no
- * recovery, so an open one is vetoed.
+ * Replaces a person's keys but keeps the id, which is fixed at registration. A person who can still sign
+ * needs no recovery, so any open recovery is vetoed.
  */
 const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
   const { state, sender } = run;
@@ -39,8 +39,8 @@ const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
 };
 
 /**
- * An administrator of the home starts a recovery for somebody who lost her keys. Nothing changes yet, so she can
- * object.
+ * An administrator of the home institution starts a recovery for a person who has lost their keys. Nothing
+ * changes yet, so the person can object.
  */
 const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
   const { state, sender, context } = run;
@@ -68,9 +68,9 @@ const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
 };
 
 /**
- * The person, her guardian, a doctor in charge of her or any administrator of the home can veto an open recovery. A
- * suspended or dismissed objector may be a thief, or may have been silenced on purpose, so such an objection only holds
- * the recovery until somebody independent decides.
+ * The person, their guardian, a doctor in charge or any administrator of the home institution can veto an
+ * open recovery. A suspended or dismissed objector may be a thief, or may have been silenced on purpose, so
+ * such an objection only holds the recovery until somebody independent decides.
  */
 const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
   const { state, sender } = run;
@@ -120,7 +120,7 @@ const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
   requireFreshKeys(run, person, recovery.keys);
   requireConsentIfUnclaimed(run, person.id, recovery.keys.sign);
   if (readCare(run.state.get, person.id).enrolment !== null) updateCare(run, person.id, { enrolment: null });
-  // The choices of whoever restarted her keys lapse, see `trustedSince`.
+  // The choices made by whoever restarted the patient's keys lapse; see `trustedSince`.
   if (readRestartHeight(run.state.get, person.id) > 0) endAllCare(run, person.id);
   if (run.rules >= RULES.readers) {
     const previous = readRecoveredHeight(run.state.get, person.id);
@@ -132,9 +132,9 @@ const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
 };
 
 /**
- * A person who gets her former keys back, from a deposit or a recovery code, is a reader again wherever those keys
- * were. Only the keys that the latest recovery replaced can vouch, because older ones may have been replaced after a
- * compromise.
+ * A person who gets their former keys back, from a deposit or a recovery code, regains the reader status that
+ * those keys had. Only the keys that the latest recovery replaced can vouch, because older ones may have been
+ * replaced after a compromise.
  */
 const proveRecovery: Rule<'recovery.prove'> = (run, { body }) => {
   const { backend, state, sender, context } = run;

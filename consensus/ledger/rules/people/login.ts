@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { readLogin, readPerson, STATE } from '../../schema/index.ts';
 import { refuse, require, type Rule } from '../rule.ts';
 
-/** The owner cannot replace or remove a link, or she could escape the provider's control. */
+/** An account's owner cannot replace or remove its link, since that would bypass the provider's control. */
 const link: Rule<'login.link'> = ({ state, sender }, { body }) => {
   require(readLogin(state.get, sender.id) === undefined, 'wrong-status', { status: 'linked' });
   STATE.login.write(state, sender.id, body.login);

@@ -14,8 +14,8 @@ import { requireRight } from '../rights.ts';
 import { append, refuse, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
 
 /**
- * The patient or a guardian asks to move to another member. A new request replaces the previous one, and naming her
- * current home withdraws it. Nothing changes until that institution receives her.
+ * The patient or a guardian asks to move to another member. A new request replaces the previous one, and
+ * naming the current home withdraws it. Nothing changes until that institution receives the patient.
  */
 const moveHome: Rule<'person.move'> = (run, { body }) => {
   const { state, context } = run;
@@ -44,9 +44,9 @@ const moveHome: Rule<'person.move'> = (run, { body }) => {
 };
 
 /**
- * An administrator of the requested institution receives the patient, whose home changes in this block. The waiting
- * period lets her former home suspend or recover her if her key was stolen. It is skipped if that home has left the
- * network.
+ * An administrator of the requested institution receives the patient, whose home changes in this block. The
+ * waiting period lets the former home suspend or recover the account if its key was stolen. It is skipped if
+ * that home has left the network.
  */
 const receivePerson: Rule<'person.receive'> = (run, { body }) => {
   const { state, sender, context } = run;
@@ -74,7 +74,10 @@ const receivePerson: Rule<'person.receive'> = (run, { body }) => {
   return outcome(run, patient.id);
 };
 
-/** A suspension is how her home stops a move that was asked for with a stolen key. @throws Refused */
+/**
+ * The home institution stops a move that was requested with a stolen key by suspending the account. @throws
+ * Refused
+ */
 function requireActivePatient(run: Run, id: Uint8Array): Person {
   const patient = requirePatient(run, id);
   require(patient.status === 'active', 'person-not-active', { status: patient.status });
@@ -86,7 +89,7 @@ function requireNoRecovery({ state }: Run, person: Uint8Array): void {
   require(readRecovery(state.get, person)?.status !== 'open', 'recovery-open');
 }
 
-/** Notifies the patient and her doctors in charge. */
+/** Notifies the patient and the doctors in charge. */
 function outcome({ state }: Run, patient: Uint8Array): Outcome {
   const persons = [patient, ...readCustodians(state.get, patient)];
   return { patient, persons, audit: { subject: patient } };

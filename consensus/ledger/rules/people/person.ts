@@ -34,7 +34,7 @@ export function putPerson(state: Overlay, person: Person): void {
   STATE.person.write(state, person.id, person);
 }
 
-/** One of the administrators with whom an institution starts. She is active and counts as registered. */
+/** Creates a founding administrator of an institution, who starts out active and registered. */
 export function firstAdministrator(home: Uint8Array, keys: PublicKeys, height: number): Person {
   return {
     id: personIdOf(keys),
@@ -75,8 +75,8 @@ const approve: Rule<'person.approve'> = (run, { body }) => {
 };
 
 /**
- * Assigns identity tags. At one institution a tag belongs to one patient until her erasure, even if she is refused or
- * suspended.
+ * Assigns identity tags. Within an institution, a tag belongs to one patient until that patient is erased,
+ * even after a refusal or suspension.
  */
 export function identify(
   { state }: Pick<Run, 'state'>,
@@ -129,10 +129,13 @@ const setPhone: Rule<'person.phone'> = ({ state, sender }, { body }) => {
   return { patient: null, audit: null };
 };
 
-/** Only founding administrators are active without approvals. Everybody else keeps the name that was approved. */
+/**
+ * Only founding administrators, who have no approvals, may set their own name. Everybody else keeps the name
+ * that was approved.
+ */
 const mayNameSelf = ({ approvals }: Person): boolean => approvals.length === 0;
 
-/** Removes a patient's identity tags at her home from the state. */
+/** Removes a patient's identity tags at the home institution from the state. */
 export function dropIdentifiers(state: Overlay, patient: Person): void {
   for (const identifier of readIdentifiers(state.get, patient.id))
     state.remove(STATE.identifier.key(patient.home, identifier));
@@ -161,7 +164,7 @@ function addApproval(run: Run, person: Person, body: DecisionBody): Outcome {
   return decide(run, person, body, enough ? 'active' : person.status, approvals);
 }
 
-/** Sets a person's status, and keeps her institution's lists in sync. */
+/** Sets a person's status, and keeps the institution's lists in sync. */
 export function decide(
   { state, context, rules }: Run,
   person: Person,
@@ -204,7 +207,10 @@ function closeApplication(state: Overlay, home: Uint8Array, position: number): v
   if (other !== undefined) putPerson(state, { ...other, pendingPosition: position });
 }
 
-/** A decision about a patient goes into her audit list. Decisions about other people leave no audit line. */
+/**
+ * A decision about a patient goes into that patient's audit list. Decisions about other people leave no audit
+ * line.
+ */
 function outcome(person: Person, subject: Uint8Array): Outcome {
   const isPatient = person.role === 'patient';
   return {

@@ -8,7 +8,8 @@ import { refuse, require, type Outcome, type Rule, type Run } from '../rule.ts';
  */
 const shareForRecovery: Rule<'recovery.share'> = (run, { body }) => {
   require(equalBytes(body.patient, run.sender.id), 'not-permitted');
-  // A team member's root key opens her team key boxes for good, so a deposit would give t institutions both locks.
+  // A team member's root key permanently opens their team key boxes, so a deposit would give t institutions
+  // both locks.
   require(readCount(run.state.get, 'teams-of', run.sender.id) === 0, 'has-recovery-deposit');
   makeDeposit(run, 'recovery', body);
   return outcome(run);

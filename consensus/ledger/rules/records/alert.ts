@@ -13,13 +13,13 @@ import { listCovers } from '../care/cover.ts';
 import { may, momentOf, requireRight } from '../rights.ts';
 import { allDistinct, includesId, recordOf, require, requirePatient, type Rule, type Run } from '../rule.ts';
 
-/** Turning it off closes the open notices, so that no further e-mail goes out. */
+/** Withdrawing consent closes the open notices, so that no further email is sent. */
 const setConsent: Rule<'alert.consent'> = (run, { body: { patient, isOn } }) => {
   requirePatient(run, patient);
   if (!may(run, patient, 'consent')) requireRight(run, patient, 'manage');
   const kept = isOn ? standingNotices(run.state.get, patient) : { open: [], mailed: [] };
   STATE.notices.write(run.state, patient, { ...kept, isOn });
-  // Doctors who were named as cover under earlier rules are mailed too.
+  // List the covers now, so that doctors who were named as cover under earlier rules are emailed too.
   listCovers(run, patient);
   return { patient, audit: {} };
 };
@@ -45,8 +45,9 @@ export function openNotices(run: Run, { patient, urgent }: AnchorBody, ids: read
 }
 
 /**
- * A doctor names the record of the patient's limits, and any reader seals them to her devices. The record only moves forward,
- * so a client that read the old limits cannot hand them out again.
+ * A doctor names the record that holds the patient's limits, and any reader seals them to the patient's
+ * devices. The record can only be replaced by a newer one, so a client that read the old limits cannot
+ * distribute them again.
  */
 const setLimits: Rule<'alert.limits'> = (run, { body }) => {
   const { state, sender, context } = run;

@@ -1,4 +1,7 @@
-/** Keeps a chart's checkpoint, and the counts that say how far behind it and the emergency summary are. */
+/**
+ * Stores a chart's checkpoint, and the record counts that show how outdated the checkpoint and the emergency
+ * summary are.
+ */
 import {
   readChartHead,
   readKitSerial,
@@ -12,7 +15,7 @@ import {
 import { standingOf } from '../rights.ts';
 import { require, requirePatient, type Rule, type Run } from '../rule.ts';
 
-/** Readers skip what a checkpoint leaves out, so only somebody who can read the whole chart sets it. */
+/** Readers skip whatever a checkpoint omits, so only somebody who can read the whole chart may set it. */
 const setCheckpoint: Rule<'checkpoint.set'> = (run, { body: { patient, kitSerial, erasures, block } }) => {
   const { state, sender, context } = run;
   requirePatient(run, patient);

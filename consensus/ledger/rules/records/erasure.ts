@@ -49,8 +49,9 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
 };
 
 /**
- * A patient or her guardian erases her account permanently. Only pseudonyms, links and hashes remain on the ledger.
- * Nodes delete every block that those link, including all her records, whether or not they were erased individually.
+ * A patient or guardian permanently erases the patient's account. Only pseudonyms, links and hashes remain on
+ * the ledger. Nodes delete every block that those link, including all of the patient's records, whether or
+ * not they were erased individually.
  */
 const erasePerson: Rule<'person.erase'> = (run, { body }) => {
   const { state, sender, hash } = run;
@@ -80,7 +81,7 @@ function revoke(run: Run, patient: Person): void {
   dropIdentifiers(state, patient);
   endAllCare(run, patient.id);
   state.remove(STATE.move.key(patient.id));
-  // Open notices would go on sending email about records that nobody can open.
+  // Remove open notices, which would otherwise keep sending email about records that nobody can open.
   if (rules >= RULES.oneModelOfCare) state.remove(STATE.notices.key(patient.id));
   putPerson(state, { ...patient, status: 'revoked', decidedHeight: context.height });
 }
@@ -121,14 +122,15 @@ const cancelErasure: Rule<'erasure.cancel'> = (run, { body: { patient } }) => {
   return { patient, persons: objectors(run, patient), audit: {} };
 };
 
-/** Cancels one person's requests, when his right to make them ends. */
+/** Cancels a person's erasure requests when that person loses the right to make them. */
 export function cancelRequestsOf(run: Run, patient: Uint8Array, requester: Uint8Array): void {
   const others = openRequests(run, patient).filter(({ by }) => !equalBytes(by, requester));
   putRequests(run, patient, others);
 }
 
 /**
- * The patient can erase at once any record of which she is a reader. A guardian can only undo his own recent entries.
+ * The patient can immediately erase any record that they can read. Guardians can only undo their own recent
+ * entries.
  */
 function mayEraseAtOnce(run: Run, record: RecordEntry): boolean {
   const { sender, context } = run;
@@ -138,8 +140,8 @@ function mayEraseAtOnce(run: Run, record: RecordEntry): boolean {
 }
 
 /**
- * The present holder of the sender's account must have requested the erasure, and its window must have passed. @throws
- * Refused
+ * The current holder of the sender's account must have requested the erasure, and its window must have
+ * passed. @throws Refused
  */
 function requireWaited(run: Run, patient: Uint8Array, covers: (request: ErasureRequest) => boolean): void {
   const { state, sender, context } = run;

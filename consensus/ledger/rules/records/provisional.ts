@@ -33,7 +33,8 @@ export function settleProvisional(run: Run, body: AnchorBody, next: number): voi
     if (before.from === null) STATE.provisional.write(state, patient, sender.id, { ...before, from });
     return;
   }
-  // `replaces` must have the right length and distinct ids, each of them provisional. Together that means it names all.
+  // `replaces` must have the right length and distinct ids, each of them provisional. Together, these checks
+  // ensure that it lists every provisional record.
   const standing = next - from;
   const isWhole = replaces.length === 0 || replaces.length === standing;
   require(isWhole, 'provisional-wrong', { expected: standing, given: replaces.length });

@@ -53,7 +53,10 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   return { patient: body.patient, audit: null };
 };
 
-/** A receptionist who enrols a patient writes one record, the patient's name, and no clinical entry. @throws Refused */
+/**
+ * A receptionist who enrols a patient may write only one record, the patient's name, and no clinical entries.
+ * @throws Refused
+ */
 function requireWriter(run: Run, { patient, records }: AnchorBody): void {
   const found = standingOf(run, patient);
   require(found.acts.has('write'), lacksKeysFor(found, 'write') ? 'not-a-reader' : 'not-permitted');
@@ -83,7 +86,10 @@ function requireKits({ state, context }: Run, { patient, kitSerial }: AnchorBody
   require(context.height <= latest, 'kit-superseded', { current, given: kitSerial, latest });
 }
 
-/** Short tags have no index entry, so a search must read the anchors. This records the block from which it has to. */
+/**
+ * Short tags have no index entry, so a search must read the anchors. This records the first height at which
+ * that is needed.
+ */
 function noteShortTags({ rules, state, sender, context }: Run, { patient, records }: AnchorBody): void {
   if (!records.some(({ tags }) => tags.some(isShort))) return;
   require(rules >= RULES.wordsInAnchors, 'rules-not-in-force', { since: RULES.wordsInAnchors });

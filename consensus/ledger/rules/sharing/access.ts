@@ -62,7 +62,7 @@ const announceSearch: Rule<'access.search'> = (run, { body }) => {
   return outcome(run, activeGrantOf(run, body.grant), []);
 };
 
-/** An access under an extension is listed under its running grant, and that grant's issuer is told. */
+/** An access under an extension is listed under its running grant, and that grant's issuer is notified. */
 function outcome({ state }: Run, grant: Grant, records: Uint8Array[]): Outcome {
   const { id, issuer } = readGrant(state.get, readRootGrantId(state.get, grant.id)) ?? grant;
   return { patient: grant.patient, persons: [issuer], audit: { grant: id, records } };
@@ -77,15 +77,16 @@ function activeGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
   require(equalBytes(grant.delegate, sender.id), 'not-permitted');
   require(grant.revokedHeight === null, 'grant-revoked', { height: grant.revokedHeight });
   require(context.timeMs < grant.expiresAtMs, 'grant-expired', { expiresAtMs: grant.expiresAtMs });
-  // An erased patient has nothing left to search. A suspended patient's care continues, so only erasure is refused.
+  // An erased patient has no records to search. A suspended patient's care continues, so only erased patients
+  // are refused.
   const isErased = readPerson(state.get, grant.patient)?.status === 'revoked';
   require(!isErased, 'person-not-active', { status: 'revoked' });
   return grant;
 }
 
 /**
- * A patient or custodian reports what she opened, searched, exported or printed. She needs no proxy, so this is
- * self-reported.
+ * A patient or custodian reports opening, searching, exporting or printing records. They need no proxy, so
+ * this is self-reported.
  */
 const reportAccess: Rule<'access.report'> = (run, { body }) => {
   const { state, rules } = run;
@@ -96,11 +97,11 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   const isLate = (disclosure?.accessedAtMs ?? body.accessedAtMs) !== undefined;
   require(!isLate || rules >= RULES.lateReports, 'rules-not-in-force', { since: RULES.lateReports });
   const patient = readPerson(state.get, body.patient);
-  // A suspended patient's care goes on, and so does her audit list.
+  // A suspended patient's care continues, so accesses are still audited.
   const isSuspended = patient?.role === 'patient' && patient.status === 'suspended';
   if (!isSuspended || rules < RULES.lateReports) requirePatient(run, body.patient);
-  // A line that waited for a quorum may arrive after the sender's right has ended. A plain report is still refused then,
-  // which is how a former custodian's client learns that it must open nothing more.
+  // A report that was queued during an outage may arrive after the sender's right has ended. An ordinary
+  // report is still refused in that case, which tells a former custodian's client to stop opening records.
   require((isLate && hasHadKeys(run, body.patient)) || mayReport(run, body.patient), 'not-permitted');
   require(allDistinct(body.records), 'duplicate', { field: 'records' });
   for (const record of body.records) {
@@ -114,7 +115,8 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
 };
 
 /**
- * Writers may report, and so may a guardian without keys and a receptionist who reads a name while admitting by card.
+ * Writers may report access, and so may a guardian without keys and a receptionist who reads a name while
+ * admitting a patient by card.
  */
 function mayReport(run: Run, patient: Uint8Array): boolean {
   const { acts, grounds } = standingOf(run, patient);
@@ -125,7 +127,10 @@ function mayReport(run: Run, patient: Uint8Array): boolean {
   );
 }
 
-/** Whether the sender has a box of the patient, or unlocked one of her recent generations. */
+/**
+ * Whether the sender has one of the patient's key boxes, or has unlocked one of the patient's recent
+ * generations.
+ */
 function hasHadKeys({ state, sender }: Run, patient: Uint8Array): boolean {
   if (readKeyringEntries(state.get, patient, sender.id).length > 0) return true;
   const newest = readKitSerial(state.get, patient);

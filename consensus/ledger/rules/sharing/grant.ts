@@ -83,7 +83,10 @@ const requestGrant: Rule<'grant.request'> = (run, { body }) => {
 
 const canAnswer = ({ acts, scope }: Standing): boolean => acts.has('share') && scope === 'full';
 
-/** A request whose addressee cannot answer it does not keep its sender from asking somebody who can. */
+/**
+ * Whether a request's addressee cannot answer it. Such a request does not stop its sender from asking
+ * somebody else.
+ */
 function isStuck(run: Run, id: Uint8Array): boolean {
   const { patient, to } = openRequestOf(run, id);
   return run.rules >= RULES.oneModelOfCare && !canAnswer(standingOf(run, patient, to));
@@ -141,7 +144,7 @@ const createGrant: Rule<'grant.create'> = (run, { body }) => {
   };
 };
 
-/** Records the teams on whose care a share rests, so that barring one of them ends it. @throws Refused */
+/** Records the teams that a share depends on, so that barring any of them ends the share. @throws Refused */
 function noteTeamShare(run: Run, grant: Uint8Array, { patient, expiresAtMs }: GrantCreateBody): void {
   if (run.rules < RULES.oneModelOfCare) return;
   const teams = teamsBehindSender(run, patient).slice(0, CARE_PERIODS_MAX);
@@ -160,7 +163,7 @@ function liveTeamShares({ state, context }: Run, patient: Uint8Array): TeamShare
   return shares.filter(({ expiresAtMs }) => context.timeMs < expiresAtMs);
 }
 
-/** Revokes the shares that rest on a team's care, and returns them. */
+/** Revokes the shares that depend on a team's access, and returns them. */
 export function revokeTeamShares(run: Run, patient: Uint8Array, team: Uint8Array): Grant[] {
   const grants = liveTeamShares(run, patient)
     .filter(({ teams }) => includesId(teams, team))
