@@ -109,7 +109,7 @@ export function categoryOf(resource: unknown): Category {
   return categoryAsWritten(toR4(resource));
 }
 
-/** Laboratories outside a hospital's system often name no category. */
+/** Includes Observations without a category, because external laboratories often send none. */
 export const isLabResult = (resource: unknown): boolean =>
   categoryOf(resource) === 'laboratory' ||
   (resourceTypeOf(resource) === 'Observation' &&
@@ -131,7 +131,10 @@ export const isMedicationConfirmation = (resource: unknown): boolean =>
     ({ system, code }) => system === CONFIRMATION_CODE.system && code === CONFIRMATION_CODE.code,
   );
 
-/** The category without converting other versions of FHIR, which is where earlier releases filed the resource. */
+/**
+ * The category of a resource before it is converted to R4. Earlier releases filed resources under this
+ * category.
+ */
 export function categoryAsWritten(resource: unknown): Category {
   const type = resourceTypeOf(resource);
   if (type === 'Observation') {

@@ -86,15 +86,17 @@ export function clinicalMonthOf(resource: unknown): string {
   return clinicalMonthAsWritten(toR4(resource));
 }
 
-/** The month without converting other versions of FHIR, which is where earlier releases filed the resource. */
+/**
+ * The month of a resource before it is converted to R4. Earlier releases filed resources under this month.
+ */
 export function clinicalMonthAsWritten(resource: unknown): string {
   const match = MONTH.exec(dateAsWritten(resource));
   return match ? `${match[1]}-${match[2]}` : PERIOD_ALL;
 }
 
 /**
- * The clinical date as written, or '' if there is none. A year-only date is accepted, because the next field
- * would date something else.
+ * The clinical date as written, or '' if there is none. A year-only date is accepted, because the fallback
+ * fields date other events.
  */
 export const clinicalDateOf = (resource: unknown): string => dateAsWritten(toR4(resource));
 

@@ -34,7 +34,7 @@ export function isCurrentListEntry(input: unknown, nowMs: number): boolean {
 /** The UTC month of a time, as `YYYY-MM`. */
 export const monthAt = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
-/** Covers time zones, and an entry that waited in the outbox. */
+/** How long an entry counts as just recorded. It allows for time zones and for time spent in the outbox. */
 const JUST_RECORDED_MS = 31 * DAY_MS;
 
 /**

@@ -36,7 +36,10 @@ export const RECORDS_ERROR_CODES = [
 ] as const;
 export type RecordsErrorCode = (typeof RECORDS_ERROR_CODES)[number];
 
-/** Its facts are positions, counts and limits. They never include content, which is patient data. */
+/**
+ * An error in clinical data. Its facts are positions, counts and limits, and never include content, which is
+ * patient data.
+ */
 export class RecordsError extends CodedError<RecordsErrorCode, Readonly<Record<string, string | number>>> {
   override readonly name = 'RecordsError';
   constructor(code: RecordsErrorCode, facts: Record<string, string | number> = {}, options?: ErrorOptions) {

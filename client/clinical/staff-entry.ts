@@ -26,8 +26,8 @@ export const isStaffEntry = (resource: JsonObject): boolean =>
   );
 
 /**
- * A record that staff wrote, as readers get it. A prescription gains a tag, and an order for a medicine becomes `reported`,
- * FHIR's term for a secondary record. All other bytes stay as they are.
+ * Marks a record written by staff when it is read. A prescription gains a tag, and a medication order becomes
+ * `reported`, FHIR's term for a secondary record. All other bytes are unchanged.
  */
 export function markStaffEntry(stored: Uint8Array): Uint8Array {
   let bytes = withoutBom(stored);

@@ -1,10 +1,10 @@
-/** The words that say who stated an entry, and what was last done to it. */
+/** Phrases for an entry's authors and for its latest change. */
 import { changeOf } from '../fhir/clinical-change.ts';
 import { authorshipOf, type Authorship } from '../identity/authorship.ts';
 import type { JsonObject } from '../resource.ts';
 import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from './phrase.ts';
 
-/** One author of a line. The name is added by a reader who may open the author's profile. */
+/** One author of a line. The name is filled in only if the reader may open the author's profile. */
 export interface LineAuthor extends Pick<Authorship, 'kind' | 'writer' | 'isImported'> {
   readonly name?: string;
 }

@@ -65,7 +65,7 @@ const besideOf = (resource: JsonObject): string | undefined =>
     ),
   );
 
-/** Dutch profiles keep comments, reasons and the make-up of a compounded drug in extensions. */
+/** Dutch profiles keep comments, reasons and the ingredients of a compounded drug in extensions. */
 const REMARK =
   /^http:\/\/nictiz\.nl\/.*(Comment|Description|AdditionalInformation|ReasonForDeviation|ReasonModificationOrDiscontinuation)$/;
 const remarksOf = ({ extension }: JsonObject, language: string): Phrase[] =>
@@ -129,7 +129,8 @@ export function displayResource(
   const about = otherSubject(json, context);
   const warnings = isVoid || about !== null ? [] : identityWarnings(json, context);
   const safe = hasOnlyKnownModifiers(json);
-  // Flags describe the patient, so void or implausible values and those of other people get none.
+  // Flags describe the patient, so they are not set on void or implausible values, or on other people's
+  // values.
   const isUsed =
     !isVoid && safe && about === null && draft.isBelieved !== false && draft.standing !== 'not-done';
   const valueFlags = isUsed ? (draft.valueFlags ?? []) : [];

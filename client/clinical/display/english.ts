@@ -346,7 +346,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'replaced-prescription': 'replaced by a later prescription',
   'supply-request': 'supply request only',
 
-  // Who stated an entry, and what was done to it.
+  // Authorship and changes.
   'patient-correction': 'patient’s correction, not confirmed by a clinician',
   'guardian-correction': 'guardian’s correction, not confirmed by a clinician',
   'stated-by': 'stated by {who}',
@@ -369,7 +369,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'changed-since': 'changed since: {changes}',
   'no-longer-listed': '{count} no longer listed',
 
-  // What a summary leaves out.
+  // Counts of omitted entries.
   'not-shown': 'not shown: {counts}',
   'omitted.unreadable': {
     one: '1 entry that cannot be read safely',

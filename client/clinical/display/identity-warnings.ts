@@ -3,11 +3,14 @@ import { referenceText, resourceName } from './datatypes/element.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from './phrase.ts';
 import { resourceSubject, type RecordContext } from './record-context.ts';
 
-/** A doubt about who wrote a resource, or at which visit, does not change what it says. */
+/**
+ * Resource types whose identity doubts are ignored: uncertainty about an author or a visit does not change an
+ * entry's meaning.
+ */
 const BACKGROUND = /^(?:Patient|Practitioner|PractitionerRole|Organization|Location|Encounter)$/;
 const CANDIDATES_SHOWN_MAX = 4;
 
-/** Puts the doubts about a resource's subject, id and references into words. */
+/** Builds warnings for an uncertain subject, id or reference. */
 export function identityWarnings(resource: JsonObject, context: RecordContext): Phrase[] {
   const { isSubjectUnsure, hasIdClash, unsureTargets } = context.doubtsAbout(resource);
   const name = isSubjectUnsure ? referenceText(resourceSubject(resource), resource, context) : '';

@@ -16,32 +16,34 @@ export { isEnteredInError } from '../identity/versions.ts';
 export interface IdentityDoubts {
   /** Its subject may not be the patient. */
   readonly isSubjectUnsure: boolean;
-  /** Another resource has its id, and nothing says whether one replaces the other. */
+  /** Another resource has the same id, and it is unknown whether one replaces the other. */
   readonly hasIdClash: boolean;
-  /** For each of its references that has no certain target, the candidates. */
+  /** The candidate targets of each ambiguous reference. */
   readonly unsureTargets: readonly (readonly Resource[])[];
 }
 
-/** What the rest of a record says about one resource of it. */
+/** Record-wide information needed to interpret a single resource. */
 export interface RecordContext {
-  /** The patient who owns the record; null if no Patient resource identifies her. */
+  /** The patient who owns the record; null if no Patient resource identifies the owner. */
   readonly patient: Resource | null;
   readonly resources: readonly Resource[];
   /** Counts of further entries that are not among `resources`, because the key information only counts them. */
   readonly history?: readonly HistoryCount[] | undefined;
   /** The patient's own urgent limits. */
   readonly limits: PatientLimits;
-  /** The patient's date of birth, as a FHIR date. A reader may know it without having her Patient resource. */
+  /**
+   * The patient's date of birth, as a FHIR date. A reader may know it without access to the Patient resource.
+   */
   readonly birthDate: string | undefined;
   /** The reader's language, used to choose among translated names. */
   readonly language: string;
   readonly nowMs: number;
   /**
-   * What a reference leads to: a resource of the record, or one that `from` contains. Undefined if it is ambiguous.
-   * @param from the resource that holds the reference; a relative reference is read against its server
+   * Resolves a reference to a resource in the record or contained in `from`. Undefined if it is ambiguous.
+   * @param from the resource that holds the reference; a relative reference is resolved against its server
    */
   resolve(reference: unknown, from?: JsonObject): Resource | undefined;
-  /** Everything that a reference may lead to: several resources if it is ambiguous. */
+  /** All possible targets of a reference: several if it is ambiguous. */
   candidatesFor(reference: unknown, from?: JsonObject): readonly Resource[];
   /** Whether a reference is to somebody who is not the patient. */
   isSomebodyElse(reference: unknown, from?: JsonObject): boolean;
@@ -74,7 +76,7 @@ export const isSameReference = (a: unknown, b: unknown): boolean =>
 export function createRecordContext(resources: readonly unknown[], init: RecordContextInit): RecordContext {
   const all = resources.map(toR4).filter((one): one is Resource => resourceTypeOf(one) !== '');
   const { superseded, clashing, corrections } = findVersions(all);
-  // A reference leads to the clinician's resource, never to a correction beside it.
+  // References resolve to the clinician's resource, never to an attached correction.
   const resolver = new ReferenceResolver(all, new Set([...superseded, ...corrections.keys()]));
   for (const [url, resource] of init.urls ?? []) resolver.add(url, toR4(resource));
   const subjects = new Subjects(all, resolver, init);

@@ -17,7 +17,7 @@ export const isReportHolder = (resource: Resource | undefined): boolean =>
   HOLDER_TYPES.includes(resource.resourceType) &&
   !isOriginal(resource);
 
-/** The entries that show a resource or lead to it, nearest first. An original may lead to several. */
+/** The entries that show a resource or link to it, nearest first. An original message may have several. */
 export function holdersOf(resource: Resource | undefined, context: RecordContext): Resource[] {
   if (resource === undefined || !isFromMessage(resource)) return [];
   const isWithdrawn = (one: Resource): boolean => isEnteredInError(one) || one['status'] === 'cancelled';
@@ -48,7 +48,7 @@ export function holdersOf(resource: Resource | undefined, context: RecordContext
     if (!isReportHolder(resource)) return [];
     return current === resource ? cultureOf(resource) : withCulture(current);
   }
-  // A result that still counts must not disappear behind a report that does not.
+  // A valid result must not be hidden under a withdrawn report.
   return reportOf(current)
     .filter((report) => isWithdrawn(current) || !isWithdrawn(report))
     .flatMap(withCulture);

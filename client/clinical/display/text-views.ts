@@ -36,7 +36,7 @@ export const keyInformationLines = (context: RecordContext, words: DisplayMessag
     ),
   );
 
-/** The emergency view: what a doctor who does not know the patient needs first. */
+/** The emergency view: the most important facts for a doctor who does not know the patient. */
 export const emergencyViewLines = (context: RecordContext, words: DisplayMessages): string[] => [
   renderPhraseInline(keyedPhrase('as-of', { time: { date: new Date(context.nowMs).toISOString() } }), words),
   ...bannerIdentityLines(buildPatientBanner(context), words),

@@ -35,7 +35,7 @@ const DATE_TIME = /^(.+T.+?)(Z|[+-]\d{2}:\d{2})$/;
 /** The values of one component of an observation. */
 interface Values extends Pick<CohortRow, 'person' | 'sex' | 'born' | 'system' | 'code' | 'name' | 'unit'> {
   readonly date: string;
-  /** `timeMs` counts from `date`. */
+  /** `timeMs` is an offset from `date`. */
   readonly values: readonly { readonly timeMs: number; readonly value: number; readonly bound?: string }[];
 }
 
@@ -98,7 +98,7 @@ function measureName(coding: JsonObject): string | undefined {
   return analyteByCode(code)?.name ?? vitalSignOf(code)?.display;
 }
 
-/** The moment `laterMs` after a dateTime, on the same clock; empty if the export kept no time of day. */
+/** The time `laterMs` after a dateTime, with the same UTC offset; empty if the export has no times of day. */
 function timeAfter(start: string, laterMs: number): string {
   const [, clock, zone] = DATE_TIME.exec(start) ?? [];
   const moment = new Date(clock === undefined ? Number.NaN : Date.parse(`${clock}Z`) + laterMs);

@@ -14,8 +14,9 @@ import {
 import { OFFSETS } from '../vitals/sampled-data.ts';
 
 /**
- * How much of a date a research export keeps. `years` is all that Safe Harbor allows. `moved` keeps days, all of one person
- * shifted alike. `times` also keeps the time of day and its UTC offset, so every interval stays exact.
+ * The date precision of a research export. `years` is all that Safe Harbor allows. `moved` keeps days,
+ * shifted by one offset per person. `times` also keeps the time of day and its UTC offset, so every interval
+ * stays exact.
  */
 export const RESEARCH_DATES = ['years', 'moved', 'times'] as const;
 export type ResearchDates = (typeof RESEARCH_DATES)[number];
@@ -133,7 +134,7 @@ const DATES = new Set([
 /** Event dates may be shifted; a birth date is always reduced to the year. */
 export const isShiftableDate = (member: string): boolean => DATES.has(member) && member !== 'birthDate';
 const DAY = /^\d{4}-\d{2}-\d{2}/;
-/** What follows the day in a FHIR dateTime. */
+/** The time part of a FHIR dateTime. */
 export const TIME_OF_DAY = /^T\d{2}:\d{2}:\d{2}(?:\.\d{1,9})?(?:Z|[+-]\d{2}:\d{2})$/;
 const REFERENCES = new Set(['subject', 'patient']);
 /** SampledData.data: decimals with at most five digits before the point, or the markers E, U and L. */
@@ -247,7 +248,7 @@ function filterValue(value: unknown, member: string, depth: number, how: Passing
   }
   if (member === 'valueSampledData' && how.keepsTimes) {
     const offsets = objectsOf(value['extension']).find(({ url }) => url === OFFSETS);
-    // Without their offsets, the samples would get the times of an even grid.
+    // Without their offsets, the samples would appear evenly spaced.
     if (offsets !== undefined && !isSampleOffsets(offsets)) return undefined;
     if (offsets !== undefined) object['extension'] = [offsets];
   }

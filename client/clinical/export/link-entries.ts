@@ -16,10 +16,13 @@ import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';
 /** The form in which our own resources refer to a person or a device of the network. */
 const ACCOUNT = /^(Patient|Practitioner|Organization|Device)\/([0-9a-f]{64})$/;
 
-/** These get a placeholder if the record has no resource for them under the base that refers to them. */
+/**
+ * Whether a key names a patient or an account. Such targets get a placeholder if the record has no resource
+ * for them under the referring base URL.
+ */
 const isPerson = (key: string): boolean => ACCOUNT.test(key) || /^Patient\/[A-Za-z0-9.-]{1,64}$/.test(key);
 
-/** Within a source an id means one thing. */
+/** The source within which ids are unique. */
 const sourceOf = (origin: Origin): string =>
   origin.server ?? folderOf(origin) ?? (origin.file === undefined ? '' : `${origin.fileId} ${origin.file}`);
 
@@ -34,7 +37,10 @@ export class EntryLinker {
   readonly #referenced = new Set<string>();
   /** The targets for which an entry has been linked. */
   readonly #present = new Set<string>();
-  /** Full URLs of the people whom linked entries refer to, and whether one of these entries is that person. */
+  /**
+   * Full URLs of the people referenced by linked entries, each with whether the export has an entry for that
+   * person.
+   */
   readonly #people = new Map<string, boolean>();
   #clashingSources: ReadonlySet<string> | undefined;
 
@@ -66,7 +72,10 @@ export class EntryLinker {
     return { bytes, ...(fullUrl && { fullUrl }), extension: originExtension({ ...origin, ...note }) };
   }
 
-  /** After the last `link`: an entry for each patient or account that is referred to and has no resource in the record. */
+  /**
+   * Placeholder entries for referenced patients and accounts that have no resource in the record. Call this
+   * after the last `link`.
+   */
   placeholders(): ExportEntry[] {
     return [...this.#people].flatMap(([fullUrl, isPresent]) => {
       if (isPresent) return [];
@@ -78,7 +87,10 @@ export class EntryLinker {
     });
   }
 
-  /** After the last `link` or `line`: how many resources are referred to that the record does not have. */
+  /**
+   * The number of referenced resources that are missing from the record. Valid after the last `link` or
+   * `line`.
+   */
   get unresolved(): number {
     return [...this.#referenced].filter((key) => !this.#present.has(key) && !ACCOUNT.test(key)).length;
   }
@@ -111,7 +123,10 @@ export class EntryLinker {
     );
   }
 
-  /** Versions from one source do not clash. Without a source, nothing shows that they are versions. */
+  /**
+   * Entries with one id from the same source are versions, not a clash. Entries without a source cannot be
+   * assumed to be versions.
+   */
   #clashes(key: string): boolean {
     const [first, ...others] = this.#sources.get(key) ?? [];
     return others.some((source) => source !== first || !source.startsWith('http'));
@@ -128,7 +143,7 @@ export class EntryLinker {
     if (origin.server !== undefined && origin.fullUrl !== undefined) return origin.fullUrl;
     const wanted = given.find((url) => url.startsWith('urn:') && this.#referenced.has(url));
     if (wanted !== undefined) return wanted;
-    // A relative reference resolves only from and to entries with a base.
+    // A relative reference resolves only if both the referring entry and its target have a base URL.
     const needsBase =
       this.#referenced.has(key ?? '') || references.some((one) => /^[A-Z][A-Za-z]+\//.test(one));
     if (!needsBase)
@@ -139,7 +154,7 @@ export class EntryLinker {
     return `${this.#baseOf(origin)}/${key ?? `${resource.resourceType}/${digestHex(digest64(bytes))}`}`;
   }
 
-  /** Undefined where `bundleOf` makes a URN of the id or the bytes. */
+  /** Returns undefined if `bundleOf` should derive a URN from the id or the bytes. */
   #plainUrl(key: string | undefined, origin: Origin): string | undefined {
     return key === undefined || isGloballyUnique(key) ? undefined : `${this.#baseOf(origin)}/${key}`;
   }

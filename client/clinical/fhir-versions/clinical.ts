@@ -90,7 +90,7 @@ const treatmentDirective: Conversion = (modifiers, consent) => {
   };
 };
 
-/** An exception that only carries the restrictions of such a directive refuses nothing by itself. */
+/** An exception that only holds the restrictions of a Dutch treatment directive is not a refusal. */
 const exceptions: Conversion = (value, consent, member) =>
   inProvision('provision')(
     objectsOf(value).filter(

@@ -7,7 +7,7 @@ export type Conversion = (value: unknown, holder: JsonObject, member: string) =>
 /** Conversions by member, applied in their order. A string renames the member, unless the new name is taken. */
 export type Conversions = Readonly<Record<string, Conversion | string>>;
 
-/** Lists that a conversion adds to; it replaces any other member. */
+/** List members that a conversion appends to. All other members are replaced. */
 const APPENDED = new Set(['note', 'extension', 'modifierExtension', 'statusReason', 'reasonCode']);
 
 /** A converted copy of the element, or the element itself if nothing applies. */

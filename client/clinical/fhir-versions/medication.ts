@@ -53,7 +53,10 @@ const DOSAGE = each({
   rateRatio: doseAndRate('rateRatio'),
 });
 
-/** R4 has the period of use of a prescription only in its instructions. One with a length of its own keeps that. */
+/**
+ * R4 keeps a prescription's period of use only in its dosage instructions. An instruction that has its own
+ * bounds keeps them.
+ */
 function periodOfUse(period: unknown, request: JsonObject): JsonObject {
   const dosages = objectsOf(request['dosageInstruction']);
   const bounded = (dosage: JsonObject): JsonObject => {

@@ -32,8 +32,8 @@ const RENAMED_TYPES: Readonly<Record<string, (resource: JsonObject) => JsonObjec
 };
 
 /**
- * Three types became this one. Their ids are kept distinct, so that none is mistaken for a newer version of
- * another.
+ * ServiceRequest replaced three older types. Their ids are kept distinct, so that one is not mistaken for a
+ * newer version of another.
  */
 function serviceRequest({ resourceType, id }: JsonObject): JsonObject {
   return {
@@ -60,8 +60,8 @@ const ANY_TYPE: Conversions = {
 };
 
 /**
- * A flag with such a name is not an R4 member, and whoever set it meant that the resource must not be taken
- * at face value.
+ * Matches non-R4 flags whose names suggest negation. A resource with such a flag must not be taken at face
+ * value.
  */
 const NEGATING_FLAG =
   /^(is|was)?([Nn]ot[A-Z]|[Nn]egat|[Rr]efut|[Rr]etract|[Vv]oid|[Dd]eleted|[Cc]ancel|[Pp]rohibit)/;

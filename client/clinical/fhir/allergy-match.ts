@@ -1,16 +1,20 @@
 /**
- * Compares a medicine's name with the names of recorded allergies. This is not decision support: it knows no drug
- * classes, brands or interactions, so a match is a reason to warn and no match proves nothing.
+ * Compares a medicine's name with the names of recorded allergies. This is not decision support: it knows no
+ * drug classes, brands or interactions. A match justifies a warning, but the lack of one does not mean that
+ * the medicine is safe.
  */
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 
-/** Words of product and allergy names that name no substance. */
+/** Words in product and allergy names that are not substances. */
 const FILLER = new Set(
   `allergy allergies allergic and capsule capsules containing cream drug drugs extended for injection mcg medicinal
   oral product release solution substance tablet tablets the with`.split(/\s+/),
 );
 const WORD_LENGTH_MIN = 3;
-/** From this length a word also matches inside another: "penicillin" in "benzylpenicillin" and "penicillins". */
+/**
+ * Minimum length for a word to match as a substring, like "penicillin" in "benzylpenicillin" and
+ * "penicillins".
+ */
 const PART_LENGTH_MIN = 5;
 
 const substanceWords = (name: string): string[] =>

@@ -6,7 +6,7 @@ import { GRANT_SYSTEM, PERSON_SYSTEM, personReference, purposeConcept } from './
 /** One entry of a patient's verified audit trail, as returned by `client.audit.whoHasSeen`. */
 export interface AuditEventInput {
   readonly kind: string;
-  /** The real act, where `kind` is only the nearest older kind. */
+  /** The actual action, if `kind` is only the closest match among the older kinds. */
   readonly act?: string;
   readonly height: number;
   readonly timeMs: number;

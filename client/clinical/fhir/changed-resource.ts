@@ -51,7 +51,7 @@ function stoppedMembers(before: Resource, end: string, reason: string | undefine
   const statusReason = reason ? { text: reason } : undefined;
   if (before.resourceType === 'MedicationRequest') return { status: 'stopped', statusReason };
   const start = textOf(at(before, 'effectivePeriod', 'start') ?? before['effectiveDateTime']);
-  // A period cannot end before it starts, as that of a planned medicine would.
+  // A period cannot end before it starts, which would happen when a planned medicine is stopped.
   const hasBegun = start !== undefined && Date.parse(start) <= Date.parse(end);
   return {
     status: 'stopped',

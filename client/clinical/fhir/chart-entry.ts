@@ -123,7 +123,10 @@ function labResult(entry: ResultEntry, { id, subject }: KeyInformationAuthor): R
   };
 }
 
-/** A patient's own statement says so in its value, so that no page can show it as a laboratory's. */
+/**
+ * A self-reported blood group is marked as such in its value, so that no page can present it as a laboratory
+ * result.
+ */
 function bloodGroup(
   group: BloodGroup,
   { id, subject, author, isProfessional, now }: KeyInformationAuthor,

@@ -6,7 +6,10 @@ export const CHANGE_URL = 'urn:phr-mesh:change';
 
 export type ChangeAction = 'stop' | 'dose' | 'resolve' | 'refute';
 
-/** What was done to an entry, when and why. FHIR has no common elements for this, so an extension holds it. */
+/**
+ * The action taken on an entry, with its date and reason. FHIR has no common elements for this, so it is
+ * stored in an extension.
+ */
 export interface ClinicalChange {
   readonly action: ChangeAction;
   /** A FHIR date or dateTime. */
@@ -20,7 +23,7 @@ export interface ClinicalChange {
 export const dosageMember = ({ resourceType }: JsonObject): string =>
   resourceType === 'MedicationRequest' ? 'dosageInstruction' : 'dosage';
 
-/** Whether an entry still says what a change made it say. A later edit may copy the extension and undo the change. */
+/** Checks that a change is still in effect. A later edit may copy the extension but undo the change. */
 const HOLDS: Readonly<Record<ChangeAction, (resource: JsonObject, dose: string | undefined) => boolean>> = {
   stop: ({ status }) => status === 'stopped',
   dose: (resource, dose) => dose !== undefined && at(resource, dosageMember(resource), 'text') === dose,

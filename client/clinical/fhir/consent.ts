@@ -34,7 +34,7 @@ export const purposeConcept = (purpose: string) =>
 export interface GrantFacts {
   /** Hex. */
   readonly grant: string;
-  /** Further grants of the same share, which was too large for one. */
+  /** Additional grants, if the share was too large for a single grant. */
   readonly parts?: readonly string[];
   readonly patient: string;
   readonly delegate: string;

@@ -1,6 +1,7 @@
 /**
- * What a DocumentReference says about its file beyond FHIR's elements: whether its date is an estimate, and the words
- * of its text. The words are inside the encrypted record, so they are erased, shared and exported with it.
+ * DocumentReference metadata that FHIR has no elements for: whether the date is an estimate, and the words of
+ * the file's text. The words are inside the encrypted record, so they are erased, shared and exported with
+ * it.
  */
 import { at, objectsOf, textOf } from '../resource.ts';
 

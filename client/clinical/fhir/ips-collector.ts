@@ -79,7 +79,8 @@ export class SummaryCollector<Name> {
       const found = this.#entriesOf([...people, ...places], init.freshUrl);
       const entries = [...found].map(([fullUrl, { resource }]) => ({ fullUrl, resource }));
       const record = linkSummaryEntries(entries, { ...init, known, nowMs });
-      // Only here is a finding seen with its other versions, of which only the newest counts.
+      // Findings are counted here, the only place where all their versions are loaded. Only the newest
+      // version counts.
       const fresh = new Set(places.filter((place) => uncounted.delete(place)));
       const { results, vitals } = countFindings(
         record.entries.flatMap(({ fullUrl, resource }) =>

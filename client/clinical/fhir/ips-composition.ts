@@ -28,7 +28,10 @@ export function listNarrative(lines: readonly string[]) {
   };
 }
 
-/** Quotes and counts are in no entry, so they get paragraphs that a reader of the summary can find again. */
+/**
+ * Quotes and counts have no entries, so they go into marked paragraphs that can be recognised when the
+ * summary is read back.
+ */
 function sectionNarrative(lines: readonly string[], { quotes, notes: empty = [], omitted }: SummarySection) {
   const paragraphs = (name: string, texts: readonly string[]): string =>
     texts.map((text) => `<p class="${name}">${escapeMarkup(text)}</p>`).join('');
@@ -140,8 +143,9 @@ export interface SummaryInit {
 }
 
 /**
- * The Composition of an International Patient Summary, and its entries in order, the patient first. Its text is what
- * `patientSummarySections` reads: what was refuted or ended long ago is only counted, and "none" only where somebody said so.
+ * The Composition of an International Patient Summary, and its entries in order, the patient first. Its text
+ * comes from `patientSummarySections`: refuted and long-ended entries are only counted, and "none" appears
+ * only if somebody stated it.
  */
 export function composeSummary(init: SummaryInit): {
   composition: Authored<'Composition'>;

@@ -26,7 +26,8 @@ export function encodeSummary(init: SummaryInit): Uint8Array {
   };
   const checked = bundleSchema.safeParse(document);
   if (!checked.success) throw new RecordsError('profile-violated', { faults: checked.error.issues.length });
-  // What was made for the summary counts as a copy of one of its records, so the patient's own import skips it too.
+  // Entries generated for the summary are marked as copies of one of its records, so that they are also
+  // skipped when the patient re-imports it.
   const anyRecord = entries.map(({ resource }) => originOf(resource).record).find(Boolean);
   const entry = document.entry.map((one) => ({ ...envelopeOf(one.resource, anyRecord), ...one }));
   return new TextEncoder().encode(JSON.stringify({ ...document, entry }));

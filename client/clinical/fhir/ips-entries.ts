@@ -53,7 +53,10 @@ function patientReferenceIn(resource: Resource, context: RecordContext): string 
   return isHers ? textOf(at(subject, 'reference')) : undefined;
 }
 
-/** Types that say what an entry is: a drug or device that is named by reference has its name there. */
+/**
+ * Types that are included along with the entry that refers to them, because they hold the name of its drug or
+ * device.
+ */
 const TAKEN_ALONG = /^(?:Medication|Substance|Device|Specimen|Patient)$/;
 
 /**

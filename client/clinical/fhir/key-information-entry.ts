@@ -84,7 +84,7 @@ const updated = (before: Resource, { now }: KeyInformationAuthor): JsonObject =>
   lastUpdated: now,
 });
 
-/** The members that only the original author sets. */
+/** The members that are set only when the entry is first created. */
 function firstWords(
   { kind }: KeyInformationEntry,
   { id, subject, author, isProfessional, now }: KeyInformationAuthor,

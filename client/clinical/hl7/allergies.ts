@@ -9,9 +9,9 @@ import { Hl7Error } from './hl7-error.ts';
 import { HL7_SYSTEM } from './names.ts';
 import type { Field, Segment } from './segments.ts';
 
-/** The extension with a digest of what the sender last said about an allergy. */
+/** The extension that holds a digest of the sender's last version of an allergy. */
 const SENT_URL = `${HL7_SYSTEM}:sent`;
-/** The digest of a removal. */
+/** The digest value that marks a removed allergy. */
 const ENDED = 'ended';
 const ALLERGY_SEGMENTS_MAX = 200;
 /** HL7 table 0127. */
@@ -34,7 +34,9 @@ const UNKNOWN_REACTION = {
 export const namesAllergen = (segment: Segment): boolean =>
   ['AL1', 'IAM'].includes(segment.name) && conceptText(segment.field(3)) !== '';
 
-/** IAM-6 deletes it, or IAM-17 calls it inactive or erroneous (HL7 tables 0323 and 0438). */
+/**
+ * Whether IAM-6 deletes the allergy, or IAM-17 marks it as inactive or erroneous (HL7 tables 0323 and 0438).
+ */
 const isEnded = (segment: Segment): boolean =>
   segment.name === 'IAM' &&
   (/^D(?:ELETED?)?$/i.test(segment.at(6)) ||
@@ -136,7 +138,10 @@ export function applyAllergy(draft: ChartDraft, key: string, elements: JsonObjec
   });
 }
 
-/** By IAM-7, provided that the allergen's code agrees: some senders number a patient's allergies anew in each message. */
+/**
+ * Finds an allergy by IAM-7. The allergen code must match too, because some senders renumber a patient's
+ * allergies in each message.
+ */
 const findByNumber = (draft: ChartDraft, { identifier, code }: JsonObject): Resource | undefined =>
   draft
     .stored('AllergyIntolerance')

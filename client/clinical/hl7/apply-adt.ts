@@ -1,6 +1,6 @@
 /**
- * Merges a message into the Patient, her allergies and an Encounter. Each stored original lists the elements that its
- * message stated, so a late message changes only those that no newer message has stated.
+ * Merges an ADT message into the Patient, the allergies and an Encounter. Each stored original lists the
+ * elements that its message set, so a late message changes only elements that no newer message has set.
  */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { applyAllergy } from './allergies.ts';
@@ -36,7 +36,7 @@ export function applyAdt(
   const current = withoutStated(allergies, newer);
   for (const [key, elements] of Object.entries(allergies))
     if (key in current) applyAllergy(draft, key, elements, recorded);
-  // A bare mention of an allergy must not keep out the reaction in a late message.
+  // An allergy listed without a reaction must not stop a late message from adding one.
   const detailed = Object.fromEntries(
     Object.entries(allergies).filter(([, { reaction, clinicalStatus }]) => reaction ?? clinicalStatus),
   );

@@ -1,4 +1,7 @@
-/** Works out what a message changes in one patient's record. The listener and the file import share this. */
+/**
+ * Computes the changes that a message makes to one patient's record. Used by both the listener and the file
+ * import.
+ */
 import { toBase64 } from '../fhir/attachment.ts';
 import { at, objectsOf, type Resource } from '../resource.ts';
 import { applyAdt } from './apply-adt.ts';
@@ -26,7 +29,8 @@ export function applyMessage(draft: ChartDraft, message: PatientMessage, isConfi
   const isAdt = type === 'ADT' || Object.keys(message.allergies).length > 0;
   const adt = isAdt ? applyAdt(draft, message, isConfirmed) : undefined;
   const known = draft.get(originalKey(draft, message));
-  // Release 0.3.0 split a message into other results, so converting it again would look like a correction.
+  // Release 0.3.0 split messages into results differently, so converting one again would look like a
+  // correction.
   const isLegacy = !objectsOf(known?.['extension']).some(({ url }) => url === CONVERSION.url);
   if (isLegacy && at(known, 'context', 'related') !== undefined) return;
   const reports: string[] = [];

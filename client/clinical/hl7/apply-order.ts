@@ -65,7 +65,7 @@ export class OrderMerge {
   }
 
   /**
-   * @param earlierReports the keys of the reports that the same message has brought
+   * @param earlierReports the keys of the reports already applied from the same message
    * @returns the key of the report
    * @throws Hl7Conflict
    */
@@ -108,7 +108,10 @@ export class OrderMerge {
     return keyOf(report);
   }
 
-  /** The report on the same specimen. Only a correction or a final report may give it another collection time. */
+  /**
+   * Finds the stored report for the same specimen. Only a correction or a final report may change the
+   * collection time.
+   */
   #findReport(): Resource | undefined {
     const { key, nextKey, collected, isNumbered, results, status, elements } = this.#order;
     const collectedMs = Date.parse(collected ?? '');
@@ -161,7 +164,8 @@ export class OrderMerge {
     const isAlone = siblings.filter((one) => timeOf(one.elements) === timeMs).length === 1;
     const same = isSeries && isAlone ? series.find((one) => timeOf(one) === timeMs) : undefined;
     if (same !== undefined) return String(same['id']);
-    // Another final value at another time continues a series, as in a glucose tolerance test. Monitors verify nothing.
+    // A second final value with a different time continues a series, as in a glucose tolerance test. Monitors
+    // do not mark values as final, so their other statuses count too.
     const settled =
       at(elements, 'category', 'coding', 'code') === 'vital-signs'
         ? ['preliminary', 'unknown', 'final']
@@ -236,14 +240,14 @@ export class OrderMerge {
     const stored = this.#draft.get(reference);
     const revision = { ...this.#revision, status: result.status };
     const ofReport = revisionOf(this.#stored);
-    // A cancellation of the whole order also covers the results that it overtook.
+    // Cancelling the whole order also cancels older results that arrive after the cancellation.
     const before =
       revisionOf(this.#entries.get(reference)) ?? (isWithdrawn(ofReport?.status) ? ofReport : undefined);
     const verdict = compareRevisions(revision, before);
     if (verdict === 'older') return;
     const isolate = this.#draft.get(String(at(stored, 'derivedFrom', 'reference')));
     const isOfSameIsolate = at(result.elements, 'derivedFrom', 'reference') === (isolate && keyOf(isolate));
-    // A susceptibility that was withdrawn with its isolate comes back only with that isolate.
+    // A susceptibility that was withdrawn with its isolate is restored only if the isolate is.
     if (isOfSameIsolate && isWithdrawn(isolate?.['status']) && isWithdrawn(stored?.['status'])) return;
     if (result.isStatusOnly && hasSameValue(stored ?? {}, {})) throw new Hl7Conflict('result-missing');
     const next = this.#observation(id, result, stored);
@@ -262,7 +266,7 @@ export class OrderMerge {
       ];
     // A repeat must not bring back a result that a clinician has marked as entered in error.
     if (isRepeat && stored['status'] === 'entered-in-error') return;
-    // Release 0.3.0 read some values differently, which is no correction by the sender.
+    // Release 0.3.0 parsed some values differently. Such a difference is not a correction by the sender.
     const isReread =
       revision.issued !== undefined &&
       before?.issued === revision.issued &&

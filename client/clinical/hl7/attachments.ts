@@ -1,4 +1,7 @@
-/** Reads the files in OBX segments (ED, v2.5.1, 2A.24). Senders shift the components and cut large files into parts. */
+/**
+ * Reads the files in OBX segments (ED, v2.5.1, 2A.24). Senders misplace the components and split large files
+ * into parts.
+ */
 import { fromHex, utf8 } from '#crypto';
 import { toBase64 } from '../fhir/attachment.ts';
 import { lookupOwn, type JsonObject } from '../resource.ts';
@@ -35,7 +38,7 @@ const SIGNATURES: readonly (readonly [start: string, subtype: string])[] = [
   ['MM\0*', 'tiff'],
 ];
 
-/** Senders cut files only because of a field's length, which is 65,536 characters in most versions. */
+/** Senders split files only to fit the field length limit, which is 65,536 characters in most versions. */
 const PART_LENGTH_MIN = 16_000;
 const MIME_HEADER = /^(?:Content-[\w-]+|MIME-Version):[^\n]*$/i;
 
@@ -52,7 +55,7 @@ interface FilePart {
 export const isFile = (obx: Segment): boolean =>
   obx.at(2) === 'ED' || /^(?:[^^]{0,40}\^){0,4}JVBERi0/.test(obx.raw(5).slice(0, 200));
 
-/** Whether an OBX holds a further part of the file that an earlier one began. */
+/** Whether an OBX continues the file begun in an earlier OBX. */
 export function continuesFile(lines: readonly [Segment, ...Segment[]], next: Segment): boolean {
   const first = lines.find((obx) => partsOf(obx).length > 0) ?? lines[0];
   const [[start], [part]] = [partsOf(first), partsOf(next)];
@@ -76,7 +79,7 @@ export function readAttachments(
   let isDamaged = false;
   const attachments = files.flatMap((parts) => {
     const [first] = parts;
-    // A single word has only letters of base64, too.
+    // An ordinary word is also valid base64.
     const isWord = first.isGuessed === true && first.data.length < 40 && signatureOf(first) === undefined;
     const data = base64Of(isWord ? 'A' : first.encoding, parts);
     const subtype = isWord ? 'plain' : (signatureOf(first) ?? first.subtype);
@@ -94,7 +97,7 @@ export function readAttachments(
   return { attachments, isDamaged };
 }
 
-/** The first segment of a file is compared with each of the following ones. */
+/** Caches the parsed parts, because a file's first segment is compared with every following segment. */
 const knownParts = new WeakMap<Segment, FilePart[]>();
 
 function partsOf(obx: Segment): FilePart[] {
@@ -155,7 +158,10 @@ function wrappedPdf(base64: string): string | undefined {
 
 const isCutPdf = (base64: string): boolean => !atob(base64.slice(-2_048)).includes('%%EOF');
 
-/** Undefined if the data is not in that encoding. Parts are either cut from one encoded text or encoded one by one. */
+/**
+ * Joins the parts as base64; undefined if the data is not in the given encoding. Senders either split one
+ * encoded text or encode each part separately.
+ */
 function base64Of(encoding: string, parts: readonly FilePart[]): string | undefined {
   const data = parts.map((part) => part.data).join('');
   if (encoding === 'A') return toBase64(utf8(data));

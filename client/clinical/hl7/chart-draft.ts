@@ -24,7 +24,7 @@ export const CONFLICT_TEXTS = {
   'death-contradicted': 'it says that the patient is alive, but a death is recorded',
 } as const;
 
-/** A message that does not fit what the record already holds. */
+/** Thrown when a message conflicts with the stored record. */
 export class Hl7Conflict extends CodedError<keyof typeof CONFLICT_TEXTS> {
   override readonly name = 'Hl7Conflict';
 

@@ -27,7 +27,7 @@ const CODE_SYSTEMS: Readonly<Record<string, string>> = {
 
 const TIME = /^(\d{4})(\d\d)?(\d\d)?(\d\d)?(\d\d)?(?:(\d\d)(\.\d{1,6})?)?([+-]\d\d[0-5]\d)?$/;
 
-/** The same parts always give the same id, which makes a repeated message harmless. */
+/** Derives a deterministic id from the parts, so that applying a message twice is idempotent. */
 export const derivedId = (...parts: readonly unknown[]): string =>
   HL7_ID_PREFIX + toHex(sha256(utf8(JSON.stringify(parts)))).slice(0, 40);
 
@@ -47,7 +47,7 @@ function pruned(value: unknown): unknown {
   return members.length === 0 ? undefined : Object.fromEntries(members);
 }
 
-/** NM. Trailing zeros state the precision, and are kept where the engine has `JSON.rawJSON`. */
+/** Parses an NM value. Trailing zeros indicate precision, and are kept if the engine has `JSON.rawJSON`. */
 export function decimal(text: string): unknown {
   const [, sign, whole = '', fraction = ''] = /^([+-]?)(\d{0,18})(?:\.(\d{0,18}))?$/.exec(text) ?? [];
   if (whole + fraction === '') return undefined;
@@ -56,7 +56,7 @@ export function decimal(text: string): unknown {
   return String(Number(json)) === json ? Number(json) : rawJSON(json);
 }
 
-/** Some senders write times as ISO 8601 does. */
+/** Strips ISO 8601 punctuation, which some senders use in times. */
 const withoutPunctuation = (time: string): string =>
   time
     .replace(/^(\d{4})-(\d\d)-(\d\d)[T ]?/, '$1$2$3')
@@ -66,7 +66,10 @@ const withoutPunctuation = (time: string): string =>
 export const offsetOf = (time: string): ImportTimeZone | undefined =>
   parseTimeZone(TIME.exec(withoutPunctuation(time))?.[8] ?? '');
 
-/** DTM or TS, as precise as it was sent. An invalid time is reported and read as absent. @throws Hl7Error without a zone */
+/**
+ * Parses a DTM or TS value at its original precision. An invalid time is reported and treated as absent.
+ * @throws Hl7Error if the time zone is unknown
+ */
 export function dateTime(
   segment: Segment | undefined,
   position: number,
@@ -96,7 +99,7 @@ export function dateTime(
 export const instant = (time: string | undefined): string | undefined =>
   time?.includes('T') ? time : undefined;
 
-/** A URI for codes or numbers that mean something to one sender only. */
+/** Builds a system URI for codes or identifiers that are local to one sender. */
 export const localSystem = (...names: readonly string[]): string =>
   [HL7_SYSTEM, ...names.map((name) => encodeURIComponent(name))].join(':');
 

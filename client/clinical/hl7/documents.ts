@@ -46,7 +46,7 @@ const COMPLETIONS: Readonly<Record<string, string>> = {
 export interface SentDocument {
   /** The facility and TXA-12; undefined if the document has no number. */
   readonly key: unknown;
-  /** The same for TXA-13. */
+  /** The facility and TXA-13, which identify the parent document. */
   readonly parentKey: unknown;
   readonly relation: 'appends' | 'replaces' | undefined;
   readonly status: 'current' | 'superseded' | 'entered-in-error';
@@ -110,7 +110,7 @@ export function readDocument(
   };
 }
 
-/** The files, and everything else as one text. */
+/** Reads the attached files, and joins all other content into one text. */
 function readContent(orders: readonly OrderGroup[], context: SenderContext): JsonObject[] {
   const groups = orders.flatMap(({ results }) => groupResults(results, new Set(), context));
   const hasSections = new Set(groups.map(({ lines }) => lines[0].at(3, 2))).size > 1;
@@ -158,7 +158,8 @@ export function applyDocument(
 ): string {
   const { key, relation, status, docStatus, content, elements } = document;
   const idOf = (name: unknown): string => derivedId(draft.subject, 'document', name);
-  // An addendum under its parent's number is a document of its own, so that it cannot overwrite the parent.
+  // An addendum that reuses its parent's number is stored as a separate document, so that it cannot overwrite
+  // the parent.
   const isInPlace = relation === 'appends' && isEqual(document.parentKey ?? key, key);
   const parentKey = isInPlace ? key : document.parentKey;
   const id = idOf(isInPlace ? [key, content] : (key ?? message.digest));
@@ -176,7 +177,7 @@ export function applyDocument(
       (link) => link['code'] === code && at(link, 'target', 'reference') === target,
     );
   if (verdict === 'older') {
-    // A notification may overtake the message that has the content.
+    // A notification may arrive before the message that has the content.
     if (
       stored?.['status'] !== 'entered-in-error' &&
       isEqual(stored?.['content'], [NOT_SENT]) &&

@@ -1,4 +1,7 @@
-/** What earlier HL7 files have put into a record. A message can add to, correct or cancel a report from any of them. */
+/**
+ * The resources that earlier HL7 files added to a record. A message can extend, correct or cancel a report
+ * from any of those files.
+ */
 import { referenceTextOf, resourceSubject } from '../identity/reference.ts';
 import type { Resource } from '../resource.ts';
 
@@ -11,7 +14,7 @@ export class EarlierRecords {
     this.#load = load;
   }
 
-  /** The resources by their subject and then by `Type/id`. The reader of a file adds its own. */
+  /** The resources by subject and then by `Type/id`. The file parser adds new resources to these maps. */
   charts(): Promise<Map<string, Map<string, Resource>>> {
     this.#charts ??= this.#load().then(
       (resources) =>

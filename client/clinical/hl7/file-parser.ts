@@ -17,7 +17,10 @@ import { stageOf } from './revision.ts';
 
 /** The file is held in memory, because its last message may correct its first. */
 const FILE_BYTES_MAX = 32 * 1024 * 1024;
-/** Each message is compared with the patient's earlier resources, so the time grows with the square of this. */
+/**
+ * Maximum resources per patient. Each message is compared with the patient's earlier resources, so the time
+ * is quadratic.
+ */
 const PATIENT_RESOURCES_MAX = 20_000;
 
 type Rejection = Extract<ParsedItem, { kind: 'reject' }>;
@@ -98,11 +101,11 @@ function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint
 /** The newest version of everything in the file, for each person in it. */
 class FileCharts {
   readonly #charts: Map<string, Map<string, Resource>>;
-  /** What this file has changed, by `Type/id`. */
+  /** The resources that this file has changed, by `Type/id`. */
   readonly #sources = new Map<string, { line: number; recorded: string; subject: string; before: unknown }>();
   readonly #digests = new Set<string>();
 
-  /** @param charts what earlier files hold, by subject; this file's changes are made in place */
+  /** @param charts the resources from earlier files, by subject; this file's changes are made in place */
   constructor(charts: Map<string, Map<string, Resource>>) {
     this.#charts = charts;
   }
@@ -112,7 +115,8 @@ class FileCharts {
     if (this.#digests.has(digest)) return;
     if (message.priorIdentifiers.length > 0)
       return yield refusal(line, 'a merge of patient numbers must go through the server');
-    // Nobody has declared a file's numbers unique, so one number with two birth dates or given names is two people.
+    // Patient numbers in a file are not known to be unique, so one number with two birth dates or given names
+    // is treated as two people.
     const given = textOf([at(patient, 'name', 'given')].flat()[0])?.toUpperCase();
     const [number] = objectsOf(patient['identifier']);
     const id = derivedId(
@@ -140,7 +144,8 @@ class FileCharts {
     }
     this.#digests.add(digest);
     this.#charts.set(subject, chart);
-    // A message that an earlier file had still names its patient, and its original is counted as already stored.
+    // A message already imported from an earlier file still identifies its patient, and its original is
+    // counted as already stored.
     const repeated = [subject, originalKey(draft, message)].filter((key) => !this.#sources.has(key));
     for (const key of new Set([...repeated.slice(0, -1), ...draft.changes.keys(), ...repeated])) {
       const source = this.#sources.get(key);
@@ -184,7 +189,7 @@ function versionMeta(resource: Resource, recorded = ''): JsonObject | undefined 
   const { resourceType, status, issued, reaction } = resource;
   if (resourceType === 'Encounter' || (resourceType === 'DocumentReference' && !isOriginal(resource)))
     return { lastUpdated: instant(recorded) };
-  // A bare mention of an allergy must not replace the reaction from an earlier file.
+  // An allergy listed without a reaction must not replace the reaction from an earlier file.
   if (resourceType === 'AllergyIntolerance' && reaction !== undefined)
     return { lastUpdated: instant(recorded) };
   if (resourceType !== 'Observation' && resourceType !== 'DiagnosticReport') return undefined;

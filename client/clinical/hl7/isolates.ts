@@ -45,11 +45,11 @@ export class IsolateFinder {
   readonly #tested: readonly Result[];
   /** The organisms and susceptibilities in the order of the message. */
   readonly #sequence: readonly Result[];
-  /** OBX-4 counts the segments, and so says nothing about isolates. */
+  /** Whether OBX-4 only numbers the segments, and so does not identify isolates. */
   readonly #isCounted: boolean;
   #candidates: StoredResult[] | undefined;
 
-  /** @param earlierReports the keys of the reports that the same message has brought */
+  /** @param earlierReports the keys of the reports already applied from the same message */
   constructor(
     draft: ChartDraft,
     order: Order,
@@ -122,7 +122,7 @@ export class IsolateFinder {
       result.subId !== '' &&
       organisms.every(({ subId }) => subId !== '');
     if (isOfAnother) return undefined;
-    // One drug twice under one organism means that there is another, which we failed to recognise.
+    // The same drug twice under one organism implies a second organism that we failed to recognise.
     return byPosition !== undefined && !this.#isRepeated(result, byPosition, sequence)
       ? byPosition
       : 'unclear';
@@ -177,7 +177,9 @@ export class IsolateFinder {
     return isTested && isExpected ? 'unclear' : undefined;
   }
 
-  /** The results of the order that this one belongs to. Of several with its number, the closest in time count. */
+  /**
+   * The results of the parent culture order. If several orders have its number, the closest in time are used.
+   */
   #cultureResults(): StoredResult[] {
     const { parentNumbers, collected, parent } = this.#order;
     const distance = (report: Resource): number =>
@@ -204,7 +206,9 @@ export class IsolateFinder {
   }
 }
 
-/** Gives susceptibilities the current name of their isolate, and withdraws them with it. */
+/**
+ * Updates susceptibilities with their isolate's current name, and withdraws them if the isolate is withdrawn.
+ */
 export function followIsolates(draft: ChartDraft, orders: readonly Order[]): void {
   const mayConcernIsolate = (one: Resource): boolean =>
     one.resourceType === 'Observation' &&

@@ -18,9 +18,9 @@ import { readVisit, VISIT_EVENTS, visitKey, type Visit } from './visit.ts';
 const PATIENTS_MAX = 100;
 const HEADER_BYTES_MAX = 2_048;
 const MERGE_EVENTS = ['A18', 'A30', 'A34', 'A36', 'A39', 'A40', 'A47'];
-/** The ADT events that update the patient's details. Any other event only mentions her. */
+/** The ADT events that update the patient's details. Other events only identify the patient. */
 const PATIENT_EVENTS = new Set([...Object.keys(VISIT_EVENTS), 'A28', 'A31', ...MERGE_EVENTS]);
-/** Events that delete, move or renumber a person or a visit. Staff must repeat them in the record. */
+/** Events that delete, move or renumber a person or a visit. Staff must apply them to the record manually. */
 const MANUAL_EVENTS = new Set(['A23', 'A29', 'A42', 'A43', 'A44', 'A45', 'A46', 'A48', 'A50']);
 const EVENTS = new Map([
   ['ADT', /^[A-Z]\d\d$/],
@@ -36,7 +36,7 @@ export interface Hl7Settings extends Pick<SenderContext, 'zone' | 'authorities'>
   readonly processingId?: string | undefined;
   /** Overrides MSH-18. */
   readonly charset?: string | undefined;
-  /** The institution's codes and flags, and the habits of its senders. */
+  /** The institution's local codes, flags and per-sender settings. */
   readonly localCodes?: LocalCodes | undefined;
 }
 

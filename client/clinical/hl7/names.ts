@@ -1,4 +1,4 @@
-/** Names by which other code recognises converted resources without loading the parser. */
+/** Constants that let other code recognise converted resources without loading the parser. */
 import { at, codingsOf, isObject, textOf, type JsonObject } from '../resource.ts';
 
 export const HL7_ID_PREFIX = 'hl7-';
@@ -9,7 +9,7 @@ export const HL7_ORIGINAL_SYSTEM = 'urn:phr-mesh:hl7:original';
 /** The extension of a void result that a later version of its report has replaced. */
 export const HL7_REPLACED_URL = `${HL7_SYSTEM}:replaced`;
 
-/** Some senders put the number of a line, as in "Report Line 7", where the test belongs. */
+/** Matches line numbers such as "Report Line 7", which some senders put in place of the test name. */
 export const LINE_NAME = /^(?:report |text )?line ?\d+$/i;
 
 export const isFromMessage = (resource: JsonObject | undefined): boolean =>
@@ -27,7 +27,10 @@ export function originalText(original: JsonObject): string {
   }
 }
 
-/** An original whose clinical content is all in other resources. Summaries need neither open it nor warn of it. */
+/**
+ * Whether a resource is an original message whose clinical content was fully converted. Summaries need not
+ * open it or warn about it.
+ */
 export const isConvertedOriginal = (resource: unknown): boolean =>
   isObject(resource) &&
   resource['resourceType'] === 'DocumentReference' &&

@@ -34,7 +34,7 @@ export function readValue(
       valueCodeableConcept: only ? concept(only, facility) : { text: values.map(conceptText).join('; ') },
     };
   const isNumber = ['NM', 'NUM', 'SN'].includes(type);
-  // Two numbers on two lines would be read as one with a space between its thousands.
+  // Two numbers on separate lines would be misread as one number with a space as its thousands separator.
   const text = isNumber
     ? values.map((one) => (type === 'SN' ? structuredText(one) : one.text)).join('; ')
     : lines.map((line) => line.text(5)).join('\n');
@@ -96,7 +96,7 @@ export function readFlags(
     const text = conceptText(flag);
     const own = habits?.flags.find((one) => one.flag === flag.at(1))?.means;
     if (own !== undefined || FLAGS.has(code)) return coded(own ?? code);
-    // The institution's meaning is stored beside the record when it is written.
+    // A local flag stays as text; its meaning is stored with the record when the record is written.
     if (localCodes?.flags.some((one) => one.flag === text)) return { text };
     const critical = lookupOwn(CRITICAL_FLAGS, code);
     if (critical !== undefined) return { ...coded(critical), text };

@@ -31,7 +31,10 @@ export const specimenOf = ({ obr, spm }: OrderGroup): string =>
 export const isDeviceCode = (obx: Segment): boolean =>
   [obx.at(3, 3), obx.at(3, 6)].some((system) => system.toUpperCase() === 'MDC');
 
-/** By a standard code, the institution's mapping or a whole name. Glucose counts only under the code of a meter. */
+/**
+ * Recognises a vital sign by a standard code, the institution's mapping or an exact name. Glucose counts only
+ * with a meter's code.
+ */
 export function isVitalSign(obx: Segment, { facility, localCodes }: SenderContext): boolean {
   const mapped = localCodes?.codes.get(codeKey({ facility }, obx.at(3)))?.loinc;
   const code = mapped ? { coding: [{ system: LOINC, code: mapped }] } : concept(obx.field(3), facility);

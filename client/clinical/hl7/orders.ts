@@ -80,11 +80,13 @@ const ORDER_STATUSES: StatusTable = {
 };
 
 export interface Order {
-  /** The sender, order number and test. Laboratories reuse numbers, so the collection time counts as well. */
+  /**
+   * The sender, order number and test. Laboratories reuse numbers, so the collection time must match as well.
+   */
   readonly key: string;
   /** The sender and order number, from which `orderKey` derives the keys of other tests on the same order. */
   readonly source: readonly unknown[];
-  /** If a message repeats a test under one number, the key that one more repetition would have. */
+  /** The key that the next repetition of this test under the same order number would get. */
   readonly nextKey: string;
   readonly isNumbered: boolean;
   readonly status: ResultStatus;
@@ -93,7 +95,7 @@ export interface Order {
   readonly category: OrderCategory;
   /** OBR-26: the result that this order follows from, such as the isolate of a susceptibility panel. */
   readonly parent: { readonly test: string; readonly subId: string; readonly name: string } | undefined;
-  /** The identifiers of the order that OBR-29 names, or else those of this one. */
+  /** The identifiers of the parent order in OBR-29, falling back to this order's identifiers. */
   readonly parentNumbers: readonly JsonObject[];
   /** Whether OBX-4 holds numbers, and some are missing from their sequence. */
   readonly skipsLines: boolean;
@@ -174,7 +176,8 @@ function statedStatus({ obr, orc, results }: OrderGroup, context: SenderContext)
   const status = statusAt(obr, 25, ORDER_STATUSES, context);
   const isCancelled = ['CA', 'OC', 'CR'].includes(orc?.at(1) ?? '') || orc?.at(5) === 'CA';
   if (!isCancelled || isWithdrawn(status)) return status;
-  // Some senders cancel in ORC and leave the last status in OBR-25. Results that they repeat keep their own.
+  // Some senders cancel in ORC and leave the last status in OBR-25. Any results that they repeat keep their
+  // own status.
   return status === undefined || results.every(({ obx }) => obx.at(11) !== '') ? 'cancelled' : status;
 }
 
@@ -190,7 +193,8 @@ function readOrder(
   const number = (filler?.at(1) ?? '') || (placer === '' ? group.sample : '');
   const stated = statedStatus(group, context);
   const category = orderCategory(group, context);
-  // A device describes its own parts in segments without a value, and may give the time only there.
+  // A device describes its components in segments without a value, which may be the only segments with a
+  // time.
   const [parts, measured] = [true, false].map((isPart) =>
     resultGroups.filter(
       ({ lines: [obx] }) => (isDeviceCode(obx) && obx.at(2) + obx.raw(5) === '') === isPart,
@@ -278,7 +282,7 @@ function readResult(
     kind === 'file'
       ? { valueString: isDamaged ? DAMAGED : attachments.length > 0 ? ATTACHED : '' }
       : readValue(lines, context);
-  // An addendum under a code of its own is a section like any other.
+  // An addendum with its own code is treated as an ordinary section.
   const isAddendum =
     kind === 'text' &&
     !ADDENDUM.test(conceptText(obx.field(3))) &&

@@ -62,7 +62,10 @@ export function readIdentifiers(
     );
 }
 
-/** Whether the date of birth, sex or name contradicts two Patients being one person. Numbers are ignored. */
+/**
+ * Whether the date of birth, sex or name shows that two Patients are different people. Identifiers are
+ * ignored.
+ */
 export function contradicts(sent: JsonObject, stored: JsonObject): boolean {
   // Twins can share a middle name.
   const name = objectsOf(sent['name']).map(({ family, given }) => ({

@@ -1,6 +1,7 @@
 /**
- * Decides which findings in words a later version of a report replaces without naming them. A text is replaced whole, an
- * addendum is added to it, and "no growth" gives way to an organism. A number is only ever replaced by name.
+ * Decides which text findings a later version of a report replaces implicitly. A text is replaced as a whole,
+ * an addendum is appended to it, and an organism replaces "no growth". A numeric result is replaced only
+ * explicitly.
  */
 import { findingOf, namesOrganism, testNameOf } from '../laboratory/microbiology.ts';
 import { textOf, type JsonObject } from '../resource.ts';
@@ -14,13 +15,13 @@ const PENDING = /to follow|pending|in progress|to date|await|prelim|interim/i;
 /** Bounds the search for a sentence that two texts have in common. */
 const SENTENCES_MAX = 200;
 
-/** What the rules compare, from a message or from the record. */
+/** A finding from a message or from the record, in the form that the rules compare. */
 interface Finding extends Pick<Result, 'test' | 'kind'> {
   readonly elements: JsonObject;
   readonly status: unknown;
   readonly hasSubId: boolean;
   readonly timeMs: number;
-  /** Its report is final. */
+  /** Whether the finding's report is final. */
   readonly isComplete: boolean;
 }
 
@@ -49,11 +50,14 @@ const repeats = (whole: JsonObject, part: JsonObject): boolean =>
 const isFinal = (status: unknown): boolean => status === 'final' || stageOf(status) === stageOf('corrected');
 const isDraft = (status: unknown): boolean => stageOf(status) < stageOf('unknown');
 
-/** A text of sentences, as opposed to a value in a word or two. */
+/** Whether a finding is prose rather than a value of one or two words. */
 const isProse = ({ kind }: Pick<Result, 'kind'>, elements: JsonObject): boolean =>
   kind === 'text' && (findingOf(elements).includes('\n') || plain(elements).split(' ', 3).length === 3);
 
-/** The text of a report, which a new time does not turn into the next of a series of notes. */
+/**
+ * Whether a result is a report's main text. A new timestamp makes it a new version, not the next note in a
+ * series.
+ */
 export const isReportText = (result: Pick<Result, 'kind' | 'test' | 'elements'>, order: Order): boolean =>
   isProse(result, result.elements) &&
   (['imaging', 'procedure'].includes(order.category) ||
@@ -153,7 +157,7 @@ function replaces(
   const isPending =
     isDraft(earlier.status) &&
     (isNoGrowth || PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`));
-  // Bottles of one culture have their own sub-ids, and only a final report says that one of them is settled.
+  // Each bottle of a culture has its own sub-id, and only a final report settles a bottle's result.
   const isOtherBottle = isSameTest && earlier.hasSubId && later.hasSubId;
   if (isNoGrowth && !isOtherBottle && !isWithdrawn(later.status) && namesOrganism(plain(later.elements)))
     return true;
@@ -171,7 +175,9 @@ function replaces(
   return isSameTime || isDraft(earlier.status) || later.status === 'corrected';
 }
 
-/** Whether stored texts are the lines of one, rather than a series or the findings on several specimens. */
+/**
+ * Whether the stored texts are lines of a single text, rather than a series or findings on several specimens.
+ */
 function isOneText(texts: readonly StoredResult[], all: readonly StoredResult[]): boolean {
   const [first] = texts;
   return texts.every(
@@ -183,8 +189,9 @@ function isOneText(texts: readonly StoredResult[], all: readonly StoredResult[])
 }
 
 /**
- * Compares the line numbers of a text with the stored ones. `apart`: it follows them, or is exactly one stored part.
- * `overlapping`: it has some of the stored lines, and nothing says what becomes of the rest.
+ * Compares the line numbers of a text with the stored ones.
+ * - `apart`: the text follows the stored lines, or matches exactly one stored part.
+ * - `overlapping`: the text has only some of the stored lines, and the status of the others is unknown.
  */
 function excerptOf({ span }: Result, texts: readonly StoredResult[]): 'apart' | 'overlapping' | undefined {
   const spans = texts.flatMap((one) => (one.span === undefined ? [] : [one.span]));
@@ -196,7 +203,7 @@ function excerptOf({ span }: Result, texts: readonly StoredResult[]): 'apart' | 
   return isPart || spans.every(([, to]) => first > to) ? 'apart' : 'overlapping';
 }
 
-/** An "amended" text that has no line in common with the report. */
+/** Whether an "amended" text shares no line with the report, and so may be an addendum. */
 function mayBeAddendum(result: Result, texts: readonly StoredResult[]): boolean {
   if (!result.isAmended) return false;
   const lines = texts
@@ -205,7 +212,10 @@ function mayBeAddendum(result: Result, texts: readonly StoredResult[]): boolean 
   return lines.length > 0 && !lines.some((valueString) => repeats(result.elements, { valueString }));
 }
 
-/** When one section of a final narrative changes, the sections that the message leaves out may or may not still hold. */
+/**
+ * When one section of a final narrative changes, it is unclear whether the sections that the message omits
+ * are still valid.
+ */
 function unrepeatedSections(
   { order, revision, ids, standing }: ReportUpdate,
   unlisted: readonly StoredResult[],

@@ -14,7 +14,7 @@ const SEGMENTS_MAX = 5_000;
 /** Each delimiter costs an object when a field is parsed. */
 const DELIMITERS_MAX = 200_000;
 const [CR, LF] = [0x0d, 0x0a];
-/** A field with this value is to be deleted, whereas an empty field says nothing. */
+/** HL7's explicit null, which deletes a value. An empty field leaves the value unchanged. */
 const NULL = '""';
 
 /** Names of HL7 table 0211 that `TextDecoder` knows under another label. */
@@ -119,7 +119,10 @@ export class Segment {
     return this.#parsed.toString();
   }
 
-  /** The text by which a repeated message is recognised. It follows MSH-18 even where that is wrong, as stored digests do. */
+  /**
+   * The text used to detect duplicate messages. It is decoded as MSH-18 declares, even if that is wrong, to
+   * match stored digests.
+   */
   get identity(): string {
     const { context, decodeAsDeclared } = this.#syntax;
     const parsed = decodeAsDeclared ? Hl7Segment.parse(decodeAsDeclared(this.bytes), context) : this.#parsed;
@@ -187,7 +190,8 @@ function joinBrokenLines(
     const name = head.split(separator)[0] ?? '';
     const last = segments.at(-1);
     const isNote = byteString(last?.[0]?.subarray(0, 3) ?? new Uint8Array()) === 'NTE';
-    // An empty ADD at the end announces another message. Senders use those of a note for its further lines.
+    // A trailing empty ADD announces a continuation message. Senders also use ADD segments for the further
+    // lines of a note.
     if (name === 'ADD' && last !== undefined && (line.length > 4 || i < lines.length - 1))
       last.push(isNote ? Uint8Array.of(LF) : new Uint8Array(), line.subarray(4));
     else if (/^[A-Z][A-Z0-9]{2}$/.test(name)) segments.push([line]);
@@ -262,7 +266,7 @@ function decoderFor(declared: string, problems: Set<string>): Syntax['decode'] {
     try {
       if (decoder !== undefined) return decoder.decode(bytes);
     } catch {
-      // The guess below applies.
+      // Fall through to the guess below.
     }
     if (bytes.some((byte) => byte > 0x7f || byte === 0x1b))
       problems.add(
@@ -272,7 +276,7 @@ function decoderFor(declared: string, problems: Set<string>): Syntax['decode'] {
   };
 }
 
-/** Unknown sequences stay as they are, so that a stray backslash swallows no text. */
+/** Unknown escape sequences are left unchanged, so that a stray backslash does not remove text. */
 function unescapeText(text: string, { context, decode }: Syntax): string {
   if (text === NULL) return '';
   if (!text.includes(context.escapeCharacter)) return text;

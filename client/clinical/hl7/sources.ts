@@ -7,7 +7,7 @@ export const HL7_SOURCE_KEYWORDS = ['hl7', 'type:DiagnosticReport'];
 
 interface Hl7Source {
   readonly resource: Resource;
-  /** It also holds facts that are not the entry's. */
+  /** Whether the source also holds data that does not belong to the entry. */
   readonly isShared: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** Reads what a stored DiagnosticReport knows about its results. Each entry of `result` notes its revision and its kind. */
+/**
+ * Reads the result metadata of a stored DiagnosticReport. Each entry of `result` records its revision and its
+ * kind.
+ */
 import { DAY_MS } from '#base';
 import { findingOf, namesOrganism } from '../laboratory/microbiology.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';

@@ -81,7 +81,8 @@ export function readVisit(
     impliedStart: event === 'A01' || event === 'A04' ? occurred : undefined,
     elements: {
       identifier: number ? [{ system: localSystem('visit', facility), value: number }] : undefined,
-      // No later message can end a visit that has no name, so it must not be shown as running.
+      // A visit without an identifier can never be ended by a later message, so it must not be shown as in
+      // progress.
       status: name || status === 'finished' ? status : undefined,
       class: kind && { system: `${TERMINOLOGY}/v3-ActCode`, ...kind },
       location: pv1.isNull(3) ? null : place ? [{ location: { display: place } }] : undefined,

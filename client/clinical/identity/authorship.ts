@@ -12,7 +12,7 @@ export type AuthorKind = (typeof AUTHOR_KINDS)[number];
 export interface Authorship {
   readonly kind: AuthorKind;
   readonly writer: string;
-  /** The writer took it from a file or another server, and did not state it herself. */
+  /** Whether the writer imported the resource from a file or another server instead of authoring it. */
   readonly isImported: boolean;
   readonly record: string;
   readonly timeMs: number;
@@ -40,7 +40,10 @@ export const isByClinician = (resource: unknown): boolean => isClinicianKind(aut
 export const yieldsTo = (resource: unknown, other: unknown): boolean =>
   authorshipOf(resource) !== undefined && !isByClinician(resource) && isByClinician(other);
 
-/** Categories that hold no clinical statements, so that a patient's version replaces anybody's. So does her Appointment. */
+/**
+ * Categories without clinical statements, in which a patient's version may replace anybody's. The same
+ * applies to a patient's Appointment.
+ */
 export const NON_CLINICAL_CATEGORIES: readonly string[] = ['demographics', 'administrative', 'emergency'];
 
 const CORRECTION_TAG = {
@@ -58,7 +61,7 @@ export const hasCorrectionTag = ({ meta }: JsonObject): boolean =>
     ({ system, code }) => system === CORRECTION_TAG.system && code === CORRECTION_TAG.code,
   );
 
-/** A patient's correction for readers outside the chart, who have no ledger to tell them that it is hers. */
+/** Tags a patient's correction for readers outside the chart, who cannot check its author on the ledger. */
 export function markCorrection(resource: Resource): Resource {
   const meta = isObject(resource['meta']) ? resource['meta'] : {};
   const tag = [...objectsOf(meta['tag']), ...(hasCorrectionTag(resource) ? [] : [CORRECTION_TAG])];
@@ -81,7 +84,10 @@ export function authorshipExtension(resource: unknown): JsonObject[] {
   return authorship ? [{ url: EXTENSION_URL, valueString: JSON.stringify(authorship) }] : [];
 }
 
-/** Only for the chart's own emergency summary, whose writer vouches for the authors as she does for the entries. */
+/**
+ * Reads an entry's authorship. Use this only for the chart's own emergency summary, whose writer is trusted
+ * for the authors as well as the entries.
+ */
 export function readEntryAuthorship({ extension }: JsonObject): Authorship | undefined {
   const text = textOf(objectsOf(extension).find(({ url }) => url === EXTENSION_URL)?.['valueString']);
   let value: unknown;

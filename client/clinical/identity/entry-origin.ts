@@ -7,11 +7,13 @@ import { parseReference } from './reference.ts';
 
 const EXTENSION_URL = 'urn:phr-mesh:origin';
 
-/** What an export says about an entry beside its origin. */
+/** Export metadata for an entry, in addition to its origin. */
 export interface ExportNote {
   /** Hex id of the record that the entry is a copy of. */
   readonly record?: string;
-  /** Digest of the exported resource, so that one that was edited since is not mistaken for a copy. */
+  /**
+   * Digest of the exported resource, so that a resource edited after the export is not mistaken for a copy.
+   */
   readonly digest?: string;
   /**
    * Set if the entry is not a record: `placeholder` represents an account, and `ledger` describes a grant or

@@ -1,6 +1,7 @@
 /**
- * Where an imported resource came from. A FHIR id is unique on one server only, so a record that several hospitals wrote
- * needs this to resolve references and to tell versions from namesakes. It is stored beside the resource, never in it.
+ * Where an imported resource came from. A FHIR id is unique only within one server, so a record written by
+ * several hospitals needs the origin to resolve references and to distinguish versions from id clashes. It is
+ * stored next to the resource, never in it.
  */
 import { parseLocalMeaning, type LocalMeaning } from '../measurement/local-meaning.ts';
 import { at, isObject, textOf, type JsonObject } from '../resource.ts';
@@ -10,26 +11,32 @@ export interface Origin {
   readonly server?: string;
   /** `Bundle.entry.fullUrl`, by which other entries may refer to the resource. */
   readonly fullUrl?: string;
-  /** Name of the imported file, after that of its folder or archive. */
+  /** Name of the imported file, prefixed with its folder or archive. */
   readonly file?: string;
   /** Digest that tells files of the same name apart. */
   readonly fileId?: string;
-  /** For a correction made here: the id, version number and time in milliseconds of the imported version that it stands for. */
+  /**
+   * For a local correction: the id, version number and time in milliseconds of the imported version that it
+   * replaces.
+   */
   readonly corrects?: string;
   /** For a result that has no time of its own: the FHIR date of the report or specimen that it was imported with. */
   readonly date?: string;
-  /** Whose resource it is, if the import could settle that. */
+  /** The resource's subject, if the import could determine it. */
   readonly about?: 'patient' | 'other';
-  /** What its codes and flags mean at the writer's institution, and the limits there. A result that was not imported can have it too. */
+  /**
+   * The local code meanings, flags and limits of the writer's institution. Results that were not imported can
+   * have this too.
+   */
   readonly local?: LocalMeaning;
-  /** Hex id of the record that holds it, on its way into an exported summary. Never stored. */
+  /** Hex id of the record that holds the resource. Used only while exporting a summary, and never stored. */
   readonly record?: string;
 }
 
-/** A longer member of an origin is dropped. */
+/** Maximum length of an origin member. Longer members are dropped. */
 const ORIGIN_TEXT_MAX = 512;
 
-/** The origin in a value from outside, without the members that are malformed. */
+/** Parses an untrusted origin, dropping malformed members. */
 export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown>>>): Origin {
   const texts = (['server', 'fullUrl', 'file', 'fileId', 'corrects', 'date'] as const).flatMap((name) => {
     const text = textOf(value[name]) ?? '';
@@ -49,11 +56,11 @@ export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown
 /** A symbol, so that the origin follows a resource through `{ ...resource }` and never reaches its JSON. */
 const ORIGIN = Symbol('origin');
 
-/** A copy of a parsed resource that knows its origin; `createRecordContext` reads it from there. */
+/** Copies a parsed resource and attaches its origin, which `createRecordContext` reads. */
 export const withOrigin = <T extends JsonObject>(resource: T, origin: Origin | undefined): T =>
   origin === undefined ? resource : { ...resource, [ORIGIN]: origin };
 
-/** Empty for what was written here, or imported by a release that kept no origin. */
+/** Empty if the resource was written locally, or imported by a release that stored no origin. */
 export const originOf = (resource: unknown): Origin =>
   (isObject(resource) ? (resource as { [ORIGIN]?: Origin })[ORIGIN] : undefined) ?? {};
 

@@ -60,7 +60,7 @@ export function comparePeople(a: JsonObject, b: JsonObject): PersonMatch {
   if (personalNumbers(a).some((number) => numbers.includes(number)) && !differInSex(a, b)) return 'same';
   const given = shareWord(nameWords(a, 'text', 'given'), nameWords(b, 'text', 'given'));
   if (given === false) return 'unsure';
-  // A family name may change, so it counts only where no birth date backs the given name.
+  // A family name may change, so it is compared only if the birth dates cannot confirm the match.
   if (isBornAlike === true) return 'same';
   const family = shareWord(nameWords(a, 'text', 'family'), nameWords(b, 'text', 'family'));
   if (family === false) return 'unsure';

@@ -47,11 +47,11 @@ export function resourceKeyOf(resource: JsonObject): string | undefined {
   return server === undefined || type === undefined ? undefined : key;
 }
 
-/** Whether an id is a UUID or a digest, which two servers do not both assign. */
+/** Whether an id is a UUID or a digest, and therefore unique across servers. */
 export const isGloballyUnique = (id: string): boolean =>
   /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?=\d{0,15}[a-f])[0-9a-f]{16}/i.test(id);
 
-/** Whether a reference names a patient by an account of this network, as everything written here does. */
+/** Whether a reference names a patient by account id, as all resources written on this network do. */
 export const isAccountReference = (reference: unknown): boolean =>
   /^Patient\/[0-9a-f]{64}$/.test(referenceKeyOf(reference) ?? '');
 
@@ -61,7 +61,7 @@ export const resourceSubject = (resource: JsonObject): unknown =>
     (one) => referenceTextOf(one) !== undefined || textOf(at(one, 'display')) !== undefined,
   );
 
-/** Every literal reference in a resource, except those to what it contains. */
+/** Every literal reference in a resource, except references to contained resources. */
 export function referencesIn(resource: JsonObject): string[] {
   const found: string[] = [];
   const pending: unknown[] = [resource];

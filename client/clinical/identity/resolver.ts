@@ -6,14 +6,14 @@ import { isGloballyUnique, parseReference, referenceTextOf, resourceKeyOf } from
 export interface Resolution {
   /** None if the target is not in the record, and several if the reference is ambiguous. */
   readonly targets: readonly Resource[];
-  /** The reference names a server, and nothing says that the target is from that server. */
+  /** Set if the reference names a server but the target is not known to come from that server. */
   readonly isUnconfirmed?: boolean;
 }
 
 export class ReferenceResolver {
   /** By `Type/id`, full URL and `urn:uuid:`. */
   readonly #byName = new Map<string, Set<Resource>>();
-  /** The resource that contains each contained one. */
+  /** Maps each contained resource to its container. */
   readonly #containers = new Map<unknown, Resource>();
   readonly #superseded: ReadonlySet<unknown>;
 
@@ -54,7 +54,10 @@ export class ReferenceResolver {
     return { targets, isUnconfirmed: targets.some((one) => !isSameFile(originOf(one), originOf(from))) };
   }
 
-  /** The version that is asked for, or else the current one; of several, those whose source is closest. */
+  /**
+   * Picks the requested version, or else the current one. If several match, those from the closest source
+   * win.
+   */
   #pick(candidates: readonly Resource[], version: string | undefined, from: unknown): Resource[] {
     const asked = candidates.filter(
       (one) => version !== undefined && at(one, 'meta', 'versionId') === version,
@@ -73,7 +76,10 @@ export class ReferenceResolver {
 const isSameFolder = (a: unknown, b: unknown): boolean =>
   folderOf(originOf(a)) !== undefined && folderOf(originOf(a)) === folderOf(originOf(b));
 
-/** Closest first. The last holds for two records of a release that kept no origin. */
+/**
+ * Tests for source closeness, closest first. The last one matches two records from a release that stored no
+ * origin.
+ */
 const CLOSENESS: readonly ((a: unknown, b: unknown) => boolean)[] = [
   (a, b) => declaredHostOf(a) !== undefined && declaredHostOf(a) === declaredHostOf(b),
   (a, b) => isSameFile(originOf(a), originOf(b)),

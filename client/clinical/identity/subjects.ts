@@ -1,4 +1,4 @@
-/** Whose record it is, and which of its resources are about somebody else. */
+/** Identifies the record's patient, and the resources that are about somebody else. */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { originOf } from './origin.ts';
 import { comparePeople, differInSex, isSamePerson, lacksNameOf, shareBirthDate } from './people.ts';
@@ -20,8 +20,8 @@ export interface SubjectsInit {
   /** All resources come from one file, so a reference to another Patient means another person. */
   readonly isOneSource?: boolean;
   /**
-   * The patient's identity from her account. It prevents another person's imported file from being taken for
-   * the record's owner.
+   * The patient's identity from the account. It prevents the subject of an imported file from being mistaken
+   * for the record's owner.
    */
   readonly known?: Resource | undefined;
 }
@@ -41,7 +41,10 @@ export const sectionEntries = (parent: JsonObject, depth = 0): JsonObject[] =>
         ...sectionEntries(one, depth + 1),
       ]);
 
-/** Whether an entry with a broken subject may count as its document's. A measured value would join a trend unseen. */
+/**
+ * Whether an entry with a broken subject reference may inherit its document's subject. Measurements may not,
+ * because they would join a trend without a warning.
+ */
 export const mayFollowDocument = (entry: JsonObject): boolean =>
   at(resourceSubject(entry), 'display') === undefined && !('valueQuantity' in entry || 'component' in entry);
 
@@ -52,11 +55,11 @@ export class Subjects {
   readonly #isOneSource: boolean;
   /** Sources that have their own Patient resource for the patient. */
   readonly #knowing = new Set<string | undefined>();
-  /** Exports of this product: they join many sources, and name one person in as many ways. */
+  /** Sources that are our own exports. They combine many sources, so one person may have many ids. */
   readonly #merged = new Set<string | undefined>();
   /** The entries of the patient's own documents. */
   readonly #listed = new Set<unknown>();
-  /** In one file without a Patient, the subject of most resources. */
+  /** The most common subject, for a single file without a Patient. */
   readonly #commonSubject: { key: string; source: string | undefined } | undefined;
 
   constructor(all: readonly Resource[], resolver: ReferenceResolver, init: SubjectsInit) {
@@ -109,8 +112,8 @@ export class Subjects {
     const { about } = originOf(person);
     if (match === 'different') return about === 'patient' ? 'unsure' : 'other';
     if (match === 'unknown') return 'patient';
-    // If a source already has a Patient for the patient, a second one is somebody else, unless it could be a
-    // duplicate.
+    // If a source already has a Patient resource for the record's owner, a second one is somebody else,
+    // unless it could be a duplicate.
     const couldBeDuplicate =
       shareBirthDate(person, this.patient) === true &&
       !differInSex(person, this.patient) &&

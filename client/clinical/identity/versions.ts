@@ -1,8 +1,8 @@
 /**
- * Decides which resources with one type and id are versions of each other. On one server they all are, and
- * across servers none is. Where a server is unknown, a resource is replaced only on evidence; otherwise both
- * stay, as a clash. A patient's or guardian's version never replaces a clinician's, but is attached to it as
- * a correction.
+ * Decides which resources with the same type and id are versions of each other. They always are within one
+ * server, and never across servers. If a server is unknown, a resource is replaced only on evidence;
+ * otherwise both are kept as a clash. A patient's or guardian's version never replaces a clinician's, but is
+ * attached to it as a correction.
  */
 import { categoryOf } from '../category.ts';
 import { changeOf } from '../fhir/clinical-change.ts';
@@ -14,16 +14,19 @@ import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resour
 import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
 import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
 
-/** Later resources of the same id that each one is compared with, so that a file of one id takes linear time. */
+/**
+ * Maximum number of later resources with the same id that a resource is compared with. It keeps the time
+ * linear even if a whole file shares one id.
+ */
 const COMPARED_MAX = 64;
 /** Members that say what a resource is about, and when. An update rarely changes them. */
 const TOPIC = /^(?:code|vaccineCode|medicationCodeableConcept|substance|type|title|birthDate)$/;
 const TIME = /^(?:effective|onset|performed|occurrence|authoredOn|recordedDate|date$)/;
 
 export interface Versions {
-  /** A newer version of each of these is in the record. */
+  /** Resources that have a newer version in the record. */
   readonly superseded: ReadonlySet<unknown>;
-  /** These share their id with another resource that may or may not be a version of them. */
+  /** Resources that share their id with another resource that may or may not be a version of them. */
   readonly clashing: ReadonlySet<unknown>;
   /** The patient's and guardians' corrections, each with the clinician's entry that it is attached to. */
   readonly corrections: ReadonlyMap<unknown, Resource>;
@@ -80,20 +83,26 @@ const standsBeside = (newer: Resource, older: Resource): boolean =>
   older.resourceType !== 'Appointment' &&
   !NON_CLINICAL_CATEGORIES.includes(categoryOf(older));
 
-/** A clinician who revises the entry after a correction has answered it, whichever dates the two resources claim. */
+/**
+ * Whether a clinician revised the entry after the correction, which resolves it regardless of the dates in
+ * the two resources.
+ */
 function isAnswered(correction: Resource, entry: Resource): boolean {
   const [hers, theirs] = [authorshipOf(correction), authorshipOf(entry)];
   return theirs?.previous !== undefined && hers !== undefined && theirs.timeMs > hers.timeMs;
 }
 
-/** A source does not know that a medicine was stopped or changed here, so its next export cannot undo that. Both stay. */
+/**
+ * A source does not know about local stops and dose changes, so its next export must not undo them. Both
+ * versions are kept.
+ */
 const outlasts = (older: Resource, newer: Resource): boolean =>
   authorshipOf(newer)?.isImported === true &&
   changeOf(older) !== undefined &&
   changeOf(newer) === undefined &&
   !yieldsTo(older, newer);
 
-/** A copy that only adds a study label, or that undoes a withdrawal, corrects nothing. */
+/** The content to compare. A copy that only adds a study label or undoes a withdrawal is not a correction. */
 const contentOf = ({ meta: _meta, text: _text, ...content }: Resource): string => JSON.stringify(content);
 
 /** The type and id that all versions of a resource share. */
@@ -152,7 +161,7 @@ function membersOf(resource: Resource, names: RegExp): string | undefined {
   return members.length === 0 ? undefined : JSON.stringify(members.toSorted().map((name) => resource[name]));
 }
 
-/** What a resource is about, as text to compare; undefined if it does not say. */
+/** A resource's topic as comparable text; undefined if it has none. */
 export const topicOf = (resource: Resource): string | undefined => membersOf(resource, TOPIC);
 
 /** A source may withdraw a resource by sending little more than its id. */
@@ -191,7 +200,7 @@ export const writtenMs = (resource: JsonObject): number =>
 const versionOf = (resource: JsonObject): number =>
   Math.max(decimalOf(at(resource, 'meta', 'versionId')) ?? 0, correctedVersionOf(resource).version);
 
-/** Oldest first. On a tie, a withdrawn version counts as newer, then the one that comes later. */
+/** Sorts oldest first. On a tie, a withdrawn version counts as newer, and then the one later in the list. */
 const byVersion = (a: Resource, b: Resource): number =>
   writtenMs(a) - writtenMs(b) ||
   versionOf(a) - versionOf(b) ||

@@ -23,7 +23,7 @@ export async function* deduplicate(
   for await (const one of parsed) {
     signal?.throwIfAborted();
     const digest = digest64(one.kind === 'record' ? (one.key ?? one.bytes) : `${one.line}/${one.code}`);
-    // Two servers may send the same bytes for two things.
+    // Include the server in the key, because two servers may send identical bytes for different things.
     const server =
       one.kind === 'record' ? (soleNameOf(one.resource, one.origin) ?? one.origin?.server) : undefined;
     const identity = server === undefined ? digest : digest64(`${server} ${digestHex(digest)}`);

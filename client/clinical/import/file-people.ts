@@ -23,7 +23,7 @@ export interface FilePerson {
   readonly records: number;
   /** Whether this is somebody other than the record's patient; omitted if unknown. */
   readonly isOther?: boolean;
-  /** With `isOther`: only her name differs, so she may be the patient after all. */
+  /** Set with `isOther` if only the name differs, so this person may still be the patient. */
   readonly isUnsure?: true;
   /** Whether this person's records are imported without confirmation. */
   readonly isTaken: boolean;
@@ -78,7 +78,10 @@ function placeOf(reference: string): { type: string; id?: string } {
 
 export const subjectPatientId = (resource: Resource): string | undefined => subjectOf(resource)?.id;
 
-/** The id of an item's subject, after its full URL if a server is known: two servers may give one id to two people. */
+/**
+ * The ids of an item's subject: its full URL if a server is known, then its bare id. Two servers may use one
+ * id for different people.
+ */
 export function subjectIdsOf({ resource, origin }: Pick<ImportRecord, 'resource' | 'origin'>): string[] {
   const id = subjectPatientId(resource);
   if (id === undefined) return [];
@@ -86,7 +89,7 @@ export function subjectIdsOf({ resource, origin }: Pick<ImportRecord, 'resource'
   return server === undefined ? [id] : [`${server}/Patient/${id}`, id];
 }
 
-/** What a file says about one id of one server. */
+/** The data collected for one patient id on one server. */
 interface Entry extends Named {
   /** Whether the file contains the Patient resource, and not only references to it. */
   readonly isOwn: boolean;
@@ -119,7 +122,7 @@ function nameOf(patient: JsonObject): string | undefined {
  * Collects the subjects of the records in one or more files, with the details from their Patient resources.
  */
 export class FilePeople {
-  /** By the first of `subjectIdsOf`. */
+  /** Keyed by the first id from `subjectIdsOf`. */
   readonly #people = new Map<string, Entry>();
   /**
    * Names from tables. Labels such as "Papa" or "User 1" identify nobody, so they are listed but not compared
@@ -130,9 +133,15 @@ export class FilePeople {
   readonly #ids = new Map<string, string>();
   /** The subject of the document that lists an entry, by the entry's id. */
   readonly #listedFor = new Map<string | undefined, string>();
-  /** For an id that only the entries of one person's documents refer to, that person's id. Null for any other id. */
+  /**
+   * Maps an id to a person's id if only entries of that person's documents refer to it, and to null
+   * otherwise.
+   */
   readonly #loose = new Map<string, string | null>();
-  /** The file is an export of one account, whose sources name its patient in as many ways. */
+  /**
+   * Whether the file is an export of one account, in which each source may use a different id for the
+   * patient.
+   */
   #isExport = false;
 
   /** Adds a record, using its context in the file to determine its subject. */
@@ -218,7 +227,10 @@ export class FilePeople {
     return [...named, ...called];
   }
 
-  /** One entry for each id, unless servers give it to different people: these go by their full URLs. */
+  /**
+   * One entry per id. If servers use the same id for different people, those people are keyed by full URL
+   * instead.
+   */
   #distinct(): Entry[] {
     const byId = Map.groupBy(this.#people, ([, { id, isOwn }]) => {
       const meant = (isOwn || this.#ids.has(id) ? undefined : this.#loose.get(id)) ?? id;
@@ -250,8 +262,9 @@ function joinExported(people: readonly Entry[], known: readonly JsonObject[]): r
 }
 
 /**
- * Determines whose records each person's are, for `openRecords` to store with them. A person who differs from
- * the patient only by name stays undecided, and her records are shown with a warning.
+ * Classifies each person as the patient or somebody else, for `openRecords` to store with their records. A
+ * person who differs from the patient only by name stays undecided, and those records are shown with a
+ * warning.
  */
 export function settleSubjects(taken: readonly FilePerson[]): Map<string, 'patient' | 'other'> {
   return new Map(

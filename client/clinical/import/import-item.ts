@@ -28,7 +28,7 @@ export const REJECT_CODES = [
   'no-value',
   'formula-without-result',
   'sheet-hidden',
-  /** What a device writes in place of a reading. */
+  /** An error code that a device writes in place of a reading. */
   'device-error',
   /** The user can resolve these for a whole table with one answer. */
   'unit-missing',
@@ -58,17 +58,17 @@ export const REJECT_CODES = [
   'hl7-refused',
   'hl7-unconverted',
   'hl7-problem',
-  /** About a patient whose records were not asked for. */
+  /** A record of a patient who was not selected for import. */
   'other-person',
   /** In an export: a grant or an access, which belongs to the account that it was exported from. */
   'ledger-entry',
-  /** A record names an attached file that neither the export nor the patient has. */
+  /** A record refers to an attached file that is neither in the export nor in the patient's chart. */
   'file-missing',
   /** In an archive. */
   'file-unknown',
   'file-damaged',
   'file-empty',
-  /** Not lost, and only reported: what an operating system leaves in a folder, and a package's own table of contents. */
+  /** Reported, but not a loss of data: operating system files and a package's table of contents. */
   'system-file',
   'package-file',
 ] as const;
@@ -115,7 +115,10 @@ interface RecordItem extends ItemPlace {
   /** The bytes to encrypt: those of the original FHIR resource, or of a generated Observation. */
   readonly bytes: Uint8Array;
   readonly resource: Resource;
-  /** The bytes that earlier releases may have made of the same row, so that a repeated import finds them. */
+  /**
+   * The bytes that earlier releases may have generated for the same row, so that a repeated import detects
+   * them.
+   */
   readonly earlierForms?: readonly Uint8Array[];
   /** The full URL of a Patient in a Bundle, by which other resources may refer to it. */
   readonly url?: string;
@@ -137,10 +140,13 @@ interface RejectItem extends ItemPlace {
   readonly withdraws?: Resource;
 }
 
-/** What a parser has found, before duplicates are sorted out by `key`, or by their bytes where there is none. */
+/**
+ * A parser's output before deduplication. Duplicates are detected by `key`, or by their bytes if there is no
+ * key.
+ */
 export type ParsedItem = (RecordItem & { readonly key?: string }) | RejectItem;
 
-/** What an importer yields, in the order of the file. */
+/** An item that an importer yields, in file order. */
 export type ImportItem = (RecordItem | RejectItem | (ItemPlace & { readonly kind: 'duplicate' })) & {
   readonly checkpoint: Checkpoint;
   readonly bytesRead: number;
@@ -162,7 +168,7 @@ export interface RejectDetails {
   readonly limit?: ImportLimit;
 }
 
-/** The user's answers to whatever a file leaves ambiguous. */
+/** The user's answers to questions about an ambiguous file. */
 export interface ImportAnswers {
   /** The time zone for times that have none: an IANA name or an offset. */
   readonly zone?: string;
@@ -174,7 +180,7 @@ export interface ImportAnswers {
   readonly dateOrder?: DateOrder;
   /** The epoch of dates that a spreadsheet stored as numbers. */
   readonly daysSince?: SpreadsheetEpoch;
-  /** What a column holds, by its heading. */
+  /** The meaning of each column, keyed by heading. */
   readonly columns?: Readonly<Record<string, string>>;
   /** The ids in the file of the patients whose records are imported; all patients if omitted. */
   readonly people?: readonly string[];
@@ -188,7 +194,10 @@ export interface ImportOptions {
 /** The bytes of a file in chunks of any size: a browser's `File.stream()`, a Node stream or an array. */
 export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
-/** A file can have another name in every row; further ones are counted together. */
+/**
+ * Maximum number of distinct warnings, since every row can have a different name. Further warnings are
+ * counted together.
+ */
 const WARNINGS_MAX = 2_000;
 
 /** Collects warnings, so that each is reported once with its count. */

@@ -30,7 +30,7 @@ export function exceededLimit({ facts }: Pick<RecordsError, 'facts'>): { limit?:
   return {};
 }
 
-/** In English, to follow the name of a file or a line. */
+/** The English text for a limit, to be placed after a file name or line number. */
 export function limitText({ kind, max }: ImportLimit): string {
   const [unit, size] = max >= 2 ** 20 ? ['MiB', 2 ** 20] : ['KiB', 2 ** 10];
   const isBytes = kind === 'bytes' || kind === 'unpackedBytes';

@@ -6,11 +6,11 @@ import { digest64, digestHex } from './digest-set.ts';
 
 type Maker = (id: string) => Authored<'Observation'>;
 
-/** What a table's row adds to a reading. */
+/** Extra data that a table row adds to a reading. */
 export interface RowExtras {
   /** Called only if the reading is stored. */
   readonly notes?: () => readonly string[];
-  /** The keys and resources that earlier releases may have made of the row. */
+  /** The keys and resources that earlier releases may have generated for the row. */
   readonly earlier?: readonly { readonly key: string; readonly make: Maker }[];
 }
 
@@ -31,7 +31,7 @@ export function observationItem(
     const plain = make(idOf(key));
     const plainBytes = encodeResource(plain);
     const resource = withNotes(plain, notes?.() ?? []);
-    // The profile of a vital sign has no notes, so they are added after it was checked.
+    // The vital signs profile has no notes, so they are added after validation.
     const bytes = resource === plain ? plainBytes : utf8(JSON.stringify(resource));
     const forms = [plainBytes, ...earlier.map((one) => encodeResource(one.make(idOf(one.key))))];
     const earlierForms = forms.filter(

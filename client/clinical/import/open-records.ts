@@ -25,7 +25,7 @@ export interface OpenedFile {
   readonly documents: readonly ImportDocument[];
 }
 
-/** Most of a compressed file that is held in memory, when its source can be read only once. */
+/** Maximum size of a compressed file that is buffered in memory because its source can be read only once. */
 const BUFFERED_BYTES_MAX = 1024 * 1024 * 1024;
 
 /**
@@ -110,7 +110,7 @@ async function* addOrigins(
       continue;
     }
     const settled = subjectIdsOf(one).flatMap((id) => subjects?.get(id) ?? []);
-    // An export says where its resources first came from, and which of them were somebody else's.
+    // An export preserves each resource's original origin, including whether it is about somebody else.
     const about = one.origin.about === 'other' ? 'other' : (settled[0] ?? one.origin.about);
     const place = { file: [file, one.part].filter(Boolean).join('/'), fileId };
     yield { ...one, origin: parseOrigin({ ...place, ...one.origin, about }) };
@@ -167,7 +167,7 @@ async function* filterByPeople(
   items: AsyncIterable<ParsedItem>,
   { people, subject }: OpenRecordsOptions,
 ): AsyncGenerator<ParsedItem> {
-  /** Files that belong to a document of somebody else. */
+  /** Files attached to another person's documents. */
   const files = new Set<unknown>();
   for await (const one of items) {
     const ids = people && one.kind === 'record' ? subjectIdsOf(one) : [];

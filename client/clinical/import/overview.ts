@@ -20,7 +20,7 @@ export interface ImportKindSummary {
   readonly what: string;
   readonly unit?: string;
   readonly count: number;
-  /** As written; left out when none has a time. */
+  /** The first and last times, as written; omitted if no record has a time. */
   readonly first?: string;
   readonly last?: string;
 }
@@ -35,9 +35,9 @@ export interface SkippedImportItem {
 /** A summary of a file's contents, made before anything is stored. */
 export interface ImportOverview {
   readonly format: ImportFormat;
-  /** Documents included. */
+  /** The number of records, including documents. */
   readonly records: number;
-  /** The first of the files that are kept as they are. */
+  /** Previews of the first few files that are imported as documents. */
   readonly documents: readonly DocumentPreview[];
   readonly documentCount: number;
   readonly duplicates: number;
@@ -64,7 +64,7 @@ const leftOutOf = (item: Extract<ImportItem, { kind: 'reject' }>): SkippedImport
   ...(item.part === undefined ? {} : { part: item.part }),
 });
 
-/** Adds up what a file holds, item by item. */
+/** Builds an import overview, one item at a time. */
 export class ImportOverviewBuilder {
   readonly people = new FilePeople();
   readonly #kinds = new Map<

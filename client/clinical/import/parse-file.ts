@@ -22,9 +22,12 @@ export interface OpenRecordsOptions extends TableImportOptions {
   readonly keepsDocuments?: boolean;
   /** The institution's codes, whose entries for senders say how to read HL7 v2 messages. */
   readonly loadLocalCodes?: () => Promise<LocalCodes | undefined>;
-  /** What earlier HL7 files hold. Reading a file adds to it, so each pass over the files needs its own. */
+  /**
+   * The resources from earlier HL7 files. Reading a file adds to them, so each pass over the files needs its
+   * own instance.
+   */
   readonly earlier?: EarlierRecords;
-  /** Whose the records of each person in the file are; see `settleSubjects`. */
+  /** Whether each person in the file is the patient or somebody else; see `settleSubjects`. */
   readonly subjects?: ReadonlyMap<string, 'patient' | 'other'>;
 }
 

@@ -19,15 +19,14 @@ function compare(person: JsonObject, other: JsonObject): PersonMatch {
 
 /**
  * Compares a person in a file with the owner of the target record.
- *
- * @param known Patients that identify the owner, from her account or her record
+ * @param known Patients that identify the owner, from the account or the record
  */
 export function matchPatient(person: JsonObject, known: readonly JsonObject[]): PersonMatch {
   const matches = known.filter((one) => isComparable(person, one)).map((one) => compare(person, one));
   return (['same', 'unsure', 'different'] as const).find((match) => matches.includes(match)) ?? 'unknown';
 }
 
-/** Whether a person in a file is the patient, and whether her records are imported by default. */
+/** Whether a person in a file is the patient, and whether that person's records are imported by default. */
 export interface PatientMatch {
   readonly match: PersonMatch;
   readonly isTaken: boolean;

@@ -8,9 +8,9 @@ import type { ParsedItem } from './import-item.ts';
 
 type RecordItem = Extract<ParsedItem, { kind: 'record' }>;
 
-/** Bounds the results that wait for their report, and the reports that are remembered. */
+/** Maximum number of results waiting for their report, and of cached reports. */
 const HELD_MAX = 10_000;
-/** The members by which a report, panel or specimen is found and dates a result. */
+/** The members needed to find a report, panel or specimen and to date its results. */
 const DATING_MEMBER =
   /^(resourceType|id|identifier|meta|result|hasMember|specimen|collection|issued|effective\w+)$/;
 
@@ -38,7 +38,7 @@ export async function* addReportDates(items: AsyncIterable<ParsedItem>): AsyncGe
       if (held.length >= HELD_MAX) yield* dated(held.splice(0), parents);
     }
   } catch (error) {
-    // What came before a break in the file still counts.
+    // Results read before the error are still imported.
     yield* dated(held, parents);
     throw error;
   }

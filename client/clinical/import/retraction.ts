@@ -34,9 +34,7 @@ export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): b
   return isSame && !isEnteredInError(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
 }
 
-/**
- * The stored resources that a retraction applies to. None if it could mean any of several different things.
- */
+/** The stored resources that a retraction applies to. Empty if the retraction is ambiguous. */
 export function retractedAmong(stored: readonly Resource[], withdrawn: RetractedResource): Resource[] {
   const candidates = stored.filter((one) => isRetractedBy(one, withdrawn));
   if (stored.some((one) => one['id'] === withdrawn['id'] && isSameServer(one, withdrawn)))

@@ -17,11 +17,20 @@ export interface Analyte {
   readonly molarMass?: number;
   /** Equivalents per mole of an ion. */
   readonly valence?: number;
-  /** It is counted in whole blood, so the same name with "plasma" or "serum" is another test. */
+  /**
+   * Whether the test is measured in whole blood, so that the same name with "plasma" or "serum" is a
+   * different test.
+   */
   readonly isCellular?: boolean;
-  /** Its name alone does not say that the specimen is blood, or which blood. */
+  /**
+   * Whether a code is required, because the name alone does not identify the specimen as blood, or the kind
+   * of blood.
+   */
   readonly needsCode?: boolean;
-  /** No value of it is urgent by itself, so it is not marked as unchecked. This is model-labelled. */
+  /**
+   * Whether no value of the test is urgent by itself, so that it is never marked as unchecked. This is
+   * model-labelled.
+   */
   readonly isRoutine?: boolean;
 }
 

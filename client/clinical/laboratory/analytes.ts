@@ -1,4 +1,7 @@
-/** Finds an analyte by code or name, and converts its results between units. Nothing is guessed: unknown is undefined. */
+/**
+ * Finds an analyte by code or name, and converts its results between units. Unknown input returns undefined
+ * instead of a guess.
+ */
 import { codingsOf } from '../resource.ts';
 import { LOINC } from '../vitals/vital-sign-codes.ts';
 import { ANALYTES, HBA1C, type Analyte } from './analyte-table.ts';

@@ -61,7 +61,7 @@ const OTHERS: Readonly<Record<string, LabUnit>> = {
  * @param expected the kind of unit in which the test is measured
  */
 export function parseLabUnit(written: string, expected?: string): LabUnit | undefined {
-  // In a blood count G/L is 10⁹ per litre, and elsewhere it is g/L in capitals.
+  // G/L means 10⁹ per litre in a blood count, and g/L elsewhere.
   if (/^G\/[Ll]$/.test(written.trim()) && expected !== 'mass' && expected !== 'moles')
     return expected === 'count' ? { kind: 'count', scale: 1e9 } : undefined;
   const spelled = written

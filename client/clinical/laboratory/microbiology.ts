@@ -16,7 +16,7 @@ const ORGANISM_LENGTH_MAX = 160;
 
 export const testNameOf = ({ code }: JsonObject): string => textOf(at(code, 'text')) ?? '';
 
-/** The value of a result in words; '' for a number. */
+/** The value of a text result; '' for a number. */
 export const findingOf = ({ valueString, valueCodeableConcept }: JsonObject): string =>
   textOf(valueString ?? at(valueCodeableConcept, 'text')) ?? '';
 

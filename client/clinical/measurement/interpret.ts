@@ -190,7 +190,9 @@ function interpretPart(
   };
 }
 
-/** What may name the unit of a number, best first. A quantity's code may be local while its text is readable. */
+/**
+ * The candidate units of a number, best first. A quantity's code may be local even if its text is readable.
+ */
 function unitsOf(quantity: unknown, inText: unknown, assumed: unknown, range: unknown): string[] {
   const named = (...units: unknown[]): string[] => units.flatMap((unit) => textOf(unit) || []);
   const own = named(inText, at(quantity, 'code'), at(quantity, 'unit'));
@@ -200,7 +202,7 @@ function unitsOf(quantity: unknown, inText: unknown, assumed: unknown, range: un
 interface ReportedQuantity {
   readonly value: number;
   readonly comparator: string | undefined;
-  /** The unit and the flags that stand in the same text as the number. */
+  /** The unit and flags found in the same text as the number. */
   readonly unit?: string | undefined;
   readonly flags?: readonly JsonObject[];
 }
@@ -224,7 +226,9 @@ function withLocalFlag(concept: unknown, local: LocalMeaning | undefined): unkno
   return means === undefined ? concept : { coding: [{ code: means }] };
 }
 
-/** FHIR says "off the scale" with an infinity. A glucose meter says it with a word in place of the number. */
+/**
+ * FHIR marks an off-scale value with an infinity code. A glucose meter writes a word in place of the number.
+ */
 function offScaleSide(part: JsonObject, { sign }: Test): '<' | '>' | undefined {
   const reasons = conceptCodes(part['dataAbsentReason']);
   if (reasons.includes('negative-infinity')) return '<';

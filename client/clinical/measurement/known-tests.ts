@@ -28,7 +28,7 @@ export function testOfCode(loinc: string): Test {
   };
 }
 
-/** The unit of a test that nobody reports on another scale: a rate per minute, or an ion whose mmol/L equals its mEq/L. */
+/** The unit of a test that has only one scale: a rate per minute, or an ion whose mmol/L equals its mEq/L. */
 export function onlyUnitOf({ unit, analyte }: Test): string | undefined {
   const isSimpleIon = analyte?.valence === 1 && analyte.molarMass === undefined;
   return unit === '/min' || isSimpleIon ? unit : undefined;
@@ -49,7 +49,10 @@ const SIGN_NAMES: ReadonlyMap<string, string> = new Map(
   }).flatMap(([code, names]) => names.map((name) => [nameKey(name), code] as const)),
 );
 
-/** The LOINC code of the vital sign that a whole name means. "Temperature" alone may be that of a room or a specimen. */
+/**
+ * The LOINC code of the vital sign with this exact name. "Temperature" alone may refer to a room or a
+ * specimen.
+ */
 export const signCodeByName = (name: string): string | undefined => SIGN_NAMES.get(nameKey(name));
 
 /** Converts a value of a test between two units. Undefined if a unit is unknown, because a guess could be tenfold wrong. */

@@ -9,10 +9,10 @@ import type { LocalFlag, LocalTest } from './local-meaning.ts';
 
 export const LOCAL_CODES_BYTES_MAX = 2 * 1024 * 1024;
 const ADULT_YEARS = 18;
-/** Every result carries the limits of its test, so their number is small. */
+/** Maximum limits per test. It is small because every result stores the limits of its test. */
 const LIMITS_PER_TEST_MAX = 8;
 
-/** A file of local codes is wrong. Each problem names its place in the file. */
+/** Thrown for an invalid local codes file. Each problem includes its location in the file. */
 export class LocalCodesError extends CodedError<'local-codes-invalid'> {
   override readonly name = 'LocalCodesError';
   readonly problems: readonly string[];
@@ -175,7 +175,7 @@ function readLimits(rows: CodesFile['limits'], problems: string[]): LocalLimit[]
     const [low, high] = [row.low, row.high].map((value) =>
       typeof value === 'number' ? convertValue(value, row.unit, unit, test) : value,
     );
-    // A limit without ages is an adult's, and must not reach a child by accident.
+    // A limit without an age range applies only to adults, so that it is never used for a child by accident.
     const { belowAge: belowYears, fromAge: fromYears = belowYears === undefined ? ADULT_YEARS : 0 } = row;
     const end = belowYears ?? Infinity;
     if (convertValue(1, row.unit, unit, test) === undefined)
@@ -194,7 +194,7 @@ function readLimits(rows: CodesFile['limits'], problems: string[]): LocalLimit[]
   return found;
 }
 
-/** A haemoglobin limit of 7 in g/L was meant as g/dL, and would silence every alert. */
+/** Catches unit mistakes: a haemoglobin limit of 7 g/L was meant as g/dL, and would suppress every alert. */
 function isFarFromDefaults(code: string, ...limits: (number | null | undefined)[]): boolean {
   return limits.some((limit, side) => {
     const defaults = (urgentMeasureOf(code)?.bands ?? []).flatMap((band) => band[side + 1] ?? []);

@@ -12,7 +12,7 @@ import { interpretObservation } from './interpret.ts';
 import { labelsOf, type LocalFlag, type LocalMeaning, type LocalTest } from './local-meaning.ts';
 import { loincCodesOf } from './standard-codes.ts';
 
-/** Who uses a set of codes. With neither member, the codes are the names of tests, as in a table. */
+/** The source of a set of codes. If neither member is set, the codes are test names, as in a table. */
 export interface CodeSource {
   /** The sending facility of HL7 v2 messages (MSH-4). */
   readonly facility?: string | undefined;
@@ -20,7 +20,7 @@ export interface CodeSource {
   readonly system?: string | undefined;
 }
 
-/** How one sender of HL7 v2 messages departs from the standard, or what it leaves unsaid. */
+/** Settings for one HL7 v2 sender: its deviations from the standard, and defaults for data that it omits. */
 export interface SenderHabits {
   /** MSH-4. */
   readonly facility: string;
@@ -44,7 +44,7 @@ export interface LocalCodes {
   readonly senders?: readonly SenderHabits[];
 }
 
-/** A test code or a flag that arrived without a meaning. It says nothing about a patient. */
+/** A test code or flag that has no mapping. It contains no patient data. */
 export interface UnmappedCode extends CodeSource {
   readonly kind: 'code' | 'flag';
   readonly code: string;
@@ -82,8 +82,8 @@ function sourceOf(system: string | undefined): CodeSource {
 }
 
 /**
- * The resource with its applicable entries attached. Entries of an earlier version are kept unless these
- * replace them.
+ * The resource with its applicable local code entries attached. Entries from an earlier version are kept
+ * unless replaced.
  */
 export function withLocalCodes(resource: Resource, local: LocalCodes | undefined): Resource {
   const parts = observationsIn(resource).flatMap((one) => [one, ...objectsOf(one['component'])]);
@@ -132,7 +132,7 @@ export const localKeywords = (resource: JsonObject): string[] =>
     ),
   ].map((code) => `loinc:${code}`);
 
-/** The codes and flags of a record's results that neither a standard nor the institution explains. */
+/** The codes and flags in a record's results that are neither standard nor mapped by the institution. */
 export const findUnmappedCodes = (resource: JsonObject, context: RecordContext): UnmappedCode[] =>
   observationsIn(resource).flatMap((observation) =>
     interpretObservation(observation, context).measurements.flatMap((one): UnmappedCode[] => {

@@ -6,7 +6,7 @@ import { isObject, numberOf, objectsOf, textOf } from '../resource.ts';
 import type { LocalLimit } from '../vitals/urgent-limits.ts';
 
 export interface LocalTest {
-  /** The code, or else the name, that the result has. */
+  /** The result's code, or its name if it has no code. */
   readonly code: string;
   readonly loinc: string;
   /** Applies to a number that comes without a unit. */
@@ -25,7 +25,10 @@ export interface LocalMeaning {
   readonly limits: readonly LocalLimit[];
 }
 
-/** UTF-8 bytes of its JSON. It shares a record's keyword list, so a larger one is dropped. */
+/**
+ * Maximum size of the JSON in UTF-8 bytes. It is stored in the record's keyword list, so a larger meaning is
+ * dropped.
+ */
 const MEANING_BYTES_MAX = 3000;
 
 /** The codes of a CodeableConcept, with or without a system, and its text. */

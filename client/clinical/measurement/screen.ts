@@ -34,17 +34,20 @@ export interface ScreenedMeasurement extends Measurement {
   readonly screening: Screening | undefined;
   /** The limits that apply to the patient. */
   readonly limits: UrgentRange | undefined;
-  /** The numbers that are past them. */
+  /** The numbers that are beyond the limits. */
   readonly urgent: readonly (MeasuredNumber & { readonly side: UrgentSide })[];
-  /** It was not checked because of a guess about its specimen, and in blood it would be urgent. */
+  /**
+   * Set if the value was not checked because its specimen was guessed not to be blood, but it would be urgent
+   * in blood.
+   */
   readonly isUrgentIfBlood?: boolean;
-  /** How it is marked. A flag is never a diagnosis. */
+  /** The flags shown with the value. A flag is never a diagnosis. */
   readonly flags: readonly ResultFlag[];
 }
 
 export interface ScreenedObservation extends InterpretedObservation {
   readonly measurements: readonly ScreenedMeasurement[];
-  /** Her sex, and her age when it was measured. */
+  /** The patient's sex, and age at the time of measurement. */
   readonly patient: PatientDemographics;
   /**
    * `implausible`: not accepted as real. `extreme-value`: beyond what a sensor reports, but shown with a
@@ -67,7 +70,7 @@ export function screenObservation(observation: JsonObject, context: RecordContex
       ? { ...one, screening: notChecked('implausible'), limits: undefined, urgent: [], flags: [] }
       : screen(one, observation, patient),
   );
-  // One doubtful part must not hide an urgent one: a cuff's 62/18 is shock.
+  // An implausible component must not hide an urgent one: a blood pressure of 62/18 indicates shock.
   const isBelieved = implausible.length === 0 || measurements.some(isUrgent);
   const doubt = isBelieved ? (extreme.length > 0 ? 'extreme-value' : undefined) : 'implausible';
   return { ...interpreted, measurements, patient, doubt };
@@ -78,7 +81,9 @@ export const isUrgent = ({ screening }: ScreenedMeasurement): boolean => screeni
 export const uncheckedReason = ({ screening }: ScreenedMeasurement): UncheckedReason | undefined =>
   screening?.kind === 'not-checked' ? screening.reason : undefined;
 
-/** Whether a doctor should look at a value that was not checked: it stands out, or it may be past a limit that we have. */
+/**
+ * Whether a doctor should review an unchecked value, because it stands out or may be beyond a known limit.
+ */
 export function needsReview(one: ScreenedMeasurement): boolean {
   const reason = uncheckedReason(one);
   if (reason === undefined || reason === 'implausible') return false;
@@ -116,7 +121,8 @@ function screen(
     test?.analyte !== undefined &&
     (isAllowed || (!one.isCoded && flags.includes(side === 'low' ? 'high' : 'low')));
   const urgent = isContradicted ? [] : past;
-  // A vital sign that its source calls normal, such as a saturation of 89 % in COPD, raises an alert but gets no mark.
+  // A vital sign that its source calls normal, such as a saturation of 89 % in COPD, raises an alert but is
+  // not flagged.
   const isUnmarked = flags.length === 0 && !hasOwnLimits && (isAllowed || said !== undefined);
   const marks = isUnmarked ? [] : urgent.flatMap((number) => ['critical', number.side] as const);
   const found = { ...one, limits, urgent, flags: [...new Set([...marks, ...flags])] };
@@ -158,7 +164,8 @@ function rangesAllow(
 ): boolean {
   if (reported === undefined || test === undefined) return false;
   const { value, unit } = reported;
-  // "Below 25 cells/µL" allows every smaller count. A potassium "below 5.1" does not mean that 2.0 is usual.
+  // "Below 25 cells/µL" allows every smaller count, but a potassium range of "below 5.1" does not make 2.0
+  // normal.
   const isAllLow = (high: number): boolean =>
     urgentSide(convertValue(high, unit, test.unit ?? unit, test) ?? Number.NaN, limits) === 'low';
   const ranges = usualRanges(standard, patient);

@@ -1,6 +1,6 @@
 /**
- * What clinicians and patients type, and what records say instead. These lists only ever widen a search, and the pages say
- * what was added. Laboratory tests are in laboratory/analyte-table.ts.
+ * Search synonyms: terms that clinicians and patients type, and the terms that records use. They only ever
+ * widen a search, and the pages show the added terms. Laboratory tests are in laboratory/analyte-table.ts.
  */
 
 /** Names that mean the same, separated by semicolons: each finds the others. */
@@ -114,7 +114,7 @@ export const EQUIVALENT_TERMS: readonly string[] = [
   'Bactrim; co-trimoxazole; sulfamethoxazole',
 ];
 
-/** Wider terms, and what they also find. The name of an analyte stands for its codes too. */
+/** Broader terms, each with the terms that it also finds. An analyte's name includes its codes. */
 export const WIDER_TERMS: Readonly<Record<string, string>> = {
   'kidney; kidneys; renal':
     'kidney; kidneys; renal; CKD; AKI; nephropathy; dialysis; Creatinine; eGFR; Urea; BUN',

@@ -1,7 +1,7 @@
 /**
- * Search in the text of PDFs. A record has room for 64 search tags, and a letter has hundreds of words. So the longest
- * words become tags, and a record whose words did not all fit is tagged for a second step: the reader's device opens
- * it and compares the words there.
+ * Full-text search in PDFs. A record has room for 64 search tags, but a letter has hundreds of words. The
+ * longest words become tags, and a record with more words is tagged for a second pass, in which the reader's
+ * device opens it and matches the words locally.
  */
 import { documentWordsText } from '../fhir/document-index.ts';
 import { keywordsOf, type KeywordContext } from './keywords.ts';
@@ -13,7 +13,7 @@ export const MORE_WORDS_KEYWORD = 'text:more';
 /** The words of a document's file; none for any other resource. */
 export const documentWords = (resource: unknown): string[] => wordsOf(documentWordsText(resource));
 
-/** A record's keywords, filled up with the words of its file. */
+/** A record's keywords, with the remaining slots filled by words from its file. */
 export function withDocumentWords(resource: unknown, keywords: readonly string[], max: number): string[] {
   // In every language, long words are the rare ones: names of drugs, diagnoses and procedures.
   const words = documentWords(resource).toSorted((a, b) => b.length - a.length);

@@ -160,7 +160,8 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     '*',
     `category:${context.category}`,
     `month:${context.month}`,
-    // Every chart opens its documents to build the banner, and a feed stores thousands of originals.
+    // Converted HL7 originals get no `type:` keyword: the banner opens every document, and a feed stores
+    // thousands of originals.
     ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
     ...(isObject(resource) && isUnclassifiedFinding(resource) ? [FINDING_KEYWORD] : []),

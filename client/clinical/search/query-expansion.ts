@@ -15,13 +15,13 @@ export interface QueryPhrase {
 }
 
 const PHRASE_WORDS_MAX = 4;
-/** Each name of several words multiplies the terms of a search by its length. */
+/** Maximum terms per phrase. Each multi-word name multiplies the number of terms by its word count. */
 const TERMS_MAX = 16;
 
 const keyOf = (name: string): string => wordsOf(name).join(' ');
 const split = (names: string): string[] => names.split('; ');
 
-/** The index has no single letters, so all that is left of "Vitamin D" would be "vitamin". */
+/** The index has no single letters, so "Vitamin D" would be reduced to "vitamin". */
 const isSearchable = (name: string): boolean =>
   wordsOf(name).length > (/\b\p{L}\b/u.test(name) && name.length > 1 ? 1 : 0);
 
@@ -64,7 +64,10 @@ export function queryPhrases(words: readonly string[]): QueryPhrase[] {
   return phrases;
 }
 
-/** The other names that are searched for, without those that a shorter one finds anyway or that would cost too many terms. */
+/**
+ * The synonyms to add to a search, excluding any that a shorter one already matches or that would need too
+ * many terms.
+ */
 export function addedNames({ words, names = [] }: QueryPhrase): string[] {
   const kept = [words];
   let terms = words.length;

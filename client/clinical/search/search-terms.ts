@@ -5,7 +5,7 @@ import { isQueryDate, monthsOfYear, splitQuery } from './query-dates.ts';
 import { addedNames, expandPhrase, queryPhrases, type QueryPhrase } from './query-expansion.ts';
 import { searchKeywordsOf, wordsOf } from './tokenizer.ts';
 
-/** A query in phrases. A date, a range or a code is a phrase of its own. */
+/** Splits a query into phrases. Each date, range or code is a separate phrase. */
 function parseQuery(query: string): QueryPhrase[] {
   // A single letter is not a keyword, but "K" on its own can only mean the test.
   const symbol = query.trim().length === 1 ? analyteByName(query) : undefined;

@@ -54,7 +54,10 @@ const meanings = (label: string, table: Readonly<Record<string, string>>) =>
     wordsOf(words).map((word) => ({ word, keyword: `${label}:${name.toLowerCase()}` })),
   );
 
-/** Flags follow the default limits, so a value that is urgent only by the patient's own limits is found by its alert. */
+/**
+ * Flag keywords use the default limits, so alerts are searched too, to find values that are urgent only under
+ * the patient's own limits.
+ */
 const ALERTS = wordsOf(`${FLAGS.critical} ${FLAGS.abnormal}`).map((word) => ({
   word,
   keyword: ALERT_KEYWORD,

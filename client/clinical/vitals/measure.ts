@@ -27,7 +27,7 @@ export interface MeasureContext {
   readonly id?: string;
   /** FHIR reference of the device. */
   readonly device?: string;
-  /** Who performed the reading; the patient, if she entered it herself. */
+  /** The performer of the reading; the patient for a self-entered reading. */
   readonly performer?: string;
 }
 
@@ -115,7 +115,7 @@ export function measure(sign: VitalSign, reading: MeasuredValue, context: Measur
   };
 }
 
-/** What a laboratory or a meter reported, in its own words. */
+/** A result exactly as a laboratory or meter reported it. */
 export type LaboratoryResult = Pick<
   Observation,
   'code' | 'valueQuantity' | 'valueString' | 'dataAbsentReason' | 'interpretation' | 'referenceRange' | 'note'

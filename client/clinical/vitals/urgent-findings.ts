@@ -1,6 +1,7 @@
 /**
- * Finds what is urgent in a FHIR resource. Nodes cannot read values, so the writer of a record does this, and says what it found
- * in the record's search keywords. A reader needs neither the limits nor the age to show it.
+ * Finds urgent values in a FHIR resource. Nodes cannot read values, so a record's writer does the screening
+ * and stores the findings in the record's search keywords. Readers can then show them without knowing the
+ * limits or the patient's age.
  */
 import { DAY_MS } from '#base';
 import { fhirDateStartMs } from '../display/datatypes/date.ts';
@@ -27,7 +28,7 @@ import {
   type UrgentSide,
 } from './urgent-limits.ts';
 
-/** A value that was measured longer ago than this is history, as in most imports, and raises no alert. */
+/** Maximum age of a value that raises an alert. Older values, as in most imports, are treated as history. */
 export const ALERT_AGE_MS_MAX = 7 * DAY_MS;
 
 /** The keyword of every record that raised an alert. */
@@ -47,7 +48,7 @@ export interface LimitedValue {
   readonly timeMs: number;
 }
 
-/** What a writer must know about the patient. */
+/** The patient data that a writer needs for screening. */
 export interface WriterLimits {
   readonly limits: PatientLimits;
   /** A FHIR date. Without it an adult's limits apply. */
@@ -64,7 +65,7 @@ export function sideOfValue(
   return urgentSide(one.value, urgentRangeFor(one.code, { ...limits, years }), one.comparator);
 }
 
-/** The limits of every measure for somebody of this date of birth who has none of her own. */
+/** The default limits of every measure for a patient with this date of birth. */
 export function defaultLimits(
   birthDate: string | undefined,
   nowMs: number,
@@ -91,9 +92,9 @@ const partsOf = (observation: JsonObject): JsonObject[] => [
 const isFlagged = ({ standard }: Measurement): boolean =>
   sourceFlags(standard)?.includes('critical') === true;
 
-/** What a writer found in one record. */
+/** The result of screening one record. */
 export interface RecordScreening {
-  /** What raises an alert now. */
+  /** The findings that raise an alert now. */
   readonly findings: readonly UrgentFinding[];
   /** One reason for each result that was not checked. */
   readonly unchecked: readonly UncheckedReason[];
@@ -101,13 +102,14 @@ export interface RecordScreening {
   readonly needsReview: boolean;
   /** Whether it has a value that is recent enough for an alert. */
   readonly isNew: boolean;
-  /** Whether the patient's age could change any of this. If not, nobody needs to look it up. */
+  /** Whether the patient's age could change the result. If not, the age need not be looked up. */
   readonly dependsOnAge: boolean;
 }
 
 /**
- * Screens a record that is being written. Nothing is urgent in what was withdrawn or is about somebody else.
- * @param context the records that are written with it, with the patient's limits and date of birth
+ * Screens a record that is being written. Withdrawn resources and resources about other people are never
+ * urgent.
+ * @param context the records written with it, plus the patient's limits and date of birth
  */
 export function screenRecord(resource: JsonObject, context: RecordContext): RecordScreening {
   const { file, server } = originOf(resource);
@@ -117,7 +119,8 @@ export function screenRecord(resource: JsonObject, context: RecordContext): Reco
     const reason = uncheckedOf(observation, screened);
     const isNotable = measurements.some((one) => isUrgent(one) || needsReview(one));
     if ((isNotable || reason !== undefined) && !isAboutPatient(observation)) return [];
-    // What is entered without a date was measured now. What is imported without one may be years old.
+    // An undated value counts as measured now if it was entered by hand. If it was imported, it may be years
+    // old.
     const timeMs = screened.timeMs ?? ((file ?? server) === undefined ? context.nowMs : undefined);
     const isNew = (offsetMs = 0): boolean =>
       timeMs === undefined || isNews(timeMs + offsetMs, observation, context);
@@ -150,7 +153,7 @@ function isAboutPatient(observation: JsonObject): boolean {
   return standing !== 'void' && standing !== 'not-done' && about === null;
 }
 
-/** A result that was reported late counts from its report. */
+/** The age of a late-reported result is counted from the time of its report. */
 function isNews(timeMs: number, observation: JsonObject, context: RecordContext): boolean {
   const sinceMs = context.nowMs - ALERT_AGE_MS_MAX;
   if (timeMs >= sinceMs) return true;
@@ -166,7 +169,7 @@ const dependsOnAgeBand = ({ test, numbers }: Measurement): boolean =>
       low === undefined || numbers.some(({ value, bound }) => urgentSide(value, { low, high }, bound)),
   );
 
-/** The keywords that say what a writer found; none when it found nothing. */
+/** The keywords that encode the findings; empty if there are none. */
 export const alertKeywords = (findings: readonly UrgentFinding[]): string[] =>
   findings.length === 0
     ? []
@@ -177,7 +180,7 @@ export const alertKeywords = (findings: readonly UrgentFinding[]): string[] =>
 
 /** One urgent result of a record. */
 export interface UrgentResult {
-  /** The same for all results of one run: the measures and their sides. A flagged result is a run of its own. */
+  /** Identifies a run of results with the same measures and sides. Each flagged result is a separate run. */
   readonly run: string;
   /** For a series of samples, an Observation of the most extreme one. */
   readonly resource: Resource;
@@ -219,13 +222,14 @@ export function urgentResults(stored: Resource, keywords: readonly string[]): Ur
       const own = values.filter((one) => one.code === code);
       if (own.length === 0) return [];
       const { value, offsetMs } = own.reduce((a, b) => (sign * b.value >= sign * a.value ? b : a));
-      // A finding belongs to the report's worst value, or a high and a low value would form one run.
+      // Attach a finding only to the report's worst value; otherwise a high and a low value would form one
+      // run.
       if (allValues.some((one) => one.code === code && sign * one.value > sign * value)) return [];
       const timeMs = (startMs ?? 0) + offsetMs;
       const shown = withMeaning(sampleAt(observation, startMs ?? 0, timeMs));
       return [{ run: `${code}/${sign}`, resource: shown, severity: sign * value, timeMs: startMs && timeMs }];
     });
-    // Both sides of one blood pressure are one result.
+    // The systolic and diastolic values of one blood pressure form a single result.
     return [...Map.groupBy(extremes, ({ timeMs }) => timeMs).values()].flatMap(([first, ...others]) =>
       first === undefined ? [] : [{ ...first, run: [first, ...others].map(({ run }) => run).join() }],
     );

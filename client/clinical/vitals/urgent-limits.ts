@@ -69,7 +69,7 @@ export interface UrgentContext {
   readonly local?: readonly LocalLimit[] | undefined;
 }
 
-/** Limits that apply below an age in years. Without them, a value of that age is not checked. */
+/** Limits that apply below an age in years. If a band has no limits, values at that age are not checked. */
 type AgeBand = readonly [yearsMax: number, low?: number | null, high?: number | null];
 
 /** A quantity that has urgent limits. */
@@ -162,7 +162,10 @@ export const URGENT_MEASURES: readonly UrgentMeasure[] = [
   lab('4024-6', 'mg/L', [ADULT, null, 300]), // Salicylate: SWLP
 ];
 
-/** Analytes that have a trend of their own and the limits of another: adjusted calcium, total CO2 and urea nitrogen. */
+/**
+ * Analytes that have their own trend but use another analyte's limits: adjusted calcium, total CO2 and urea
+ * nitrogen.
+ */
 const SHARED_LIMITS = { '29265-6': '2000-8', '2028-9': '1963-8', '3094-0': '22664-7' };
 
 const MEASURE_BY_CODE = new Map(
@@ -185,7 +188,10 @@ export const isRoutineTest = (code: string): boolean =>
   !hasLimitsAtSomeAge(code) &&
   (measuredSignOf(code) !== undefined || analyteByCode(code)?.isRoutine === true);
 
-/** The limits that apply to a patient, in the test's unit: her own, or else the institution's, or else the defaults. */
+/**
+ * The limits that apply to a patient, in the test's unit: the patient's own, then the institution's, then the
+ * defaults.
+ */
 export function urgentRangeFor(
   code: string,
   { years = ASSUMED_YEARS, limits = {}, local = [] }: UrgentContext = {},
@@ -218,7 +224,7 @@ export function urgentSide(
 
 const LIMITS_CODING = { system: 'urn:phr-mesh:goal', code: 'urgent-limits' } as const;
 
-/** Where the record of a patient's own limits is filed, and the keyword that finds it. */
+/** The category and month under which a patient's own limits are filed, and the keyword that finds them. */
 export const LIMITS_RECORD = {
   category: 'vital-signs',
   month: 'all',

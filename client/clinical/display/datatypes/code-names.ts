@@ -108,7 +108,7 @@ const GLOBAL_PATIENT_SET: Names = {
   449868002: 'Smokes tobacco daily',
 };
 
-/** Our own words for SNOMED CT codes outside that set. */
+/** Our own display names for SNOMED CT codes outside the Global Patient Set. */
 const OTHER_SNOMED: Names = {
   304252001: 'For resuscitation',
   152231000119106: 'Pregnancy not yet confirmed',

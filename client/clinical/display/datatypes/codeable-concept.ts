@@ -273,7 +273,7 @@ export const lateralityPhrase = (concept: unknown, language: string): Phrase =>
     }),
   );
 
-/** A body site with its side, which some write as a second code or as an extension beside the first. */
+/** A body site with its laterality, which some systems send as a second code or as an extension. */
 export function bodySitePhrase(value: unknown, language: string): Phrase {
   const sites = (Array.isArray(value) ? value : [value]).map((site: unknown) => {
     const codings = objectsOf(isObject(site) ? site['coding'] : undefined);

@@ -1,4 +1,7 @@
-/** A Dosage in words (FHIR R4, Dosage). Its text and its structured members both count: either may hold what the other lacks. */
+/**
+ * Renders a Dosage (FHIR R4) as text. Both its free text and its structured members are used, since either
+ * may be incomplete.
+ */
 import { objectsOf, type JsonObject } from '../../resource.ts';
 import { bodySitePhrase, conceptName, conceptNames } from './codeable-concept.ts';
 import { decimalOf } from './decimal.ts';
@@ -80,8 +83,9 @@ const startsWithThen = (step: Phrase): boolean =>
   typeof step === 'string' ? /^then\b/i.test(step) : 'length' in step && startsWithThen(step[0] ?? '');
 
 /**
- * Every instruction. Those with the same `sequence` apply together, and a higher one follows a lower one.
- * @param rendered all instructions as one text, which some systems send beside them
+ * Renders all dosage instructions. Instructions with the same `sequence` apply together; otherwise they apply
+ * in ascending order.
+ * @param rendered all instructions as one text, which some systems also send
  */
 export function dosageText(dosages: unknown, language: string, rendered = ''): Phrase {
   const bySequence = Map.groupBy(objectsOf(dosages), ({ sequence }) => decimalOf(sequence));

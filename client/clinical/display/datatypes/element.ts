@@ -40,7 +40,7 @@ export function referenceText(reference: unknown, from: JsonObject, context: Rec
 export function resourceName(found: Resource, context: RecordContext): Phrase {
   if (found['name'] !== undefined)
     return currentNameOf(found, context.nowMs) || (nonEmptyText(found['name']) ?? '');
-  // Some write "no medication" as a finding about an assertion.
+  // Some systems record "no medication" as an Observation with the code ASSERTION.
   if (found.resourceType === 'Observation' && conceptCodes(found['code']).includes('ASSERTION'))
     return conceptName(found['valueCodeableConcept'], context.language);
   if (isObject(found['practitioner'])) return referenceText(found['practitioner'], found, context);

@@ -17,7 +17,10 @@ function entityText(whole: string, name: string): string {
   return point > 0 && point <= 0x10_ff_ff ? String.fromCodePoint(point) : whole;
 }
 
-/** A note without the HTML that some editors leave in it. Only common tags go: "<5 or >10" is text. */
+/**
+ * Strips the HTML that some editors leave in a note. Only common tags are removed, so "<5 or >10" is
+ * preserved.
+ */
 export const plainText = (note: unknown): string =>
   nonEmptyText(
     textOf(note)
@@ -88,7 +91,7 @@ export function narrativeRows(div: string): NarrativeRow[] {
   return rows;
 }
 
-/** Whether a narrative only lists the elements of its resources for machines. */
+/** Whether a narrative is a machine-generated list of the resource's elements. */
 export const isMachineNarrative = (div: string): boolean =>
   div.length < LENGTH_MAX * 16 && narrativeText(div) === '';
 

@@ -1,11 +1,12 @@
 /**
- * Decides whether a text already contains a phrase, so that a line need not say it twice. The test is literal: the same
- * words and numbers in the same order. When in doubt the phrase is repeated, because repetition harms nobody.
+ * Decides whether a text already contains a phrase, so that a line does not repeat it. The test is literal:
+ * the same words and numbers in the same order. When in doubt the phrase is repeated, since repetition is
+ * harmless.
  */
 import { ENGLISH_DISPLAY_MESSAGES } from '../english.ts';
 import { isEmptyPhrase, renderPhrase, type Phrase } from '../phrase.ts';
 
-/** Spellings with one meaning, each rewritten to one form on both sides of the comparison. */
+/** Equivalent spellings, normalised on both sides of the comparison. */
 const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\bonce\b/g, '1 time'],
   [/\btwice\b/g, '2 time'],
@@ -44,7 +45,7 @@ export function isSaidIn(text: Phrase, phrase: Phrase): boolean {
   );
 }
 
-/** The phrases that add something to `text`; one that repeats an earlier phrase is left out too. */
+/** The phrases that `text` does not already contain, without duplicates. */
 export function notSaidIn(text: Phrase, phrases: readonly Phrase[]): Phrase[] {
   const fresh = phrases.filter((phrase) => !isSaidIn(text, phrase));
   return [...Map.groupBy(fresh, (phrase) => tokens(phrase).trim() || phrase).values()].flatMap((same) =>

@@ -230,7 +230,7 @@ export function timingPhrases(timing: unknown, language: string): Phrase[] {
   const written = writtenText({ ...repeat, code: timing['code'] }, loose);
   return [
     ...says,
-    // The name of a schedule may say more than its members: "daily except Sundays".
+    // A schedule's name may add information to its structured members, e.g. "daily except Sundays".
     ...notSaidIn(joinPhrases(says), [scheduleName(timing['code'], language)]),
     ...(isEmptyPhrase(written) ? [] : [['(', keyedPhrase('unclear-schedule', { written }), ')']]),
   ];

@@ -48,7 +48,7 @@ export function quantityUnitText(quantity: unknown): string {
   const name =
     quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') ? conceptName(quantity, 'en') : '';
   const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
-  // A code such as `/wk` does not say what is counted: only "glasses per week" does.
+  // A code such as `/wk` omits what is counted, so the unit text ("glasses per week") is needed.
   const isPartial = /^(1?\/|1$|\{)/.test(textOf(code) ?? '') && !/^per /i.test(textOf(unit) ?? '');
   const isCoded =
     /unitsofmeasure/.test(textOf(quantity['system']) ?? '') && nonEmptyText(code) !== undefined && !isPartial;

@@ -59,8 +59,8 @@ const WORDS: readonly (readonly [RegExp, readonly ResultFlag[]])[] = [
 ];
 
 /**
- * The flags that an interpretation stands for; undefined when it is a finding in words, such as "Atrial fibrillation".
- * Its codes decide, except that words may add what a code cannot say: `H` with the text "Critical high".
+ * The flags for an interpretation; undefined if it is a free-text finding such as "Atrial fibrillation".
+ * Codes take precedence, but the text can refine them, as in `H` with the text "Critical high".
  */
 export function interpretationFlags(concept: unknown): readonly ResultFlag[] | undefined {
   const coded = conceptCodes(concept)
@@ -80,7 +80,7 @@ export function interpretationFlags(concept: unknown): readonly ResultFlag[] | u
   return [...new Set(flags.flat())];
 }
 
-/** The flags in the source's interpretations; undefined if it gave none that we know. */
+/** The flags from the source's interpretations; undefined if none is recognised. */
 export function sourceFlags({ interpretation }: JsonObject): ResultFlag[] | undefined {
   const said = [interpretation ?? []].flat().map(interpretationFlags);
   return said.some((flags) => flags !== undefined) ? said.flatMap((flags) => flags ?? []) : undefined;
@@ -96,7 +96,7 @@ export const unknownFlags = ({ interpretation }: JsonObject): string[] =>
     .filter((concept) => !codingsOf(concept).some(({ system }) => /hl7\.org|snomed/.test(system)))
     .flatMap((concept) => labelsOf(concept)[0] ?? []);
 
-/** Interpretations that are findings of their own: "Resistant", "Atrial fibrillation". */
+/** Interpretations that are findings rather than flags, e.g. "Resistant" or "Atrial fibrillation". */
 export const interpretationFindings = (part: JsonObject, language: string): Phrase[] =>
   [part['interpretation']]
     .flat()
@@ -120,7 +120,7 @@ function outside(value: number, comparator: string, [low, high]: ReferenceRange)
   return undefined;
 }
 
-/** The vital sign that the codes of a part name. */
+/** The vital sign identified by the codes of an Observation or component. */
 export const vitalSignOfPart = (part: JsonObject): VitalSign | undefined =>
   loincCodesOf(part['code']).flatMap((code) => measuredSignOf(code) ?? [])[0];
 
@@ -148,18 +148,18 @@ export function flagsByRanges(
       : sideOf(usual);
   const flags: ResultFlag[] = side === undefined ? [] : [side];
   if (therapeutic === 'high') flags.push('above-therapeutic');
-  // An INR of 1.0 is below the therapeutic range, and normal for whoever takes no warfarin.
+  // An INR of 1.0 is below the therapeutic range, but normal for a patient who is not on warfarin.
   if (therapeutic === 'low' && usual.length === 0) flags.push('below-therapeutic');
   return flags;
 }
 
-/** The laboratory's normal ranges, or else those that it recommends. */
+/** The laboratory's normal ranges, falling back to its recommended ranges. */
 export function usualRanges(part: JsonObject, patient: PatientDemographics): ReferenceRange[] {
   const normal = referenceRanges(part, patient);
   return normal.length > 0 ? normal : referenceRanges(part, patient, 'recommended');
 }
 
-/** A value in the unit of its sign. With a bound, the true value lies beyond it. */
+/** A value in the vital sign's standard unit. If `bound` is set, the true value lies beyond it. */
 interface Sample {
   readonly sign: VitalSign;
   readonly value: number;

@@ -23,18 +23,18 @@ export interface LabResult extends DatedResult {
   readonly recordId: string;
   /** The date as it was written; undefined if there is none. */
   readonly written: string | undefined;
-  /** As the laboratory wrote it, with its unit: `< 5 ng/L`, `No growth`. */
+  /** The value and unit as the laboratory reported them, e.g. `< 5 ng/L` or `No growth`. */
   readonly text: Phrase;
-  /** In the unit of the series; undefined for a result in words. */
+  /** The value in the unit of the series; undefined for a text result. */
   readonly value: number | undefined;
   /** Whether `value` was converted from the unit in `text`. */
   readonly isConverted: boolean;
   /** Set if the value is only a bound, and the true value lies below or above it. */
   readonly bound: '<' | '>' | undefined;
   readonly flags: readonly ResultFlag[];
-  /** Set if it was not checked for urgent values. */
+  /** Set if the result was not checked against urgent limits. */
   readonly unchecked: UncheckedReason | undefined;
-  /** Such as `preliminary`; '' for a plain final result. */
+  /** The status, e.g. `preliminary`; '' for a plain final result. */
   readonly status: Phrase;
 }
 
@@ -42,14 +42,17 @@ export interface LabResult extends DatedResult {
 export interface LabResultSeries {
   /** Identifies the test across records and units. */
   readonly test: string;
-  /** A search for any of these finds every record with this test. */
+  /** Search keywords, each of which finds every record with this test. */
   readonly keywords: readonly string[];
-  /** Whether its LOINC codes alone say which test it is, without the reports and specimens around the results. */
+  /** Whether the LOINC codes alone identify the test, without the enclosing reports and specimens. */
   readonly isSelfContained: boolean;
   readonly name: Phrase;
-  /** The unit of the newest number. */
+  /** The unit of the newest numeric result. */
   readonly unit: string;
-  /** The laboratory's range at the newest result that has one, in `unit`; null if none is certain. */
+  /**
+   * The laboratory's range from the newest result that has one, in `unit`; null if no range is known to
+   * apply.
+   */
   readonly range: ReferenceRange | null;
   /** Oldest first. */
   readonly results: readonly LabResult[];
@@ -68,8 +71,9 @@ interface Found {
 }
 
 /**
- * Every result in numbers or words, by test, the most recently measured test first. A vital sign is included only if a laboratory
- * measured it, such as glucose. Amended and struck results, and those of other people, are left out.
+ * Groups all numeric and text results by test, most recently measured test first. A vital sign is included
+ * only if a laboratory measured it, such as glucose. Results that were amended, entered in error or belong to
+ * other people are left out.
  */
 export function labResultSeries(records: readonly SeriesRecord[], context: RecordContext): LabResultSeries[] {
   const found = records
@@ -91,7 +95,8 @@ function resultsIn({ recordId, resource: json }: SeriesRecord, context: RecordCo
   const identified = (part: JsonObject) => ({ part, identity: testIdentity(part, resource, context) });
   if (isReport) {
     const [text, status] = [conclusionOf(resource, context.language), resultStatus(resource, true)];
-    // A conclusion is a comment on results that are screened themselves, or else the only result that there is.
+    // If the report has results, they are screened and the conclusion is only a comment. Otherwise the
+    // conclusion is the only result, and is marked as unchecked.
     const unchecked = resource['result'] === undefined ? 'value' : undefined;
     const result = {
       ...base,
@@ -133,7 +138,7 @@ function resultsIn({ recordId, resource: json }: SeriesRecord, context: RecordCo
         },
         unit: reported?.unit ?? '',
         unitText: quantityUnitText(part['valueQuantity'] ?? standard['valueQuantity']),
-        // Of several ranges that may apply, none is certain.
+        // If several ranges may apply, none is used.
         range: ranges.length === 1 ? ranges[0] : undefined,
       },
     ];
@@ -146,19 +151,22 @@ const conclusionOf = (report: JsonObject, language: string): Phrase =>
     ...uniquePhrases(conceptNames(report['conclusionCode'], language)),
   ]);
 
-/** A number of one result in the unit of another; undefined if there is no exact conversion. */
+/**
+ * Converts a number from the unit of one result to that of another; undefined if there is no exact
+ * conversion.
+ */
 function convert(value: number | undefined, from: Found, to: Found): number | undefined {
   if (value === undefined || ucumOf(from.unit) === ucumOf(to.unit)) return value;
   return convertLabValue(value, from.unit, to.unit, from.identity.analyte);
 }
 
-/** The results of one series, newest first, and the one whose unit and name the series takes. */
+/** The results of one series, newest first. `lead` supplies the series' unit and name. */
 interface Group {
   readonly lead: Found;
   readonly members: Found[];
 }
 
-/** Results in words go with the newest numbers. */
+/** Splits a test's results by unit. Text results join the group of the newest numeric result. */
 function splitByUnit(test: readonly Found[]): Group[] {
   const lead = test.find(({ result }) => result.value !== undefined) ?? test[0];
   const groups: Group[] = lead === undefined ? [] : [{ lead, members: [] }];
@@ -195,7 +203,7 @@ function seriesOfGroup({ lead, members }: Group, context: RecordContext): LabRes
   };
 }
 
-/** LOINC's `[Mass/volume]` says what the unit beside it says better. */
+/** Removes a LOINC property such as `[Mass/volume]`, which is redundant next to the unit. */
 const withoutProperty = (name: Phrase): Phrase =>
   typeof name === 'string' ? name.replace(/ \[[^\]]+\](?= (in|by|of) )/, '') : name;
 
@@ -209,7 +217,7 @@ function keywordsOfTest(part: JsonObject, resource: JsonObject, analyte: Analyte
       ...analyte.codes.map((code) => `loinc:${code}`),
       ...[analyte.name, ...analyte.aliases].flatMap(longestWord),
     ];
-  // A test without a code of its own is found by its panel.
+  // A test without its own code is searched for by its panel's code.
   const code = loincOf(part) ?? loincOf(resource);
   const [word = 'type:observation'] = longestWord(conceptName(resource['code'], 'en'));
   return [code === undefined ? word : `loinc:${code}`];

@@ -20,11 +20,17 @@ const labSeriesIn = (context: RecordContext): LabResultSeries[] =>
     context,
   );
 
-/** Newborns are weighed in grams, and small children to ten grams: doses are calculated from it. */
+/**
+ * Weights are shown in grams for newborns and to ten grams for small children, because doses are calculated
+ * from them.
+ */
 const GRAMS_BELOW_KG = 5;
 const TWO_PLACES_BELOW_KG = 20;
 
-/** The unit and precision in which the values of a sign are read, given the largest. Conversion leaves digits that nobody measured. */
+/**
+ * The display unit and precision for a vital sign, given its largest value. Rounding removes the spurious
+ * digits that unit conversion adds.
+ */
 export function signScale(ucum: string, largest: number): { unit: string; factor: number; places: number } {
   if (ucum === WEIGHT.ucum && largest < GRAMS_BELOW_KG) return { unit: 'g', factor: 1000, places: 0 };
   const isSmallChild = ucum === WEIGHT.ucum && largest < TWO_PLACES_BELOW_KG;
@@ -32,7 +38,7 @@ export function signScale(ucum: string, largest: number): { unit: string; factor
   return { unit: unitText(ucum), factor: 1, places };
 }
 
-/** Readings with their unit once, and a dash for what was not measured. */
+/** Formats readings with a single unit at the end, and a dash for each missing value. */
 function readingsPhrase(
   readings: readonly (SeriesReading | undefined)[],
   ucum: string,

@@ -1,4 +1,7 @@
-/** Chooses the results that a summary shows: the newest of each test, and whatever is not known to be older. */
+/**
+ * Chooses the results that a summary shows: the newest of each test, plus any result that is not known to be
+ * older.
+ */
 import { isFromMessage } from '../../hl7/names.ts';
 import { isSusceptibility } from '../../laboratory/microbiology.ts';
 import { at, type Resource } from '../../resource.ts';
@@ -28,9 +31,9 @@ const isSettled = ({ resource }: DatedResult): boolean =>
   resource['dataAbsentReason'] === undefined;
 
 /**
- * The results of one test that no other replaces, newest first. Two results from the same time or report are
- * both kept, such as two organisms in one culture. A preliminary or failed result does not replace the last
- * final one, and a susceptibility never replaces that of another isolate.
+ * The results of one test that have not been superseded, newest first. Two results from the same time or
+ * report are both kept, such as two organisms in one culture. A preliminary or failed result does not replace
+ * the last final one, and a susceptibility never replaces a susceptibility of another isolate.
  */
 export function currentResults<T extends DatedResult>(results: readonly T[], context: RecordContext): T[] {
   const sorted = results.toSorted((a, b) => b.fromMs - a.fromMs || 0);
@@ -40,7 +43,8 @@ export function currentResults<T extends DatedResult>(results: readonly T[], con
 }
 
 /**
- * A susceptibility from an HL7 message whose isolate is unknown could belong to any, so it replaces nothing.
+ * If the isolate of an HL7 susceptibility is unknown, it could be any isolate, so the result replaces
+ * nothing.
  */
 function isolateKey(resource: Resource, context: RecordContext): unknown {
   if (!isFromMessage(resource)) return isolateOf(resource, context);
@@ -51,7 +55,8 @@ function unreplaced<T extends DatedResult>(sorted: readonly T[], context: Record
   const newest = [sorted[0], sorted.find(isSettled)].flatMap((one) => one ?? []);
   const isBeside = (one: T, other: T): boolean => {
     if (one.toMs >= other.fromMs && one.fromMs <= other.toMs) return true;
-    // A report of a whole stay may list a number for every day, and those do replace each other.
+    // A report for a whole stay may list a numeric value for every day, and later values do supersede earlier
+    // ones.
     const report =
       one.resource['valueQuantity'] === undefined ? parentsOf(one.resource, context).at(-1) : undefined;
     return report !== undefined && report === parentsOf(other.resource, context).at(-1);

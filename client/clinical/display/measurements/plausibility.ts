@@ -16,7 +16,7 @@ export const gatewayQualityFlags = (resource: JsonObject): string[] =>
     .flatMap(({ code }) => textOf(code) ?? [])
     .filter((code) => code !== 'segment' && code !== 'day');
 
-/** Whether a sensor can plausibly report it. `margin` widens the limits by a factor. */
+/** Whether a value is within a sensor's plausible range. `margin` widens the limits by a factor. */
 const isWithinLimits = (value: number, { plausible: [low, high] }: VitalSign, margin = 1): boolean =>
   value >= low / margin && value <= high * margin;
 

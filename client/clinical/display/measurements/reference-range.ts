@@ -14,7 +14,7 @@ export interface PatientDemographics extends UrgentContext {
 
 export type ReferenceRange = readonly [low: number | undefined, high: number | undefined];
 
-/** By FHIR's referencerange-meaning. Other types, such as a toxic range, are not used. */
+/** Patterns for FHIR's referencerange-meaning codes. Other types, such as a toxic range, are not used. */
 const RANGE_TYPES = {
   normal: /^(normal|reference)/,
   recommended: /^recommended/,
@@ -53,7 +53,7 @@ function inValueUnit(
   const to = unitOf(part['valueQuantity']);
   if (bound === undefined || from === undefined || to === undefined || ucumOf(from) === ucumOf(to))
     return bound;
-  // convertUnit is for vital signs, and takes every concentration for glucose.
+  // convertUnit handles only vital signs, and assumes that every concentration is glucose.
   return parseLabUnit(to)?.kind === 'moles' || parseLabUnit(from) !== undefined
     ? convertLabValue(bound, from, to, analyteIn(part['code']))
     : convertUnit(bound, ucumOf(from), ucumOf(to));
@@ -73,7 +73,10 @@ const AGE =
   /^(y(ea)?rs?|months?|weeks?|days?|j|lj|jahren?|monaten?|wochen?|tagen?|ans?|mois|años?|meses|anni|mesi|jaar)\b/i;
 const RANGE_TEXT_LENGTH_MAX = 200;
 
-/** `3.5 - 5.0`, `< 14 ng/L`, `bis 1,2` or `4,500-11,000`: each way to read it. */
+/**
+ * Parses a range such as `3.5 - 5.0`, `< 14 ng/L`, `bis 1,2` or `4,500-11,000`, and returns every possible
+ * interpretation.
+ */
 function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
   if (written.length > RANGE_TEXT_LENGTH_MAX) return [];
   const text = written
@@ -84,7 +87,7 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
     .replace(AT_LEAST, '>');
   const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];
   const unit = rest !== '' && parseLabUnit(rest) !== undefined ? rest : undefined;
-  // More numbers mean more than one range.
+  // Further numbers mean that the text holds more than one range.
   if (unit === undefined && /\d/.test(rest)) return [];
   if (AGE.test(rest) && rest !== textOf(at(part, 'valueQuantity', 'unit'))) return [];
   const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
@@ -94,14 +97,14 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
     return isValid ? [[low, high]] : [];
   });
   const distinct = [...new Map(readings.map((range) => [range.join(), range])).values()];
-  // Cells per microlitre are whole numbers, so there a separator groups thousands.
+  // Cell counts per microlitre are whole numbers, so their separator is a thousands separator.
   const { kind, scale = Infinity } = parseLabUnit(unit ?? unitOf(part['valueQuantity']) ?? '') ?? {};
   const whole = distinct.filter((range) => range.every((side) => side === undefined || side % 1 === 0));
   const largest = whole.toSorted((a, b) => (b[1] ?? b[0] ?? 0) - (a[1] ?? a[0] ?? 0)).slice(0, 1);
   const converted = (kind === 'count' && scale < 2e6 && largest.length > 0 ? largest : distinct).map(
     ([low, high]): ReferenceRange => [inValueUnit(low, unit, part), inValueUnit(high, unit, part)],
   );
-  // The two readings are a thousandfold apart, so a value near one of them settles it.
+  // The two interpretations differ by a factor of 1,000, so pick the one that the value is close to.
   const value = decimalOf(at(part, 'valueQuantity', 'value')) ?? Number.NaN;
   const near = converted.filter(([low = 0, high = 0]) => low > 0 && value >= low / 5 && value <= high * 5);
   return near.length === 1 ? near : converted;
@@ -110,7 +113,7 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
 /** NaN if the number cannot have been written with this decimal mark. */
 function parseNumber(text: string, decimalMark: '.' | ','): number {
   const [whole = '', fraction = '0', ...others] = text.split(decimalMark);
-  // Groups of two are Indian: 1,50,000.
+  // Indian notation groups digits in pairs: 1,50,000.
   const isWhole = /^[-+]?(\d+|[1-9]\d{0,2}(\D\d{2,3})*\D\d{3})$/.test(whole);
   if (!isWhole || others.length > 0) return Number.NaN;
   return Number(`${whole.replaceAll(/[.,'’ ]/g, '')}.${fraction}`);

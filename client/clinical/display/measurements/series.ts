@@ -40,14 +40,14 @@ export interface SeriesReading {
   readonly flags: readonly string[];
   /** Flags from the laboratory's own range, or from the normal range for the patient's age. */
   readonly outside: readonly ResultFlag[];
-  /** Set if it was not checked for urgent values. */
+  /** Set if the reading was not checked against urgent limits. */
   readonly unchecked?: UncheckedReason;
 }
 
 /** Every reading of one sign, in order of time. */
 export interface Series {
   readonly sign: VitalSign;
-  /** The usual range at the patient's age at the newest reading; undefined where a number alone says nothing. */
+  /** The normal range for the patient's age at the newest reading; undefined if no fixed range applies. */
   readonly usual: readonly [low: number, high: number] | undefined;
   readonly readings: readonly SeriesReading[];
 }
@@ -95,7 +95,7 @@ function coveredBy({ writer, resource, isAmended }: SeriesRecord): string[] {
     );
 }
 
-/** Whether it is a measurement of the patient at all. */
+/** Whether the resource is a valid measurement of this patient. */
 export function isCounted(resource: JsonObject, context: RecordContext): boolean {
   const { standing } = statusRuleOf(resource);
   // Some laboratories leave the status `registered` beside the first result.

@@ -1,6 +1,7 @@
 /**
- * Decides whether two results are of the same test. A name or a code is not enough: the specimen, the timing and, for a
- * susceptibility, the organism belong to the test too. Words may keep two results apart, but only a code or a whole name joins them.
+ * Decides whether two results are of the same test. A name or a code is not enough: the specimen, the timing
+ * and, for a susceptibility, the organism are part of the test's identity too. Free text can separate two
+ * results, but only a code or an exact name can group them.
  */
 import { categoryOf } from '../../category.ts';
 import { isFromMessage } from '../../hl7/names.ts';
@@ -23,11 +24,11 @@ import { isEmptyPhrase, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 
 export interface TestIdentity {
-  /** The same for results of the same test, in whatever unit. */
+  /** Equal for all results of the same test, regardless of unit. */
   readonly key: string;
-  /** Set if it is one of the common tests on blood. */
+  /** Set for common blood tests. */
   readonly analyte: Analyte | undefined;
-  /** What distinguishes it from other tests of the same name: organism, specimen, site, timing. */
+  /** Details that distinguish the test from others of the same name: organism, specimen, site, timing. */
   readonly qualifiers: readonly Phrase[];
 }
 
@@ -41,15 +42,18 @@ const TIMING =
 const wordsIn = (name: Phrase, pattern: RegExp): string[] =>
   typeof name === 'string' ? (name.toLowerCase().match(pattern) ?? []) : [];
 
-/** Whether a label such as "Urine electrolytes" names a specimen other than blood, and no blood beside it. */
+/**
+ * Whether a label such as "Urine electrolytes" names a specimen other than blood and does not also name
+ * blood.
+ */
 export const namesOtherSpecimen = (label: string): boolean =>
   wordsIn(label, OTHER_SPECIMEN).length > 0 && !namesBlood(label);
 
 /** The test that a value belongs to. */
 export interface IdentifiedTest {
-  /** Undefined if neither a code nor a whole name says so. */
+  /** Undefined if neither a code nor an exact name identifies the test. */
   readonly test: Test | undefined;
-  /** The LOINC code that it has or stands for; undefined if it has only a name. */
+  /** The value's LOINC code, direct or mapped; undefined if it has only a name. */
   readonly loinc: string | undefined;
   readonly isCoded: boolean;
   readonly specimen: 'blood' | 'other';
@@ -57,11 +61,11 @@ export interface IdentifiedTest {
   readonly testIfBlood?: Test | undefined;
   /** The specimen that the result, its panel or its report names, unless it is plain blood. */
   readonly specimenNames: readonly Phrase[];
-  /** The unit that the writer's institution gives a bare number. */
+  /** The unit that the writer's institution assumes for a value without one. */
   readonly assumedUnit: string | undefined;
 }
 
-/** The institution's codes come first, then standard codes, then a whole name. */
+/** Identifies a test by the institution's local codes, then by standard codes, then by exact name. */
 export function identifyTest(part: JsonObject, resource: JsonObject, context: RecordContext): IdentifiedTest {
   const local = localMeaningOf(resource, context);
   const mapped = local?.codes.find(({ code }) => labelsOf(part['code']).includes(code));
@@ -74,7 +78,8 @@ export function identifyTest(part: JsonObject, resource: JsonObject, context: Re
 
   const name = conceptName(part['code'], 'en');
   const specimen = specimenName(resource, context);
-  // LOINC names the specimen. A name such as "Glucose" does not, but the panel or report around it may.
+  // A LOINC code implies the specimen. A name such as "Glucose" does not, but the enclosing panel or report
+  // may name it.
   const around =
     loinc === undefined && isEmptyPhrase(specimen)
       ? [resource, ...parentsOf(resource, context)].filter((one) => one !== part)
@@ -92,14 +97,17 @@ export function identifyTest(part: JsonObject, resource: JsonObject, context: Re
   return {
     ...found,
     test: test && { ...test, unit: test.unit ?? limited?.unit },
-    // An unknown code may well be a urine test, and then so are the institution's limits for it.
+    // An unknown code may itself be a urine test, so the institution's limits for that code still apply.
     specimen: isOther && (test === undefined || test.unit !== undefined) ? 'other' : 'blood',
     testIfBlood: isOther && coded === undefined ? testDespiteLabels(name, labels) : undefined,
     specimenNames: shown.filter((one) => !isEmptyPhrase(one)),
   };
 }
 
-/** "Pleural fluid" is a specimen. A label that only mentions one, such as "fluid overload", may be about something else. */
+/**
+ * "Pleural fluid" is a specimen, but a label such as "fluid overload" only contains a specimen word and may
+ * mean something else.
+ */
 function testDespiteLabels(name: Phrase, labels: readonly Phrase[]): Test | undefined {
   if (typeof name !== 'string') return undefined;
   const [, bare = name, aside = ''] = /^([^()]+)\((.+)\)$/.exec(name) ?? [];
@@ -138,7 +146,7 @@ export function testIdentity(part: JsonObject, resource: JsonObject, context: Re
   const name = conceptName(part['code'], 'en');
   const { test, loinc, specimenNames } = identifyTest(part, resource, context);
   const analyte = loinc === undefined ? test?.analyte : analyteByCode(loinc);
-  // A laboratory may send one code for several tests, and tell them apart in its own words.
+  // A laboratory may send one code for several tests and distinguish them only by their text.
   const own =
     (loinc ?? analyte) === undefined || /\[.+\]/.test(JSON.stringify(name))
       ? []
@@ -164,10 +172,10 @@ export const loincOf = (part: JsonObject): string | undefined => loincCodesOf(pa
 
 const hasAnalyteCode = ({ code }: JsonObject): boolean => loincCodesOf(code).some(analyteByCode);
 
-/** The specimen of a result or of its report, unless it is blood or the test's name says it already. */
+/** The specimen of a result or of its report, unless it is blood or is already part of the test's name. */
 export function specimenOf(resource: JsonObject, context: RecordContext): Phrase {
   const name = specimenName(resource, context);
-  // An analyte's code means blood, and a specimen's label is often only a number or a kind of tube.
+  // An analyte code implies blood, and a specimen's label is often only a number or a tube type.
   return typeof name === 'string' && hasAnalyteCode(resource)
     ? wordsIn(name, OTHER_SPECIMEN).join(' ')
     : unsaid(name, resource, context);
@@ -197,7 +205,7 @@ function mayHaveOrganism(resource: JsonObject): boolean {
   return ['laboratory', 'other'].includes(categoryOf(resource));
 }
 
-/** The isolate that a susceptibility was tested on: the nearest result above it with a finding in words. */
+/** The isolate that a susceptibility was tested on: the nearest parent result with a text finding. */
 export function isolateOf(resource: JsonObject, context: RecordContext): JsonObject | undefined {
   if (!mayHaveOrganism(resource)) return undefined;
   const parents = parentsOf(resource, context);
@@ -210,12 +218,15 @@ export function isolateOf(resource: JsonObject, context: RecordContext): JsonObj
   return results.find((one) => !isEmptyPhrase(findingIn(one, context))) ?? results.find(isEnteredInError);
 }
 
-/** The name of that isolate. A result from an HL7 message carries it too, for readers who have not opened the culture. */
+/**
+ * The name of a susceptibility's isolate. HL7 results carry a copy of it, for readers who have not opened the
+ * culture.
+ */
 export function organismOf(resource: JsonObject, context: RecordContext): Phrase {
   const isolate = isolateOf(resource, context);
   const found = isolate === undefined ? '' : findingIn(isolate, context);
   const carried = (isFromMessage(resource) && textOf(at(resource, 'derivedFrom', 'display'))) || '';
-  // It may add a number, which tells two isolates of one species apart.
+  // The copied name may end in a number that distinguishes two isolates of one species.
   return isEmptyPhrase(found) || (typeof found === 'string' && carried.startsWith(`${found} #`))
     ? carried
     : found;
@@ -235,7 +246,7 @@ export function derivedResults(isolate: JsonObject, context: RecordContext): Res
   return index.get(isolate) ?? [];
 }
 
-/** Report, organism and susceptibility panel, and one to spare. */
+/** Maximum nesting depth: report, organism and susceptibility panel, plus one spare level. */
 const PARENTS_MAX = 4;
 const parentsByContext = new WeakMap<RecordContext['resources'], Map<unknown, JsonObject>>();
 

@@ -23,7 +23,7 @@ const STATES: Readonly<Record<string, DisplayMessageKey>> = {
   recurrence: 'recurrence',
   relapse: 'relapse',
 };
-/** Remission does not count as ended, because clinicians must still know about the cancer. */
+/** Remission does not count as ended, because clinicians still need to know about the cancer. */
 const ENDED: ReadonlySet<string> = new Set(['inactive', 'resolved']);
 /** For each verification status: the label before the condition, and the status's own name shown after it. */
 const CERTAINTY: Readonly<Record<string, readonly [label: DisplayMessageKey, own: DisplayMessageKey]>> = {
@@ -41,7 +41,7 @@ const letterOf = (condition: JsonObject): string => {
   return LETTERS[firstConceptCode(extension?.['valueCoding'] ?? extension?.['valueCode'])] ?? '';
 };
 
-/** From the onset to the end, each as it was written. */
+/** The period from onset to abatement, with both ends as written. */
 function onsetToAbatement(onset: DisplayTime | null, abatement: DisplayTime | null): DisplayTime | null {
   if (onset === null || abatement === null)
     return onset ?? (abatement && { ...abatement, start: null, end: abatement.start ?? abatement.end });

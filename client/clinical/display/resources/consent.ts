@@ -20,7 +20,8 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   const named = (...members: string[]): Phrase =>
     joinPhrases(members.flatMap((member) => conceptNames(provision[member], language)));
   const [things, purpose] = [named('code', 'class'), named('purpose')];
-  // "Allows life support" and "allows her agent: life support" are not the same wish.
+  // The actor changes the meaning: "allows life support" differs from "allows the patient's agent: life
+  // support".
   const who = objectsOf(provision['actor']).map((actor) =>
     joinPhrases(
       [

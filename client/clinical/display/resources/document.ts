@@ -10,7 +10,7 @@ import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
 import { choiceText } from '../datatypes/value.ts';
 
-/** Enough for a letter of a few pages; anything longer is opened as a file. */
+/** Maximum length of inline text. It fits a letter of a few pages; anything longer is opened as a file. */
 const FILE_TEXT_LENGTH_MAX = 4_000;
 
 /**

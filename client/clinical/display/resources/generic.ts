@@ -87,7 +87,7 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'device',
     names: 'type deviceName.name modelNumber',
     details: 'manufacturer modelNumber safety',
-    // The day of manufacture would be taken for the day of the implantation.
+    // No time is shown, because the manufacture date would be mistaken for the implantation date.
     times: '',
   },
   DeviceUseStatement: {

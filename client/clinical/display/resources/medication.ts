@@ -32,7 +32,10 @@ import { quantityText, quantityUnitText, ratioText } from '../datatypes/value.ts
 /** Bounds the work for products that contain each other. */
 const INNER_PRODUCTS_MAX = 16;
 
-/** Each ingredient with its strength, unless the name of the product says both. One may be a Medication itself. */
+/**
+ * Each ingredient with its strength, unless the product name includes both. An ingredient may itself be a
+ * Medication.
+ */
 function ingredientPhrases(
   medication: JsonObject,
   name: Phrase,
@@ -49,7 +52,8 @@ function ingredientPhrases(
     // Epic writes a strength as a ratio to itself.
     const amount = quantityText(ratio['numerator']);
     const strength = amount === quantityText(ratio['denominator']) ? amount : ratioText(ratio);
-    // "500 mg" in a name is per tablet or capsule. Per mL, gram or hour it is another strength.
+    // "500 mg" in a name means per tablet or capsule. The same amount per mL, gram or hour is a different
+    // strength.
     const isPerPiece =
       (decimalOf(at(ratio, 'denominator', 'value')) ?? 1) === 1 &&
       !/^([mµudk]?[lg]|h|d)$|lit(er|re)|gram|hour/i.test(quantityUnitText(ratio['denominator']));
@@ -71,7 +75,10 @@ function ingredientPhrases(
   });
 }
 
-/** Another name of the same product, if it has a number that `name` lacks: the strength is often only there. */
+/**
+ * Finds another name of the product that has a number missing from `name`, since the strength is often given
+ * only there.
+ */
 function nameWithStrength(name: Phrase, others: readonly unknown[]): Phrase {
   const numbersOf = (text: string): string[] => text.replaceAll(',', '.').match(/\d+(\.\d+)?/g) ?? [];
   const known = new Set(numbersOf(JSON.stringify(name)).map(Number));
@@ -91,7 +98,10 @@ interface Product {
   readonly details: readonly Phrase[];
 }
 
-/** A Medication by its name, else by its ingredients. @param from the resource that contains or refers to it */
+/**
+ * Describes a Medication by its name, falling back to its ingredients.
+ * @param from the resource that contains or refers to it
+ */
 function productOf(
   medication: JsonObject,
   from: JsonObject,
@@ -100,7 +110,7 @@ function productOf(
 ): Product {
   const { code, form } = medication;
   const coded = conceptName(code, context.language);
-  // A code alone may say no more than that it is a substance.
+  // A bare code may be a generic one that only means "substance".
   const isNamed = [at(code, 'text'), ...displaysOf(code)].some((one) => nonEmptyText(one) !== undefined);
   const given = isNamed ? coded : (nonEmptyText(alias) ?? '');
   const inside = joinPhrases(ingredientPhrases(medication, given, from, context), ' + ');
@@ -208,7 +218,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
   const isBounded = bounds.length > 0 && bounds.length === objectsOf(request['dosageInstruction']).length;
   const last = isBounded ? bounds.toSorted().at(-1) : undefined;
   const draft = drugDraft(request, context, request['dosageInstruction'], start);
-  // US Core: what a patient takes by her own choice is a reported "plan".
+  // US Core records self-medication as a reported "plan".
   const isReported = request['reportedBoolean'] === true || isObject(request['reportedReference']);
   // GP Connect: a "plan" with a prescription type authorises the prescriptions that are issued under it.
   const isAuthorisation = objectsOf(request['extension']).some(({ url }) =>

@@ -28,7 +28,7 @@ import { choiceText, notesPhrase, quantityUnitText, unitText } from '../datatype
 
 export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
 
-/** A result that was measured further than this from the time of its report is quoted with its own time. */
+/** A result measured more than this long before or after its report is shown with its own time. */
 const OTHER_DAY_MS = DAY_MS;
 
 /** The form of LOINC's long names: `Cholesterol in LDL [Mass/volume] in Serum or Plasma`. */
@@ -48,7 +48,8 @@ export function observationTitle(part: JsonObject, language: string): Phrase {
   const isPlain =
     nonEmptyText(at(part, 'code', 'text')) === undefined || displays.includes(name) || name === sign?.display;
   if (!isPlain) return name;
-  // A monitor's names, such as MDC_PULS_OXIM_SAT_O2, are for machines. Those of pressures say how they were measured.
+  // Monitor names such as MDC_PULS_OXIM_SAT_O2 are replaced. Invasive pressures keep theirs, which state the
+  // measurement method.
   const isDeviceName = name.startsWith('MDC_') && !/PRESS_BLD_(?!NONINV)/.test(name);
   if (sign !== undefined && (isDeviceName || conceptCodes(part['code']).includes(sign.code)))
     return keyedPhrase(`sign.${sign.code}` as DisplayMessageKey);
@@ -134,7 +135,7 @@ export const boundedText = (number: string, bound: '<' | '>' | undefined): Phras
     ? number
     : keyedPhrase(bound === '<' ? 'below-limit' : 'above-limit', { limit: number });
 
-/** What an Observation or a component found, in a number or in words; '' if it says nothing. */
+/** The numeric or text result of an Observation or component; '' if there is none. */
 export function resultOf(part: JsonObject, language: string): Phrase {
   const row = rowText(part);
   const lines = normalizeLines(textOf(part['valueString']) ?? '');
@@ -154,7 +155,7 @@ function absentValue(part: JsonObject, language: string): Phrase {
   return isEmptyPhrase(reason) ? '' : keyedPhrase('no-result', { reason });
 }
 
-/** What a reader must know of a result's status wherever it is quoted: `preliminary`, `Cancelled`; '' if it is final. */
+/** The status to show wherever a result is quoted, e.g. `preliminary` or `Cancelled`; '' if it is final. */
 export function resultStatus(resource: JsonObject, hasResult: boolean): Phrase {
   const { standing, word, aside = '' } = statusRuleOf(resource);
   if (standing === 'planned' && hasResult) return keyedPhrase('preliminary');
@@ -178,13 +179,13 @@ export function referencedResults(
     const isSeries = new Set(byName.get(JSON.stringify(found['code']))?.map(effectiveOf)).size > 1;
     const offsetMs =
       Date.parse(effectiveOf(found) ?? '') - Date.parse(effectiveOf(from) ?? textOf(from['issued']) ?? '');
-    // One later time on all results is that of their analysis, which would only be repeated.
+    // If all results share one later time, it is the time of analysis and is not repeated on each result.
     const isOfOtherDay = offsetMs < -OTHER_DAY_MS || (times.size > 1 && !(offsetMs <= OTHER_DAY_MS));
     const isUndatedReport = (effectiveOf(from) ?? from['issued']) === undefined;
     const isDated = isSeries || (isFromMessage(found) && (isOfOtherDay || isUndatedReport));
     return isEnteredInError(found) ? [] : [quotedResult(found, context, isDated)];
   };
-  // A culture shows each isolate with its susceptibilities, also if they were reported as panels of their own.
+  // A culture shows each isolate with its susceptibilities, even if they were reported as separate panels.
   const below = (found: JsonObject): JsonObject[] =>
     found['hasMember'] === undefined && isFromMessage(found) ? derivedResults(found, context) : [];
   const nested = new Set([...listed].flatMap(below));
@@ -293,14 +294,17 @@ export const observationRule: DisplayRule = (observation, context) => {
   };
 };
 
-/** Why a laboratory result or vital sign was not checked. A score or a habit is not expected to be, so it gets no remark. */
+/**
+ * The reason why a laboratory result or vital sign was not checked. Scores and habits are not expected to be
+ * checked, so they have no reason.
+ */
 export function uncheckedOf(
   observation: JsonObject,
   { measurements }: ScreenedObservation,
 ): UncheckedReason | undefined {
   if (measurements.some(isUrgent)) return undefined;
   const isResult = isLabResult(observation);
-  // Beside a known sign, a component such as the cuff size or the mean pressure is only a detail.
+  // Next to a known vital sign, a component such as the cuff size or the mean pressure is only a detail.
   const isBareSign =
     categoryOf(observation) === 'vital-signs' && measurements.every(({ test }) => !test?.unit);
   return measurements

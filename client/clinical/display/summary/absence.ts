@@ -12,7 +12,9 @@ type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations
  */
 export interface AbsenceStatement {
   readonly kind: 'none' | 'no-information';
-  /** The section that it is about: a problem list may well hold "no known allergies". */
+  /**
+   * The section that the statement refers to. A problem list, for example, may contain "no known allergies".
+   */
   readonly section: Section;
   readonly isWhole: boolean;
   readonly text: Phrase;
@@ -53,7 +55,7 @@ const BY_NAME = new Map(
   Object.values(ABSENT).map((one) => [renderPhrase(one.text, ENGLISH_DISPLAY_MESSAGES), one]),
 );
 
-/** The statement that a section has nothing at all. */
+/** The "none known" statement for a whole section. */
 export const noneKnownIn = (section: string): AbsenceStatement | undefined =>
   Object.values(ABSENT).find((one) => one.section === section && one.kind === 'none' && one.isWhole);
 
@@ -71,7 +73,10 @@ const SNOMED: Readonly<Record<string, keyof typeof ABSENT>> = {
   '787483001': 'no-known-devices',
 };
 
-/** What people type in place of a code. Each pattern must match the whole text: any tail could reverse it. */
+/**
+ * Free-text forms of the absence codes. Each pattern must match the whole text, because trailing words could
+ * reverse the meaning.
+ */
 const WRITTEN: readonly (readonly [pattern: RegExp, code: string])[] = [
   [/^(no (known )?(drug|medication|medicine) allerg(y|ies)|nkda)$/i, 'no-known-medication-allergies'],
   [/^no known food allerg(y|ies)$/i, 'no-known-food-allergies'],
@@ -88,7 +93,7 @@ const WRITTEN: readonly (readonly [pattern: RegExp, code: string])[] = [
     'no-known-medications',
   ],
 ];
-/** A "none" that does not say of what. */
+/** Matches a bare "none" that does not name its section. */
 const BARE_NONE = /^(none( known)?|nil( known)?|no known)$/i;
 
 /** Phrases that mean that allergies were not asked about. */
@@ -99,10 +104,10 @@ const UNASKED =
 const ONE_DENIED =
   /^(not?|keine?|aucune|pas d.|sin|geen) ?(known )?([\p{L}-]+ ?)?(all?erg|intol)\p{L}*( (to|à la|au|aux|à|a|gegen|auf|voor) [\p{L}-]+)?$/iu;
 
-/** A longer text says more than "none". */
+/** Maximum length of an absence statement. A longer text is assumed to say more than "none". */
 const ABSENCE_LENGTH_MAX = 80;
 
-/** The absence that a text states, if that is all it says. `section` is where the text was found. */
+/** Parses a text that consists only of an absence statement. `section` is where the text was found. */
 export function writtenAbsence(written: string, section: string): AbsenceStatement | undefined {
   if (written.length > ABSENCE_LENGTH_MAX) return undefined;
   const text = written.trim().replace(/\.$/, '');
@@ -115,7 +120,7 @@ export function writtenAbsence(written: string, section: string): AbsenceStateme
 }
 
 const CONCEPTS = ['code', 'medicationCodeableConcept', 'vaccineCode', 'type'] as const;
-/** The types in which a typed text can state an absence. */
+/** The resource types whose free text can state an absence. */
 const SECTIONS: Readonly<Record<string, Section | 'alerts'>> = {
   AllergyIntolerance: 'allergies',
   Condition: 'conditions',
@@ -146,7 +151,10 @@ const namesReaction = (allergy: JsonObject): boolean =>
         !isEmptyPhrase(name) && (typeof name !== 'string' || writtenAbsence(name, 'allergies') === undefined),
     );
 
-/** What a resource says about its whole section; undefined for an ordinary entry, and for one that says anything else. */
+/**
+ * The absence that a resource states for its whole section; undefined for an ordinary entry, or if the
+ * resource has other content too.
+ */
 export function absenceStatement(resource: JsonObject): AbsenceStatement | undefined {
   // "No known allergies" is not an absence if it was refuted or is no longer active.
   const states = conceptCodes([resource['verificationStatus'], resource['clinicalStatus']]);
@@ -161,7 +169,7 @@ export function absenceStatement(resource: JsonObject): AbsenceStatement | undef
     const written =
       typeof name === 'string' ? writtenAbsence(name, coded?.section ?? section ?? '') : undefined;
     const isCodeAlone = coded !== undefined && (section === undefined || saysOnlyItsCode(concept));
-    // Where code and text are both absences, the one that claims less counts.
+    // If both the code and the text state an absence, the narrower one is used.
     const isCodeNarrower = coded !== undefined && (!coded.isWhole || coded.kind === 'no-information');
     const found =
       written === undefined ? (isCodeAlone ? coded : undefined) : isCodeNarrower ? coded : written;

@@ -24,7 +24,10 @@ import {
 const isCurrent = ({ display }: Entry): boolean => display.standing === 'current';
 const isAllergyResource = ({ resource }: Entry): boolean => resource.resourceType === 'AllergyIntolerance';
 
-/** The most dangerous first. An allergy that one entry ends or refutes stays listed while another entry upholds it. */
+/**
+ * Lists allergies, most dangerous first. An allergy that one entry ends or refutes stays listed while another
+ * entry says it is current.
+ */
 export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNamer): Listing {
   const sorted = entries.toSorted(
     (a, b) =>

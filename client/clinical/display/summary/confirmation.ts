@@ -1,6 +1,6 @@
 /**
- * A clinician's confirmation of the medication list: a FHIR List that names the confirmed records by their ids. It quotes
- * nothing, so that nothing of an erased medicine stays in it.
+ * A clinician's confirmation of the medication list: a FHIR List that refers to the confirmed records by id.
+ * It copies none of their content, so an erased medicine leaves no text behind.
  */
 import { utf8 } from '#crypto';
 import { CONFIRMATION_CODE, isMedicationConfirmation } from '../../category.ts';
@@ -19,13 +19,15 @@ const ENTRY_SYSTEM = 'urn:phr-mesh:confirmed-entry';
 export interface ListConfirmation {
   readonly resource: Resource;
   readonly timeMs: number;
-  /** The lines with an entry that was added, changed, stopped or corrected since. */
+  /** The lines with an entry that was added, changed, stopped or corrected after the confirmation. */
   readonly changed: readonly Item[];
-  /** How many confirmed entries are on no line now, because they were erased or entered in error. */
+  /**
+   * The number of confirmed entries that are no longer listed, because they were erased or entered in error.
+   */
   readonly goneCount: number;
 }
 
-/** Survives new versions of an entry, unlike the id of its record. */
+/** A key that stays the same across versions of an entry, unlike its record id. */
 function entryKeyOf(resource: Resource): string | undefined {
   const key = versionKeyOf(resource);
   return key && digestHex(digest64(utf8(key)));

@@ -1,6 +1,7 @@
 /**
- * Recognises advance directives and refusals of treatment. Structure decides first: a denying Consent, `doNotPerform`, a
- * code or a category. Wording only adds to that, and counts least in findings, which report what happened.
+ * Recognises advance directives and refusals of treatment. Structured data is checked first: a denying
+ * Consent, `doNotPerform`, a code or a category. Free text can only add matches, and is given the least
+ * weight in findings, which report past events.
  */
 import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
@@ -16,7 +17,7 @@ export const DIRECTIVE_CODES: readonly string[] = [
   // Dutch categories: advance directive, treatment directive.
   ...'11341000146107 11291000146105'.split(' '),
 ];
-/** With those of FHIR's consent and flag categories, and ICD-10-CM's "do not resuscitate". */
+/** `DIRECTIVE_CODES` plus FHIR's consent and flag categories and ICD-10-CM's "do not resuscitate". */
 const CODES = [...DIRECTIVE_CODES, 'dnr', 'hcd', 'acd', 'adr', 'polst', 'advance-directive', 'z66'];
 /** Scopes and categories of consents about data or studies. */
 const NOT_TREATMENT = ['patient-privacy', 'research', '57016-8', 'idscl', 'infa', 'npp'];
@@ -24,7 +25,7 @@ const PROVISION_DEPTH_MAX = 8;
 
 export const DIRECTIVE_NAME =
   /advance (care |health ?care )?(directive|decision)|living will|patientenverfügung|wilsverklaring|directives? anticip|\blata\b|limitation .*th[ée]rapeuti/i;
-/** An instruction, which cannot be mistaken for a report such as "not intubated". */
+/** Matches wording that is clearly an instruction, as opposed to a report such as "not intubated". */
 const INSTRUCTION =
   /\b(dna?r|dnacpr|full code|allow natural death|attempt (cpr|resuscitation))\b|\b(do not|don['’]t|not for|not to be) (\w+ )?(resuscitat|intubat|cpr\b)|\b(ne pas|nicht|niet|no) (r[ée]anim|intub)(er|ieren|eren|ar)\b/i;
 const REFUSAL =
@@ -46,7 +47,10 @@ const namesOf = (concepts: readonly unknown[]): string[] =>
 export const isNamed = (concepts: readonly unknown[], ...patterns: readonly RegExp[]): boolean =>
   namesOf(concepts).some((name) => patterns.some((pattern) => pattern.test(name)));
 
-/** For resources that state a wish or a warning by their nature, any negated mention of resuscitation counts. */
+/**
+ * In resource types that always state a wish or a warning, any negated mention of resuscitation is a
+ * directive.
+ */
 const statesWish = (concepts: readonly unknown[]): boolean =>
   isNamed(concepts, DIRECTIVE_NAME, INSTRUCTION, REFUSAL) ||
   namesOf(concepts).some((name) => RESUSCITATION.test(name) && NEGATION.test(name));

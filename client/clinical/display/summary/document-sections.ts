@@ -78,7 +78,7 @@ const SECTION_DEPTH_MAX = 6;
 /** Pages show each row on its own line. In a single line, the semicolon keeps the rows apart. */
 const ROW_BREAK = ';\n';
 
-/** Classes of the paragraphs in which our own patient summaries keep what their entries do not say. */
+/** CSS classes of the paragraphs in which our own patient summaries keep text that has no entry. */
 export const SUMMARY_NOTE_CLASSES = {
   text: 'summary-quote',
   note: 'summary-quote note',
@@ -134,7 +134,7 @@ export function documentSections(document: Resource, context: RecordContext): Do
       const rows = text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, ROW_BREAK);
       if (section === undefined) return [];
       const isEmpty = isCodedEmpty || (!rows.includes(ROW_BREAK) && deniesAllergies(rows.split(' | ')));
-      // The text may give a substance another strength or salt, so its first word is enough.
+      // The text may list a substance with another strength or salt, so only its first word is compared.
       const unnamed = substances.filter(
         (name) => !comparable(text).includes(/\p{L}{3,}/u.exec(comparable(name))?.[0] ?? ''),
       );
@@ -184,7 +184,7 @@ const cdaSectionsOf = (document: Resource, context: RecordContext): CdaSection[]
     .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
     .flatMap((file) => (file === undefined ? [] : cdaSections(file)));
 
-/** A list adds its reason for being empty, and the entries that the record does not hold. */
+/** The content of a List: its empty reason, and any entries that are missing from the record. */
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
   const section = sectionOfPart(list);
   if (section === undefined) return [];
@@ -205,7 +205,10 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
   ];
 }
 
-/** Entries that would not reach the section otherwise: those inside their list or document, and those of another type. */
+/**
+ * Entries that the section would otherwise miss: entries contained in their list or document, and entries of
+ * another type.
+ */
 const listedEntries = (
   section: KeyInformationSectionId,
   references: readonly unknown[],
@@ -275,7 +278,10 @@ const divOf = (section: JsonObject | undefined): string => textOf(at(section, 't
 const rowsText = (rows: readonly NarrativeRow[]): string =>
   rows.map(({ cells }) => cells.join(' | ')).join(ROW_BREAK);
 
-/** We wrote the text of our own summaries from their entries, so it is the one text that is known to add nothing. */
+/**
+ * Whether we generated this summary. Its text was built from its entries, so it is the only text known to be
+ * redundant.
+ */
 function isOwnSummary(composition: Resource): boolean {
   const sections = objectsOf(composition['section']);
   return (
@@ -284,7 +290,7 @@ function isOwnSummary(composition: Resource): boolean {
   );
 }
 
-/** @param inherited the kind of the section around these */
+/** @param inherited the kind of the enclosing section */
 function compositionSections(
   parent: JsonObject,
   composition: Resource,
@@ -313,7 +319,10 @@ function compositionSections(
   });
 }
 
-/** Whether an entry gets a line of its own or states an absence. Otherwise the text is all that the reader has of it. */
+/**
+ * Whether an entry gets its own line or states an absence. Otherwise it is visible only through the section's
+ * text.
+ */
 function isShownAsItIs(entry: Resource, context: RecordContext): boolean {
   const { standing, about, isSafe } = displayResource(entry, context);
   return about === null && isSafe && (standing === 'current' || absenceStatement(entry) !== undefined);
@@ -354,7 +363,7 @@ function sectionContent(
       ? part['emptyReason'] !== undefined ||
         rows.every(({ cells, isHeading }) => isHeading || deniesAllergies(cells))
       : isWhole && entries.every((one) => absenceStatement(one) !== undefined || isCodedUnknown(one));
-  // A text that holds nothing but the names of the entries adds nothing to their lines.
+  // Skip text that only repeats the names of the entries.
   if (rest === '' && (isEmpty || rows.every(({ cells }) => cells.length === 1))) return listed;
   return [...quoted(section, rowsText(rows), { title, rest, kind: isEmpty ? 'note' : 'text' }), ...listed];
 }

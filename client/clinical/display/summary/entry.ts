@@ -1,4 +1,4 @@
-/** What all sections of a summary share: entries, the lines made of them, and the count of what was left out. */
+/** Types and helpers shared by all summary sections: entries, lines and omission counts. */
 import { codingsOf, type Resource } from '../../resource.ts';
 import { authorsOf, authorsPhrase } from '../authorship.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
@@ -19,7 +19,10 @@ export interface Item extends Entry {
   readonly text: Phrase;
   /** Every entry whose content the line shows, the main one first. */
   readonly entries: readonly Entry[];
-  /** Those of `entries` that are the patient's or a guardian's corrections. Each gets its own line below this one. */
+  /**
+   * The subset of `entries` that are a patient's or guardian's corrections. Each gets its own line below this
+   * one.
+   */
   readonly corrections?: readonly Entry[];
 }
 
@@ -122,7 +125,7 @@ export const contentPhrase = (display: ResourceDisplay): Phrase =>
 
 export const dayPhrase = ({ display }: Entry): Phrase => timePhrase(display.time, DAY_LENGTH);
 
-/** A phrase in a form for comparing: case and spacing do not count. */
+/** Normalises a phrase for comparison, ignoring case and spacing. */
 export const comparable = (phrase: Phrase): string =>
   renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES)
     .normalize('NFKC')
@@ -130,13 +133,13 @@ export const comparable = (phrase: Phrase): string =>
     .replaceAll(/\s+/g, ' ')
     .trim();
 
-/** The first of each set of phrases that read the same. */
+/** Removes phrases whose normalised text repeats an earlier one. */
 export const distinctPhrases = (phrases: readonly Phrase[]): Phrase[] =>
   [...Map.groupBy(phrases, comparable).values()].flatMap(([first]) =>
     isEmptyPhrase(first) ? [] : [first ?? ''],
   );
 
-/** Entries that say the same, grouped in the order of their first appearance. */
+/** Groups entries with identical content, in order of first appearance. */
 export const groupByContent = <T extends Entry>(entries: readonly T[]): [T, ...T[]][] =>
   [...Map.groupBy(entries, ({ display }) => comparable(contentPhrase(display))).values()] as [T, ...T[]][];
 
@@ -156,8 +159,8 @@ export function sourceNamer(context: RecordContext): SourceNamer {
 }
 
 /**
- * Groups entries that have the same name, in the order of their first appearance. A shared code never joins two names,
- * because sources also give one code to everything that they could not code. It only puts their groups side by side.
+ * Groups entries by name, in order of first appearance. A shared code never merges two names, because sources
+ * use one catch-all code for everything they cannot code. It only places their groups next to each other.
  */
 export function groupByName<T extends Entry>(entries: readonly T[], conceptOf: (entry: T) => unknown): T[][] {
   const groups = Map.groupBy(entries, ({ resource, display: { statement } }) =>

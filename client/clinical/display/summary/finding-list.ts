@@ -16,14 +16,14 @@ import {
 import { hasAntibody, isRedCellAntibody, namesRedCellAntibody } from './red-cell-antibody.ts';
 import type { KeyInformationSectionId } from './sections.ts';
 
-/** A statement about a pregnancy that is older than this no longer holds. */
+/** A pregnancy entry older than this is out of date. */
 const PREGNANCY_MS = 300 * DAY_MS;
 /** Sections whose undated entries could be mistaken for recent ones. */
 const DATED: ReadonlySet<KeyInformationSectionId> = new Set(['conditions', 'procedures']);
 /** `A+` or `Blood group 0 Rh(D) negative` needs no test name before it. */
 const SELF_EXPLANATORY_BLOOD_GROUP = /^(blood )?(group |type )?(A|B|AB|O|0)\s?([+−-]|$|\s*\(?(rh|pos|neg))/i;
 
-/** Newest first. Entries that say the same share a line, with the newest date. */
+/** Lists findings, newest first. Entries with identical content share a line, which shows the newest date. */
 export function buildFindingList(
   section: KeyInformationSectionId,
   entries: readonly Entry[],
@@ -35,7 +35,7 @@ export function buildFindingList(
   const omitted = sorted.flatMap((entry) => {
     const { resource, display } = entry;
     const timeMs = entryTimeMs(entry);
-    // A wish that is only planned or proposed is still a wish, and its label says so.
+    // A planned or proposed directive is still listed, with a label that shows its status.
     const isWish = section === 'directives' && ['planned', 'proposed'].includes(display.standing);
     if (display.standing !== 'current' && !isWish) return [omit(entry)];
     if (section === 'contacts' && resource['active'] === false) return [omit(entry, 'ended')];

@@ -1,7 +1,8 @@
 /**
- * Separates the history in a record from what the key information needs today. History is what the key information only
- * counts and will never show again: resolved conditions, finished courses, repeated procedures and documents that it
- * cannot quote. A reader who has the rest and the counts (`RecordContext.history`) gets the same key information.
+ * Separates a record's history from the entries that the key information currently needs. History means
+ * entries that the key information only counts and will never show again: resolved conditions, finished
+ * courses, repeated procedures and documents that it cannot quote. The remaining entries plus the counts
+ * (`RecordContext.history`) produce the same key information.
  */
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { originOf } from '../../identity/origin.ts';
@@ -25,7 +26,7 @@ export interface HistoryCount {
 
 export interface HistorySplit {
   readonly history: ReadonlySet<Resource>;
-  /** Includes the counts that the context came with. */
+  /** Includes any counts already in the context. */
   readonly counts: readonly HistoryCount[];
   /** Resources that are not history, but decide how history is counted or hide some of it. */
   readonly pivots: ReadonlySet<Resource>;
@@ -33,7 +34,7 @@ export interface HistorySplit {
   readonly banner: ReadonlySet<Resource>;
 }
 
-/** The only omissions that can be history. No allergy, directive or alert ever is. */
+/** The omission reasons that qualify as history. Allergies, directives and alerts never qualify. */
 export const HISTORY_REASONS: Readonly<Partial<Record<KeyInformationSectionId, readonly OmissionReason[]>>> =
   {
     conditions: ['ended', 'ruled-out', 'finding'],
@@ -149,8 +150,8 @@ function isHistory({ section, reason, resource }: Candidate, context: RecordCont
 }
 
 /**
- * The newest candidate of each kind and source stays. The wording of a section depends on whether there is any such entry,
- * on the last dispense and on the number of sources.
+ * Keeps the newest candidate of each kind and source, because a section's wording depends on whether such an
+ * entry exists, on the last dispense and on the number of sources.
  */
 function examplesOf(candidates: readonly Candidate[], context: RecordContext): Resource[] {
   const timeOf = ({ reason, resource }: Candidate): number =>

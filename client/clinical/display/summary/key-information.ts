@@ -1,11 +1,12 @@
 /**
- * The key information of a record: what holds today, whatever its date. Two rules apply throughout.
+ * The key information of a record: everything that is currently valid, whatever its date. Two rules apply
+ * throughout.
+ * - A heuristic may add a line or a warning, but never hides, merges or negates an entry.
+ * - Every resource that belongs to a section is shown or counted. The only exceptions are older versions and
+ *   entries made in error, which are no longer part of the record.
  *
- * - A guess may add a line or a warning, but never hides, merges or negates an entry.
- * - Every resource that belongs to a section is shown or counted. Only older versions and entries made in error, which
- *   are no longer part of the record, are neither.
- *
- * A patient's correction of a clinician's entry gets a line below that entry, and has no say in where the entry is listed.
+ * A patient's correction of a clinician's entry gets a line below that entry, and does not affect where the
+ * entry is listed.
  */
 import { DAY_MS } from '#base';
 import { changeOf } from '../../fhir/clinical-change.ts';
@@ -56,11 +57,11 @@ export interface Quote extends Entry {
   /** The document, its date and the title of the section. */
   readonly source: Phrase;
   readonly text: Phrase;
-  /** The text without the rows that have a line of their own, if that is less. */
+  /** The text without the rows that have their own line; set only if that makes it shorter. */
   readonly rest?: string | undefined;
   /**
-   * `note`: the source's codes say that there is no entry. `count`: an earlier summary's count of what it left out, which
-   * contradicts nothing.
+   * `note`: the source's codes say that there is no entry. `count`: an earlier summary's omission count,
+   * which cannot contradict anything.
    */
   readonly kind: 'text' | 'note' | 'count';
 }
@@ -78,13 +79,15 @@ export interface KeyInformationGroup extends Listing {
   } | null;
   /** A caution about the section as a whole, or ''. */
   readonly warning: Phrase;
-  /** On the section of current medication, if a clinician has confirmed the list. */
+  /** Set on the current medication section if a clinician has confirmed the list. */
   readonly confirmation?: ListConfirmation | undefined;
 }
 
 /** Sections that are always shown, because omitting them would be read as "none". */
 const REQUIRED: ReadonlySet<KeyInformationSectionId> = new Set(['allergies', 'conditions', 'drugs']);
-/** Each letter repeats the medication and problem lists of its day, so those of old letters are only counted. */
+/**
+ * Sections that every letter repeats (medication and problem lists). In old letters they are only counted.
+ */
 const REPEATED: ReadonlySet<KeyInformationSectionId> = new Set(['drugs-quoted', 'conditions']);
 const OLD_DOCUMENTS_MAX = 3;
 const RECENT_MS = 366 * DAY_MS;
@@ -95,7 +98,7 @@ interface StatedAbsence extends Entry {
   readonly asOf: Phrase;
 }
 
-/** What the record has for one section. */
+/** The entries, quotes and absence statements collected for one section. */
 interface Material {
   readonly entries: Entry[];
   readonly quotes: Quote[];
@@ -109,7 +112,8 @@ export function buildGroups(context: RecordContext): KeyInformationGroup[] {
   const corrections = context.resources.filter((one) => context.correctedEntry(one) !== undefined);
   let groups = buildGroupsWithout(new Set(corrections), context);
   if (corrections.length > 0) {
-    // A correction of an entry that has ended is news, such as "I still take it", and is listed like any other entry.
+    // A correction of an ended entry, such as "I still take it", is new information and is listed like any
+    // other entry.
     const listed = new Set<unknown>(
       openItems(groups).flatMap(({ entries }) => entries.map((one) => one.resource)),
     );
@@ -168,7 +172,7 @@ function buildGroupsWithout(left: ReadonlySet<Resource>, context: RecordContext)
 /** The non-empty sections, plus the three that are always shown. */
 export function buildKeyInformation(context: RecordContext): KeyInformationGroup[] {
   const groups = buildGroups(context);
-  // A heading such as "Pregnancy" above a mere count would suggest something that is not there.
+  // Hide sections that have only a count: a heading such as "Pregnancy" would be misleading by itself.
   const isVisible = ({ section, items, quotes, absence, omitted }: KeyInformationGroup): boolean =>
     items.length + quotes.length > 0 ||
     absence !== null ||
@@ -241,7 +245,8 @@ function collectEntry(entry: Entry, own: KeyInformationSectionId, materials: Mat
   const absence = absenceStatement(resource);
   const isAllergyToo = own !== 'directives' && mentionsAllergy(resource);
   const sections = absence ? [absence.section] : isAllergyToo ? [own, 'allergies' as const] : [own];
-  // If only a drug's dosage cannot be read, the drug is listed with a warning: that it is taken is certain.
+  // If only the dosage is unreadable, the patient is still known to take the drug, so it is listed with a
+  // warning.
   const isReadable = own === 'drugs' ? hasKnownOwnModifiers(resource) : display.isSafe;
   const note = notesPhrase(resource['note']);
   for (const section of sections) {
@@ -258,12 +263,15 @@ function collectEntry(entry: Entry, own: KeyInformationSectionId, materials: Mat
       });
     else if (absence === undefined) entries.push(section === own ? entry : withPlace(entry));
     else if (isEmptyPhrase(note)) absences.push(statedAbsence(entry, absence));
-    // The note may qualify the "none", so the reader gets both as they were written.
+    // The note may qualify the "none", so both are quoted as written.
     else quotes.push({ ...entry, source: '', text: [absence.text, '; ', note], kind: 'text' });
   }
 }
 
-/** "Allergic rhinitis" among the allergies must not pass for an entry of the allergy list. */
+/**
+ * Labels an entry from another section, so that "Allergic rhinitis" is not mistaken for an allergy list
+ * entry.
+ */
 const withPlace = ({ resource, display }: Entry): Entry => ({
   resource,
   display:
@@ -341,7 +349,7 @@ function statedAbsence(entry: Entry, absence: AbsenceStatement, asOf?: Phrase): 
   return { ...entry, absence, timeMs: fhirDateStartMs(date), asOf: asOf ?? day };
 }
 
-/** Every different text, newest first, apart from the lists of old letters. */
+/** The distinct quotes, newest first, excluding the lists in old letters. */
 function shownQuotes(section: KeyInformationSectionId, all: readonly Quote[], nowMs: number): Quote[] {
   const same = Map.groupBy(all.toSorted(newestFirst), ({ text }) => comparable(text));
   // One document may list a drug both on admission and on discharge.
@@ -423,7 +431,10 @@ function groupOf(
   };
 }
 
-/** "No known allergies" covers "no known food allergies", and both say more than "no information". */
+/**
+ * Picks the strongest absence statement: "no known allergies", then "no known food allergies", then "no
+ * information".
+ */
 function absenceOf(stated: readonly StatedAbsence[], silence: Phrase): KeyInformationGroup['absence'] {
   const denials = stated
     .filter(({ absence }) => absence.kind === 'none')
@@ -443,7 +454,9 @@ function absenceOf(stated: readonly StatedAbsence[], silence: Phrase): KeyInform
   return { text, kind, resources: stated.map(({ resource }) => resource) };
 }
 
-/** A quote after the name of its document. It is never cut: the last row may be the one that matters. */
+/**
+ * A quote prefixed with the name of its document. It is never truncated, because any row may be important.
+ */
 export const quotePhrase = ({ source, text }: Pick<Quote, 'source' | 'text'>): Phrase =>
   isEmptyPhrase(source) ? text : keyedPhrase('quote', { source, text });
 
@@ -458,7 +471,7 @@ export interface KeyInformationLine {
   readonly isNote?: boolean;
   /** The resource to open for details. */
   readonly resource?: Resource;
-  /** Who stated it, according to the ledger. `text` does not say; see `attributionPhrase`. */
+  /** The authors according to the ledger. `text` does not include them; see `attributionPhrase`. */
   readonly authors?: readonly LineAuthor[];
   /** Set on the patient's or a guardian's correction of the entry above it. */
   readonly isCorrection?: boolean;
@@ -479,7 +492,10 @@ export function attributedLinePhrase(line: KeyInformationLine): Phrase {
   return isEmptyPhrase(attribution) ? line.text : [line.text, ' [', attribution, ']'];
 }
 
-/** A correction as a line. Its date is that of the entry above it, unless it says when a medicine was stopped. */
+/**
+ * Formats a correction as a line. It shares the date of the entry above it, unless it gives a medicine's stop
+ * date.
+ */
 export function correctionLinePhrase(entry: Entry): Phrase {
   const change = changeOf(entry.resource);
   const when =

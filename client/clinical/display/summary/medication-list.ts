@@ -1,6 +1,7 @@
 /**
- * One medication list across all sources, with a line for each name. The entries' own statuses choose the heading, and a
- * line shows every different dose among its open entries. Stops are listed by name, so that none depends on a join.
+ * One medication list across all sources, with a line for each drug name. The entries' statuses determine the
+ * heading, and a line shows every distinct dose among its open entries. Stopped drugs are listed under their
+ * own names, so a stop is shown even if it cannot be matched to another entry.
  */
 import { DAY_MS } from '#base';
 import { yieldsTo } from '../../identity/authorship.ts';
@@ -42,7 +43,7 @@ const SECTION_BY_STATE: readonly (readonly [MedicationState, MedicationSectionId
   ['planned', 'drugs-planned'],
 ];
 
-/** How long after its start a stopped drug is listed, if nothing says when it was stopped. */
+/** How long a stopped drug stays listed after its start date, if it has no stop date. */
 const UNDATED_STOP_MS = 5 * 366 * DAY_MS;
 /** How long an entry is listed after it was closed without a reason. */
 const RECENT_MS: Readonly<Partial<Record<MedicationState, number>>> = {
@@ -168,7 +169,7 @@ function isRecent({ state, closed, isEndDated }: MedicationEntry, nowMs: number)
   return nowMs - (fhirDateEndMs(closed ?? '') ?? nowMs) < (windowMs ?? -Infinity);
 }
 
-/** Whether a prescription ran its course so long ago that no list shows it, and it says nothing about another one. */
+/** Whether a prescription ended too long ago to be listed and does not affect any other prescription. */
 export function isFinishedCourse(entry: Entry, nowMs: number): boolean {
   const read = medicationEntry(entry, nowMs);
   return read.state === 'over' && !isRecent(read, nowMs) && entry.resource['priorPrescription'] === undefined;
@@ -187,7 +188,7 @@ function openItem(drug: readonly MedicationEntry[], reader: ListReader): DrugIte
     states
       .flatMap((state) => drug.filter((entry) => entry.state === state))
       .toSorted((a, b) => Number(replaced.has(a.resource)) - Number(replaced.has(b.resource)));
-  // A supply request is listed only when nothing else says how the drug is used.
+  // A supply request is listed only if no other entry describes how the drug is used.
   const [state, section] = SECTION_BY_STATE.find(([one]) => having(one).length > 0) ?? [
     'supply',
     'drugs-planned',
@@ -217,7 +218,7 @@ function openItem(drug: readonly MedicationEntry[], reader: ListReader): DrugIte
   return itemOf(main, entries, isDisputed ? 'drugs-disputed' : section, remarks, reader);
 }
 
-/** The line for a name that has only closed entries; undefined if they are history that bears on nothing. */
+/** The line for a drug whose entries are all closed; undefined if they are old and no longer relevant. */
 function closedItem(drug: readonly MedicationEntry[], reader: ListReader): DrugItem | undefined {
   const { context, linksOf } = reader;
   const bearsOnOpenEntry = (stop: MedicationEntry): boolean => {
@@ -252,7 +253,7 @@ function itemOf(
   return { resource, display, section, entries, text: joinPhrases([...parts, ...remarks], '; ') };
 }
 
-/** Entries that say the same, with the newest one's date and all their sources. */
+/** Formats identical entries as one phrase, with the newest date and all their sources. */
 function entryPhrase(
   same: readonly [MedicationEntry, ...MedicationEntry[]],
   isFirst: boolean,

@@ -1,4 +1,7 @@
-/** The current state of a prescription or medication statement, taken from its status. A calculation only adds a remark. */
+/**
+ * The current state of a prescription or medication statement, taken from its status. Date calculations never
+ * change the state; they only add a remark.
+ */
 import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
 import { changeOf } from '../../fhir/clinical-change.ts';
@@ -30,13 +33,13 @@ export interface MedicationEntry extends Entry {
   readonly state: MedicationState;
   /** A remark beyond the entry's own line, such as that its course should have finished. */
   readonly remark: Phrase;
-  /** The latest FHIR date at which the entry is known to have held. */
+  /** The latest FHIR date on which the entry is known to have been valid. */
   readonly date: string | undefined;
-  /** The FHIR date on which it was written down. */
+  /** The FHIR date on which the entry was recorded. */
   readonly written: string | undefined;
   /** For a closed entry: the stated end, or else the latest FHIR date that it has. */
   readonly closed: string | undefined;
-  /** False if it says only when the use began, which may be years before it ended. */
+  /** False if the entry has only a start date, which may be years before it ended. */
   readonly isEndDated: boolean;
 }
 
@@ -48,7 +51,7 @@ const NICTIZ_DURATION = /nictiz\.nl\/.*(TimeInterval.Duration|UseDuration)$/;
 const NICTIZ_REGISTERED = /nictiz\.nl\/.*RegistrationDateTime$/;
 const [SUPPLY_REQUEST, SUSPENDED, CANCELLED] = ['52711000146108', '385655000', '89925002'];
 
-/** Labels that a date or an intent gave to an entry which is still open. Its remark replaces them. */
+/** Labels derived from a date or an intent. On an entry that is still open, its remark replaces them. */
 const DERIVED_LABELS = new Set(
   (['stopped', 'ended', 'planned'] as const).map((key) => comparable(keyedPhrase(key))),
 );
@@ -106,12 +109,12 @@ function instructionMs(repeat: unknown): number {
     textOf(at(repeat, 'periodUnit')),
   );
   if (bounded !== undefined || count === undefined) return bounded ?? Infinity;
-  // Beside a unit of time, some systems write a count of 1 for "once a day".
+  // Some systems write a count of 1 with a period unit to mean "once a day".
   if (count === 1) return at(repeat, 'periodUnit') === undefined ? DAY_MS : Infinity;
   return Math.ceil(count / (decimalOf(at(repeat, 'frequency')) ?? 1)) * (periodMs ?? Infinity);
 }
 
-/** The sign that an open entry has ended; '' if there is none. */
+/** A remark that an open entry has probably ended; '' if nothing suggests that. */
 function doubtAbout(resource: JsonObject, start: string | undefined, nowMs: number): Phrase {
   const repeats = repeatsOf(resource);
   const courseMs = repeats.reduce<number>((sum, repeat) => sum + instructionMs(repeat), 0);
@@ -130,7 +133,7 @@ const dutchStop = (resource: JsonObject): JsonObject | undefined =>
 
 const isSupplyRequest = (resource: JsonObject): boolean => isCoded(resource['category'], [SUPPLY_REQUEST]);
 
-/** The state that status codes settle by themselves; undefined for an entry that is still open. */
+/** The state implied by the status codes alone; undefined for an entry that is still open. */
 function closedState(
   { resource, display }: Entry,
   isElapsed: boolean | undefined,
@@ -169,7 +172,7 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
     extensionOf(resource['extension'], NICTIZ_REGISTERED)?.['valueDateTime'],
   ]);
   const isFuture = (fhirDateStartMs(start) ?? 0) > nowMs;
-  // History that was written down later dates from when the use ended.
+  // An entry recorded after the use ended is dated by the end of use.
   const change = changeOf(resource);
   const date =
     change?.date ?? (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
@@ -179,7 +182,7 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   const dates = { date, written, closed: ended ?? changed, isEndDated };
   const closed = closedState(entry, isElapsed);
   const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
-  // A prescription's own line has only the day on which it was written.
+  // A prescription's line shows only its issue date, so add the end date.
   const until =
     ended === undefined || ended === display.time?.end ? '' : keyedPhrase('until', { end: day(ended) });
   if (closed !== undefined)

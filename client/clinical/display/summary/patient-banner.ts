@@ -21,11 +21,14 @@ export interface PatientBannerData {
   readonly hasDied: boolean;
   /** Sex, date of birth with age, death and record number, where known. */
   readonly identity: readonly Phrase[];
-  /** `Do not: resuscitation` and the like, with what was refused. */
+  /** Directives with the refused treatment, e.g. `Do not: resuscitation`. */
   readonly directives: readonly Phrase[];
   /** Counts the directives that are not shown, after the text of a section that is coded as empty; '' when there are none. */
   readonly omittedDirectives: Phrase;
-  /** The most dangerous first: `Penicillin (high risk: Anaphylaxis, severe)`. Then the allergy sections of documents. */
+  /**
+   * Allergies, most dangerous first, e.g. `Penicillin (high risk: Anaphylaxis, severe)`, followed by the
+   * allergy sections of documents.
+   */
   readonly allergies: readonly Phrase[];
   /** Who stated each of `allergies`, in the same order. */
   readonly allergyAuthors?: readonly (readonly LineAuthor[])[];

@@ -24,7 +24,7 @@ export interface SummarySection {
   readonly lines: readonly string[];
   /** Texts quoted from documents, for which there is no resource. Each row has its own line. */
   readonly quotes: readonly string[];
-  /** Those of the quotes whose source says in codes that there is no entry. */
+  /** The quotes from sources that are coded as having no entries. */
   readonly notes?: readonly string[];
   /** Counts of what the section leaves out. */
   readonly omitted: readonly string[];
@@ -87,7 +87,7 @@ export function patientSummarySections(
   );
   const bloodGroups = groups.get('blood-group');
   const known = new Set([...groups.values()].flatMap(shownResources));
-  // A directive that a newer one revoked is not a result either.
+  // A revoked directive must not be listed among the results.
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
   const results = [...(bloodGroups?.items ?? []), ...newestResults(context, isOther)];
@@ -123,7 +123,10 @@ const shownResources = ({ items, absence }: KeyInformationGroup): Resource[] => 
   ...(absence?.kind === 'partial' ? absence.resources.filter((one) => !isDocument(one)) : []),
 ];
 
-/** One section from groups of the key information. Lines of all but the first group keep their own heading. */
+/**
+ * Builds one section from key information groups. Lines keep their group's heading, except in the first
+ * group.
+ */
 function keySection(
   title: string,
   code: string,
@@ -136,7 +139,7 @@ function keySection(
     return sectionLines(group).map((line) => ({
       kind: line.kind,
       isNote: line.isNote,
-      // A quote names its own section.
+      // A quote already includes its section title.
       text:
         line.kind === 'quote'
           ? renderPhrase(line.text, words)

@@ -8,7 +8,7 @@ const NAMED =
 /** Antibodies named by their target antigen, e.g. `Anti-K` or `anti-Fy(a)`. */
 const BY_GROUP =
   /^anti[- ](D|C|Cw|E|K|Kell|Fy\s?\(?[ab]\)?|Duffy|Jk\s?\(?[ab]\)?|Kidd|Le\s?\(?[ab]\)?|Lu\s?\(?[ab]\)?|M|N)(?![\w-])/i;
-/** The same as LOINC names them: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */
+/** The LOINC names of these antibodies: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */
 const BY_LOINC_NAME = /^(little )?(D|C|E|K|M|N|S|Fy|Jk|Le|Lu|Kp|Js)( sup\(\w\))? Ab\b/i;
 const NEGATIVE =
   /^\W*(neg|n[ée]g|not[- ](detected|found|present)|non?[- ]|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;

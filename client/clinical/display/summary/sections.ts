@@ -18,7 +18,7 @@ export const MEDICATION_SECTIONS = [
 ] as const;
 export type MedicationSectionId = (typeof MEDICATION_SECTIONS)[number];
 
-/** Ordered by clinical urgency. `other` only counts what no visible section accounts for. */
+/** Ordered by clinical urgency. `other` only counts entries that belong to no visible section. */
 export const KEY_INFORMATION_SECTIONS = [
   'directives',
   'allergies',
@@ -60,7 +60,7 @@ export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   FINDING_KEYWORD,
   ...typesOf('RelatedPerson'),
   ...typesOf('MedicationStatement MedicationRequest MedicationOrder MedicationDispense'),
-  // What other versions of FHIR call a ServiceRequest and a DeviceUseStatement.
+  // The names of ServiceRequest and DeviceUseStatement in other FHIR versions.
   ...typesOf('ProcedureRequest DeviceUsage'),
   ...typesOf(
     'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory DetectedIssue ServiceRequest Consent',
@@ -148,7 +148,7 @@ export const isUnclassifiedFinding = (resource: JsonObject): boolean =>
   !Object.keys(resource).some((name) =>
     /^(value(?!Boolean)|component|hasMember|dataAbsentReason)/.test(name),
   ) &&
-  // A LOINC code names a question, which is no finding without its answer.
+  // A LOINC code names a question, which is not a finding unless it has an answer.
   !codingsOf(resource['code']).some(({ system }) => system === LOINC) &&
   categoryOf(resource) === 'other';
 

@@ -34,7 +34,7 @@ function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppoint
   if (time === undefined || time.endMs < context.nowMs) return undefined;
   const display = displayResource(resource, context);
   const { standing, labels, statement } = display;
-  // It was entered in error, or has already taken place ahead of schedule.
+  // The appointment was entered in error, or has already taken place ahead of schedule.
   if (standing === 'void' || standing === 'ended') return undefined;
   return {
     resource,

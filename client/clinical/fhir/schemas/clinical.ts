@@ -28,7 +28,7 @@ const values = {
   valueDateTime: z.optional(dateTimeSchema),
   valuePeriod: z.optional(periodSchema),
 };
-/** A choice element has one type at most (datatypes, value[x]). */
+/** A choice element has at most one type (datatypes, value[x]). */
 const hasOneOf = (prefix: string) => (resource: object) =>
   Object.keys(resource).filter((name) => name.startsWith(prefix)).length <= 1;
 
@@ -53,7 +53,7 @@ const component = z
   })
   .check(z.refine(hasOneOf('value')));
 
-/** http://hl7.org/fhir/R4/observation.html; obs-6: no reason for absence beside a value. */
+/** http://hl7.org/fhir/R4/observation.html; obs-6: `dataAbsentReason` is not allowed with a value. */
 export const observationSchema = z
   .strictObject({
     resourceType: z.literal('Observation'),

@@ -1,4 +1,4 @@
-/** Steps that one source counted between two times, as FHIR writes them. */
+/** The steps that one source counted between two FHIR times. */
 export interface StepRecord {
   readonly source: string;
   readonly unit: string;
@@ -8,7 +8,10 @@ export interface StepRecord {
   readonly line: number;
 }
 
-/** Two devices never begin and end together. Records that overlap by less at their edges are different walks. */
+/**
+ * Maximum edge overlap between separate walks. It allows for two devices never starting and stopping at the
+ * same moment.
+ */
 const EDGE_MS_MAX = 30_000;
 const EDGE_SHARE = 0.1;
 /** The length of `2026-03-13T08:00:00`. */
@@ -16,8 +19,9 @@ const LOCAL_LENGTH = 19;
 const [FROM, TO, VALUE, LINE, START, END, LABEL, FIELDS] = [0, 1, 2, 3, 4, 5, 6, 7];
 
 /**
- * The step records of an export, held as seven numbers each until it ends. A phone in the pocket and a watch on the wrist both
- * count one walk. Only records of different sources that overlap compete, and those that add up to the most steps are kept.
+ * Holds the step records of an export, as seven numbers each, until the export ends. A phone and a watch may
+ * both count the same walk, so where records from different sources overlap, the set with the highest total
+ * is kept.
  */
 export class StepRecords {
   readonly #numbers: number[] = [];
@@ -73,7 +77,7 @@ export class StepRecords {
     const byEnd = Array.from({ length: count }, (_, i) => i).sort(
       (a, b) => this.#get(a, TO) - this.#get(b, TO) || a - b,
     );
-    /** The most steps among the first n records. */
+    /** The highest step total among the first n records. */
     const best = new Float64Array(count + 1);
     for (const [n, record] of byEnd.entries())
       best[n + 1] = Math.max(
@@ -89,7 +93,7 @@ export class StepRecords {
     }
     chosen.reverse();
     const sourceOf = (record = -1): string | undefined => this.#labels[this.#get(record, LABEL)]?.[0];
-    // A source does not compete with itself.
+    // Overlapping records from the same source are all kept.
     return Uint8Array.from({ length: count }, (_, record) => {
       for (
         let n = this.#endedBefore(chosen, record);
@@ -101,7 +105,7 @@ export class StepRecords {
     });
   }
 
-  /** How many records of a list that is sorted by its ends have ended when this one begins. */
+  /** The number of records in `byEnd` (sorted by end time) that end before this record begins. */
   #endedBefore(byEnd: readonly number[], record: number): number {
     let [low, high] = [0, byEnd.length];
     while (low < high) {

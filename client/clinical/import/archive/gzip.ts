@@ -8,9 +8,12 @@ import type { ByteSource } from '../import-item.ts';
 const SLICE_BYTES = 16 * 1024;
 /** CRC-32 and length. */
 const TRAILER_BYTES = 8;
-/** fflate reports the end of a member after the next member's header, so that much is kept of earlier slices. */
+/**
+ * Bytes kept from earlier slices, because fflate reports the end of a member only after the next member's
+ * header.
+ */
 const HEADER_BYTES_MAX = 4096;
-/** An empty member ends with the most zeros: one byte of data and its whole trailer. */
+/** Maximum trailing zeros of a member. An empty member has the most: one data byte and its whole trailer. */
 const FINAL_ZEROS_MAX = 1 + TRAILER_BYTES;
 
 /**
@@ -65,7 +68,7 @@ export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
     zeros += slice.length - length;
   }
 
-  // fflate needs only the first zero, which can be data. Each further one may be the end of the trailer.
+  // fflate needs only the first zero, which can be data. Any later zero may be the end of the trailer.
   const end = position + Math.min(zeros, FINAL_ZEROS_MAX);
   yield* inflate(new Uint8Array(Math.min(zeros, 1)), true);
   if (zeros > 0 && isTrailerBefore(position - 1)) return;

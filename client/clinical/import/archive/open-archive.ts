@@ -21,7 +21,10 @@ const NESTING_MAX = 3;
 const NAMED_MAX = 5;
 
 export interface FolderItems {
-  /** Each names its file. @throws RecordsError `breaks-off`, after the items of all other files */
+  /**
+   * The items, each with the name of its file.
+   * @throws RecordsError `breaks-off`, after the items of all other files
+   */
   readonly items: AsyncGenerator<ParsedItem>;
   readonly documents: readonly ImportDocument[];
 }
@@ -121,7 +124,7 @@ function skippedFor(name: string, error: RecordsError): SkippedFile {
   };
 }
 
-/** @param size what the counter reaches at the end */
+/** @param size the counter's final value */
 function readFolder(
   { data, documents, skipped }: SortedFolder,
   size: number,
@@ -173,7 +176,7 @@ async function* parseFiles(
     }
   }
   yield* rejectsFor(lost);
-  // The other files are stored, which `file-damaged` would deny.
+  // Avoid `file-damaged` here: it means that nothing was stored, but the other files were.
   if (lost.some(({ code }) => code === 'file-damaged')) throw failure ?? new RecordsError('breaks-off');
 }
 

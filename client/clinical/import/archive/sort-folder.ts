@@ -1,4 +1,4 @@
-/** Decides what becomes of each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
+/** Classifies each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
 import { RecordsError } from '../../records-error.ts';
 import { DOCUMENT_BYTES_MAX as CDA_BYTES_MAX } from '../cda/cda-parser.ts';
 import { detectFormat } from '../detect-format.ts';
@@ -18,10 +18,10 @@ import { parseCsv } from '../table/csv-parser.ts';
 
 /** FHIR's limit for an attachment. */
 const DOCUMENT_BYTES_MAX = 2 ** 31 - 1;
-/** A zip archive without Zip64 holds no more. */
+/** The file limit of a zip archive without Zip64. */
 const DISC_FILES_MAX = 65_535;
 
-/** Hidden files, and what macOS and Windows leave in folders. */
+/** Hidden files, and system files of macOS and Windows. */
 const SYSTEM_FILE =
   /(?:^|\/)(?:\.(?!\.?\/)|~\$|__MACOSX\/|\$RECYCLE\.BIN\/|System Volume Information\/|(?:desktop\.ini|Thumbs\.db|Icon\r)$)|\.lnk$/i;
 /** Styles and scripts that show a package in a browser, and the list of the files of a FHIR bulk export. */
@@ -30,7 +30,7 @@ const PACKAGE_FILE = /\.(?:css|js|xslt?)$|(?:^|\/)manifest\.json$/i;
 const XDM_FILE = /^(?:index\.html?|readme\.txt|html\/.*(?<!\.pdf)|ihe_xdm\/.*metadata\.xml)$/;
 /** Workout routes, of which an export has hundreds, and Apple Health's second copy of its readings. */
 const UNREAD_DATA = /\.(?:gpx|fit|tcx)$|(?:^|\/)export_cda\.xml$/i;
-/** These are read as data whatever they hold, so that a failure says which option would help. */
+/** Extensions that are always read as data, so that a failure can suggest the option that would help. */
 const DATA_FILE = /\.(?:csv|tsv|json|ndjson|jsonl|xlsx)$/i;
 
 export interface SkippedFile {
@@ -40,7 +40,7 @@ export interface SkippedFile {
 }
 
 export interface SortedFolder<File extends FolderFile = FolderFile> {
-  /** To be read as records, compressed files included. */
+  /** Files to read as records, including compressed files. */
   readonly data: readonly File[];
   readonly documents: readonly ImportDocument[];
   readonly skipped: readonly SkippedFile[];
@@ -51,8 +51,8 @@ type Kind = 'data' | 'pdf' | 'other' | DicomStudy;
 const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
 
 /**
- * Reads the beginning of each file whose name leaves its kind open.
- * @param chosen the folder with which every name begins; it does not count as hidden
+ * Sorts the files, reading the start of any file whose name does not reveal its kind.
+ * @param chosen the folder that prefixes every name; it does not count as hidden
  */
 export async function sortFolder<File extends FolderFile>(
   files: readonly File[],
@@ -115,7 +115,7 @@ function reasonToSkip(
 }
 
 async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
-  // The viewer on a disc has tables, JSON and archives of its own.
+  // Skip the tables, JSON and archives that belong to a disc's viewer.
   if (!isOnDisc && DATA_FILE.test(file.name)) return 'data';
   const { head, isWhole } = await peekOnly(file.open());
   if (isDicom(head)) return readDicomStudy(head);
@@ -142,7 +142,7 @@ async function isTable(head: Uint8Array): Promise<boolean> {
   return true;
 }
 
-/** What the metadata of XDM packages says, by the path of each document in lower case. */
+/** The metadata entries of XDM packages, keyed by lower-case document path. */
 async function xdmEntries(files: readonly FolderFile[]): Promise<Map<string, XdmEntry>> {
   const entries = new Map<string, XdmEntry>();
   for (const { name, open, isSupported } of files)

@@ -1,8 +1,11 @@
 import { RecordsError } from '../../records-error.ts';
 
-/** Any compressed file may unpack to this much. */
+/** The unpacked size that is allowed for any compressed file. */
 const UNPACKED_BYTES_MIN = 512 * 1024 * 1024;
-/** Beyond that, the most it may grow. Health exports are repetitive, but stay far below; DEFLATE's maximum is 1,032. */
+/**
+ * Maximum compression ratio above that size. Health exports are repetitive, but stay far below it; DEFLATE's
+ * maximum is 1,032.
+ */
 const RATIO_MAX = 200;
 
 /** Guards against zip bombs by limiting the bytes that a compressed file and the archives in it unpack to. */

@@ -50,7 +50,10 @@ class ArchiveReader extends Reader<SeekableFile> {
     }
   }
 
-  /** What to throw for an error of zip.js. Its own errors are dropped, because they can quote a file's name. */
+  /**
+   * The error to throw when zip.js fails. The library's own errors are dropped, because they can quote a file
+   * name.
+   */
   failure(): unknown {
     return this.#failure ?? new RecordsError('file-damaged');
   }
@@ -71,7 +74,7 @@ export async function listZip(
   const reader = new ArchiveReader(file);
   const zip = new ZipReader(reader, {
     checkCrc32: true,
-    // Writers disagree with themselves about harmless flags; `checkHeader` compares what matters.
+    // Some zip writers set harmless flags inconsistently; `checkHeader` compares the fields that matter.
     checkLocalDirectory: false,
     checkLocalFilename: true,
     // Names are only shown, never used as paths.

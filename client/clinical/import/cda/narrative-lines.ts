@@ -89,7 +89,7 @@ export class NarrativeLines {
     this.#write(`\n${text}`);
   }
 
-  /** How much has been written, as a position for `textFrom`. */
+  /** The length of the output so far, as a position for `textFrom`. */
   get length(): number {
     return this.#sinks[0]?.length ?? 0;
   }

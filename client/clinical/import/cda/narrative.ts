@@ -8,9 +8,9 @@ export interface CdaSection {
   /** Its LOINC code, or ''. */
   readonly code: string;
   readonly title: string;
-  /** Its text without its title, followed by the titles and texts of the sections inside it. */
+  /** The section's text without its title, followed by the titles and texts of its subsections. */
   readonly text: string;
-  /** Its codes say that it has no information, or deny each of its entries. */
+  /** Whether the section is coded as having no information, or all its entries are negated. */
   readonly isCodedEmpty: boolean;
   /** The names of the allergens and drugs in its entries that are not negated. */
   readonly substances: readonly string[];
@@ -47,7 +47,7 @@ interface Section {
   hasText: boolean;
   code: string;
   title: string;
-  /** Where its text begins among the lines of the document. */
+  /** The position of the section's text in the document's output. */
   start: number;
 }
 
@@ -99,7 +99,8 @@ class NarrativeReader {
     const entry = section.entries - 1;
     if (name === 'observation' || name === 'substanceAdministration')
       section.negated[entry] ??= said('negationInd') === 'true';
-    // A reaction may name the drug that treated it, and a drug its solvent.
+    // Ignore nested substances: a reaction may name the drug that treated it, and a drug may name its
+    // solvent.
     const isOwn =
       this.#path.filter((one) => one === 'observation' || one === 'substanceAdministration').length === 1;
     const isSubstance = name === 'code' && (parent === 'playingEntity' || parent === 'manufacturedMaterial');

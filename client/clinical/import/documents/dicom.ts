@@ -1,4 +1,4 @@
-/** What the header of a DICOM file (PS3.10) says about its study. */
+/** The DICOM header tags (PS3.10) that describe a study. */
 import dicomParser, { type DataSet } from 'dicom-parser';
 import { calendarDay } from './file-names.ts';
 

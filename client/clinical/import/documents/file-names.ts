@@ -1,4 +1,4 @@
-/** What a file's name says about it: a title, a media type and perhaps a date. */
+/** Derives a title, a media type and possibly a date from a file name. */
 import { DAY_MS, MINUTE_MS } from '#base';
 
 /** Maximum title length in UTF-16 code units. */
@@ -38,7 +38,10 @@ const MEDIA_TYPES: Readonly<Record<string, string>> = {
 
 const baseName = (path: string): string => path.replace(/^.*[/\\]/s, '');
 
-/** A text as a title: on one line, without control characters, and cut between characters. Undefined if nothing is left. */
+/**
+ * Converts text to a title: one line, without control characters, truncated at a character boundary.
+ * Undefined if the result is empty.
+ */
 export function fileTitle(text: string | undefined): string | undefined {
   const line =
     text
@@ -59,7 +62,7 @@ export const titleFromPath = (path: string): string => fileTitle(baseName(path))
 export const mediaTypeFromPath = (path: string): string =>
   MEDIA_TYPES[/\.[^.]+$/.exec(baseName(path))?.[0].toLowerCase() ?? ''] ?? 'application/octet-stream';
 
-/** The day with which a time begins, as `YYYY-MM-DD`. Undefined if there is no such day, or it is in the future. */
+/** The date part of a time, as `YYYY-MM-DD`. Undefined if the date is invalid or in the future. */
 export function calendarDay(time: string | undefined): string | undefined {
   const day = /^((?:19|20)\d\d)-?(\d\d)-?(\d\d)/
     .exec(time ?? '')

@@ -14,7 +14,7 @@ export interface FolderFile {
   readonly name: string;
   readonly size: number;
   readonly modifiedMs: number;
-  /** False for what cannot be opened: a link, an encrypted member of an archive. */
+  /** False for files that cannot be opened, such as links and encrypted archive members. */
   readonly isSupported: boolean;
   readonly open: () => ByteSource;
   /** Random access, where the file is not compressed. */
@@ -26,14 +26,14 @@ export interface DocumentDetails extends DocumentIndex {
   /** `YYYY-MM-DD`. */
   readonly day: string;
   readonly contentType: string;
-  /** The patient's name as the file has it, for the person who imports it to check. */
+  /** The patient's name in the file, for the importing user to check. */
   readonly person?: string | undefined;
 }
 
 export interface ImportDocument {
   /** The path of its file, or of the folder of a disc. */
   readonly name: string;
-  /** Bytes of its files together. */
+  /** The total size of its files, in bytes. */
   readonly size: number;
   /** More than one for DICOM images, which are stored as one zip archive. */
   readonly files: readonly FolderFile[];
@@ -41,7 +41,7 @@ export interface ImportDocument {
   describe(): Promise<DocumentDetails>;
 }
 
-/** What an overview or a report lists of a document. Plain data, for the person who imports it. */
+/** A document's entry in an import overview or report, as plain data. */
 export interface DocumentPreview extends Pick<DocumentDetails, 'title' | 'day' | 'contentType' | 'person'> {
   readonly name: string;
   readonly size: number;
@@ -71,7 +71,9 @@ export const seekableFolderFile = (name: string, file: SeekableFile, modifiedMs:
 export const openFolderFile = async (file: FolderFile): Promise<SeekableFile> =>
   file.seekable ?? (await seekable(file.open, file.size));
 
-/** One file. The portal's description of it comes before the file's own metadata. */
+/**
+ * Builds a document from one file. The portal's description takes precedence over the file's own metadata.
+ */
 export function fileDocument(file: FolderFile, stated?: XdmEntry): ImportDocument {
   const { name, size } = file;
   const open = (): Promise<SeekableFile> => openFolderFile(file);
@@ -133,7 +135,10 @@ function dateOf(
   };
 }
 
-/** The same files always give the same bytes, wherever they were copied, so a disc that is stored is recognised. */
+/**
+ * Packs files into a zip archive. The output is deterministic, so that an already stored disc is recognised
+ * wherever it was copied.
+ */
 async function* packZip(root: string, files: readonly FolderFile[]): AsyncGenerator<Uint8Array> {
   const parts: Uint8Array[] = [];
   const zip = new Zip((error, data) => {
@@ -142,7 +147,7 @@ async function* packZip(root: string, files: readonly FolderFile[]): AsyncGenera
   });
   for (const file of files.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const entry = new ZipPassThrough(file.name.slice(root.length).normalize());
-    // Zip has local times, so this is the same in every zone.
+    // Zip stores local times, so a fixed local time gives the same bytes in every time zone.
     entry.mtime = new Date(2000, 0, 1, 12);
     zip.add(entry);
     for await (const chunk of file.open()) {

@@ -13,7 +13,7 @@ const WORDS_MAX = 5000;
 const PAGE_LENGTH_MAX = 200_000;
 /** PDF.js runs on this thread, so the time is checked only where it pauses. */
 const READING_MS_MAX = 20_000;
-/** Titles that programs write by themselves: a file's name, or a placeholder. */
+/** Matches auto-generated titles: a file name or a placeholder. */
 const GENERATED_TITLE =
   /^(?:untitled|unknown|about:blank)$|^Microsoft \w+ - |\.(?:docx?|rtf|odt|pdf|xlsx?|html?|tmp|txt)$/i;
 
@@ -39,7 +39,7 @@ export async function readPdf(file: SeekableFile): Promise<PdfContents | undefin
   const task = library.getDocument({
     // Copied, because PDF.js takes ownership of the bytes.
     data: new Uint8Array(await file.read(0, file.size)),
-    // Its warnings can quote the document.
+    // PDF.js warnings can quote the document.
     verbosity: 0,
     useWasm: false,
     useWorkerFetch: false,
@@ -112,7 +112,7 @@ async function readDocument(pdf: Pdf, found: Findings, endMs: number, library: D
   return true;
 }
 
-/** What was typed or chosen in a form field, or written in a comment. */
+/** The text of a form field's value or of a comment. */
 function annotationText(annotation: unknown): string {
   if (!isObject(annotation)) return '';
   const { fieldType, fieldValue, fieldName, options, password } = annotation;
@@ -124,7 +124,7 @@ function annotationText(annotation: unknown): string {
   return [
     ...values,
     ...chosen.map((one) => at(one, 'displayValue')),
-    // A ticked box says only "Yes", and its name says to what.
+    // A ticked box has only the value "Yes", so its name is included.
     fieldType === 'Btn' && values.some(Boolean) ? fieldName : '',
     at(annotation, 'contentsObj', 'str'),
   ]

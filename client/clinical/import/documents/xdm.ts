@@ -14,7 +14,7 @@ export interface XdmEntry {
   readonly person: string | undefined;
 }
 
-/** The entries before the first error; the documents are kept with or without them. */
+/** Returns the entries before the first error. The documents are imported even without their entries. */
 export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
   const entries: XdmEntry[] = [];
   const parser = new SaxesParser();

@@ -2,7 +2,7 @@ import { readEntryOrigin } from '../../identity/entry-origin.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import type { RejectCode } from '../import-item.ts';
 
-/** `DELETE`, or the answer to one: http://hl7.org/fhir/R4/http.html#delete. */
+/** Whether an entry is a `DELETE` request or its response: http://hl7.org/fhir/R4/http.html#delete. */
 const isDeletion = (entry: JsonObject): boolean =>
   textOf(at(entry, 'request', 'method')) === 'DELETE' ||
   /^(?:204|410)\b/.test(textOf(at(entry, 'response', 'status')) ?? '');

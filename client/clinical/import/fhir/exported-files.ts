@@ -4,7 +4,7 @@ import { at, textOf } from '../../resource.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { bytesFile, type SeekableFile } from '../streams/seekable-file.ts';
 
-/** How a record names an attached file. */
+/** The URL prefix with which a record refers to an attached file. */
 export const FILE_URL_PREFIX = 'urn:phr-mesh:file:';
 const BLOCK_BYTES = 512;
 const BUNDLE_NAME = 'bundle.json';
@@ -55,7 +55,10 @@ export function binaryContents(binary: unknown): SeekableFile | undefined {
   return bytesFile(bytes);
 }
 
-/** Gives each record that names a file that file's contents. These records come last, since the files follow them. */
+/**
+ * Attaches each file's contents to the record that refers to it. These records are yielded last, because the
+ * files follow them in the export.
+ */
 export async function* attachExportedFiles(
   items: AsyncIterable<ParsedItem>,
   known: ReadonlyMap<string, SeekableFile> = new Map(),

@@ -72,7 +72,7 @@ function* parseResourceSpan(
   let resource;
   try {
     resource = parseResource(bytes);
-    // Refuses nesting that is too deep, which no export could write again.
+    // Rejects excessive nesting, which could not be exported again.
     jsonValueSpan(bytes, 0);
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
@@ -91,7 +91,7 @@ function* parseResourceSpan(
   }
 }
 
-/** The answer of a FHIR operation may wrap its resources in Parameters. */
+/** Whether a resource is a Parameters that wraps resources, as the response of a FHIR operation may. */
 const holdsResources = ({ resourceType, parameter }: Resource): boolean =>
   resourceType === 'Parameters' &&
   Array.isArray(parameter) &&
@@ -103,7 +103,7 @@ function* parseParameters(bytes: Uint8Array, lineAt: LineAt, depth: number): Gen
     yield* parseBundleEntry(bytes, element, { lineAt, depth });
 }
 
-/** The same for a value inside a larger text. */
+/** Parses a resource at a span inside a larger text. */
 const parseResourceAt = (
   bytes: Uint8Array,
   { start, end }: JsonSpan,
@@ -190,7 +190,10 @@ function* parseBundleEntry(
   }
 }
 
-/** What an entry says about its resource. @throws RecordsError `ambiguous` */
+/**
+ * The metadata of a Bundle entry.
+ * @throws RecordsError `ambiguous`
+ */
 function envelopeOf(bytes: Uint8Array, element: JsonSpan): JsonObject {
   const member = (name: string): unknown => {
     const span = findJsonMember(bytes, element, name);

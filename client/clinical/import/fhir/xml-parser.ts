@@ -20,7 +20,10 @@ const COMMON_ELEMENTS: ReadonlyMap<string, Shape> = new Map([
   ['coding', { isList: true, type: 'Coding' }],
 ]);
 
-/** A `value[x]` that its type does not define is read like that of an extension; any other such element as text. */
+/**
+ * An undefined `value[x]` element is read like an extension's value. Any other undefined element is read as
+ * text.
+ */
 const shapeOf = (type: string, name: string): Shape =>
   elementsOf(type)?.get(name) ??
   COMMON_ELEMENTS.get(name) ??

@@ -67,7 +67,7 @@ export async function seekable(open: () => ByteSource, knownSize?: number): Prom
       }),
     );
   };
-  // There is one position in the stream, so reads take turns.
+  // The stream has a single position, so reads are serialised.
   const reads = new SerialQueue();
   return { size, read: (start, end) => reads.run(() => read(start, end)) };
 }

@@ -1,4 +1,7 @@
-/** Takes one heading apart: name, unit and qualifiers. The name decides what a column holds; a unit alone never does. */
+/**
+ * Parses a heading into name, unit and qualifiers. The name determines a column's meaning; a unit alone never
+ * does.
+ */
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { knownUnit } from '../../vitals/units.ts';
 import { DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
@@ -27,7 +30,7 @@ export interface ColumnHeading {
   /** The heading without brackets, accents, case and punctuation. */
   readonly words: string;
   readonly role?: ColumnRole | undefined;
-  /** In place of a role: the vital sign that is named, and the words that may make it something else. */
+  /** Set instead of `role` if the heading names a vital sign with a qualifier that may change its meaning. */
   readonly qualified?: { readonly role: VitalRole; readonly qualifier: string } | undefined;
   /** The UCUM code, or the unit as written if we do not know it. */
   readonly unit?: string | undefined;
@@ -131,7 +134,7 @@ function splitUnit(name: string): readonly [string, string] | undefined {
   return undefined;
 }
 
-/** The vital sign that a name contains, and its other words unless all of them are neutral. */
+/** The vital sign in a name, with the remaining words as a qualifier unless they are all neutral. */
 function vitalSignIn(name: string): ColumnHeading['qualified'] {
   const written = name.replaceAll(/(\p{Ll})(\p{Lu})/gu, '$1 $2').match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
   const words = written.map(normalizeHeading);
@@ -163,7 +166,7 @@ function phraseAt(words: readonly string[], at: number): readonly [VitalRole, nu
     const role = phraseRole(words.slice(at, at + length).join(' '));
     if (isVitalRole(role)) return [role, length];
   }
-  // Adjectives, which have many endings.
+  // Match by prefix, because these adjectives have many endings.
   if (/^(?:systol|sistol|skurcz)/.test(words[at] ?? '')) return [SYSTOLIC, 1];
   return /^(?:diastol|rozkurcz)/.test(words[at] ?? '') ? [DIASTOLIC, 1] : undefined;
 }

@@ -16,12 +16,13 @@ import {
 /** `pressure` is both values of a blood pressure in one cell: `121/79`. */
 export type VitalRole = VitalSign | 'pressure';
 
-/** Columns that say more about a laboratory result in the same row. */
+/** Columns with details of a laboratory result in the same row. */
 export type LaboratoryRole = 'range' | 'low' | 'high' | 'flag' | 'status' | 'specimen' | 'loinc' | 'note';
 
 /**
- * What a column holds. `laboratory` is the test that the heading names. A `value` is named in each row: by a `test`, which
- * is a laboratory's, or by a `kind`, which may be anything.
+ * The meaning of a column. A `laboratory` column holds the test that its heading names. A `value` column
+ * holds a measure that is named in each row, either by a `test` column (laboratory tests) or by a `kind`
+ * column (any measure).
  */
 export type ColumnRole =
   | VitalRole
@@ -223,7 +224,7 @@ for (const [role, words] of HEADINGS)
 
 export const isFillerWord = (word: string): boolean => FILLERS.has(word);
 
-/** The role of exactly these words. */
+/** The role of an exact phrase. */
 export const phraseRole = (words: string): ColumnRole | undefined => ROLES.get(words);
 
 /** The role of a heading that has no qualifier. */

@@ -21,7 +21,7 @@ const HEAD_LENGTH = 64 * 1024;
 const SLICE_LENGTH = 4 * 1024;
 const SEPARATORS = [',', ';', '\t', '|'];
 
-/** The separator with which a row looks most like a heading. */
+/** Picks the separator that makes a row look most like a heading row. */
 function detectSeparator(head: string, isWhole: boolean, hints: TableHints) {
   const found = SEPARATORS.filter((separator) => head.includes(separator)).map((separator) => {
     const reader = new CsvRowReader(separator);

@@ -28,7 +28,7 @@ export interface DeviceTableFormat {
   readonly zone?: string;
   /** The event types that mark a row as a reading; other rows are settings and alarms. */
   readonly events?: { readonly heading: string; readonly readings: readonly string[] };
-  /** Its rows are daily totals: one per device, and a combined one that is marked by this cell. */
+  /** Set if the rows are daily totals: one per device, plus a combined total that is marked by this cell. */
   readonly days?: { readonly heading: string; readonly all: string };
   /** The documented range of its glucose sensor, by unit. */
   readonly range?: Readonly<Record<string, readonly [number, number]>>;
@@ -37,7 +37,7 @@ export interface DeviceTableFormat {
 
 const DEXCOM_RANGE = { 'mg/dL': [40, 400], 'mmol/L': [2.2, 22.2] } as const;
 
-/** Nightscout passes on what a Dexcom receiver writes: its errors as 0 to 12, LOW as 39 and HIGH as 401. */
+/** Nightscout passes on a Dexcom receiver's codes: 0 to 12 for errors, 39 for LOW and 401 for HIGH. */
 const NIGHTSCOUT = {
   name: 'Nightscout',
   range: DEXCOM_RANGE,
@@ -109,7 +109,7 @@ export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
   { name: 'Accu-Chek', headings: ['temperaturwarnung'], value: GLUCOSE },
   { name: 'Accu-Chek', headings: ['temperature warning'], value: GLUCOSE },
   { name: 'Contour', headings: ['meal marker'], value: GLUCOSE },
-  // Its archive has the times of pulse and steps in UTC.
+  // Fitbit's archive uses UTC for pulse and step times.
   { name: 'Fitbit', headings: ['date time', 'bpm', 'confidence'], zone: 'UTC' },
   {
     name: 'Fitbit',

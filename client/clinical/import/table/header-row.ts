@@ -1,4 +1,4 @@
-/** Reads a row of headings as a whole: what each column holds depends on the columns beside it. */
+/** Parses a heading row as a whole, because a column's meaning depends on its neighbours. */
 import { analyteByName } from '../../laboratory/analytes.ts';
 import { knownUnit } from '../../vitals/units.ts';
 import { GLUCOSE, HEART_RATE, STEPS, WEIGHT, type VitalSign } from '../../vitals/vital-sign-codes.ts';
@@ -82,7 +82,7 @@ export function parseHeaderRow(row: readonly string[], hints: TableHints): Impor
  */
 const TITLE_SIGNS: readonly VitalSign[] = [GLUCOSE, HEART_RATE, STEPS, WEIGHT];
 
-/** A column called "Value" holds what its device measures, or what its sheet or file is named after. */
+/** Infers the measure of a "Value" column from the device, or from the name of the sheet or file. */
 function withNamedValues(columns: readonly ImportColumn[], hints: TableHints): ImportColumn[] {
   const format = deviceFormatOf(columns, hints);
   const titles = has(columns, 'kind', 'test', 'person') ? [] : [hints.part ?? '', fileStem(hints.name)];
@@ -96,7 +96,10 @@ function withNamedValues(columns: readonly ImportColumn[], hints: TableHints): I
   });
 }
 
-/** One vital sign under several qualifiers that could be names: "Weight (Maria)" and "Weight (Jonas)". */
+/**
+ * Detects one column per person: the same vital sign with qualifiers that could be names, such as "Weight
+ * (Maria)" and "Weight (Jonas)".
+ */
 function withPeople(columns: readonly ImportColumn[]): readonly ImportColumn[] {
   const candidates = columns.flatMap(({ qualified }) => {
     const words = normalizeHeading(qualified?.qualifier ?? '').split(' ');
@@ -130,7 +133,10 @@ function withDateColumns(columns: readonly ImportColumn[]): readonly ImportColum
     : dated.map((column) => (column.index === 0 ? { ...column, role: 'test' } : column));
 }
 
-/** Columns named after laboratory tests. Beside two that we know, every other concentration is a result as well. */
+/**
+ * Detects columns named after laboratory tests. If two are known tests, all other concentration columns are
+ * results too.
+ */
 function withLaboratoryColumns(
   columns: readonly ImportColumn[],
   context: TableContext,
@@ -141,7 +147,7 @@ function withLaboratoryColumns(
   const named = open.filter(
     ({ name, writtenUnit = '' }) => analyteByName(name) !== undefined || isUsualResult(name, writtenUnit),
   );
-  // Without a unit, sodium may have been eaten and "Alt" may be an altitude.
+  // Without a unit, "Sodium" may be dietary intake and "Alt" may be an altitude.
   const needsNoUnit = (name: string): boolean =>
     !isFoodDiary(context) && (named.length > 1 || name.length > 3 || name === 'INR');
   const known = named.filter(({ name, writtenUnit }) =>
@@ -191,7 +197,7 @@ function withUnnamedTime(columns: readonly ImportColumn[]): ImportColumn[] {
 export const hasTime = (columns: readonly ImportColumn[]): boolean =>
   columns.some(({ role, date }) => role === 'time' || date !== undefined);
 
-/** Whether the table has a value in each row that another cell names. A column called "Name" may be such a cell. */
+/** Whether each row has a value and a cell that names its measure. A "Name" column may hold these names. */
 export const hasNamedRows = (columns: readonly ImportColumn[]): boolean =>
   has(columns, 'value') && (has(columns, 'test', 'kind') || columns.some(({ words }) => words === 'name'));
 

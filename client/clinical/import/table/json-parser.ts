@@ -92,7 +92,7 @@ export async function* parseJsonTable(
   counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
   const bytes = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
-  // What is not JSON is left to the FHIR parser, which says what is wrong.
+  // Invalid JSON is left to the FHIR parser, which reports the error.
   const value = tryParseJson(withoutBom(bytes));
   // Refuses nesting that is too deep.
   if (value !== undefined) jsonValueSpan(withoutBom(bytes), 0);

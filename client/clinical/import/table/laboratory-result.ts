@@ -27,7 +27,9 @@ function loincCode(name: string, unit: string): string | undefined {
   return analyte && analyteCode(analyte, unit);
 }
 
-/** Whether a name is that of a test which is reported in this unit. Glucose meters also measure ketones. */
+/**
+ * Whether a name is a test that is reported in this unit. Needed because glucose meters also measure ketones.
+ */
 export const isUsualResult = (name: string, unit: string): boolean =>
   loincCode(name, unit) !== undefined ||
   (/^(?:blood ?)?[kc]eton(?:e|es|en|as)?$/i.test(name) && isConcentration(unit));
@@ -88,7 +90,7 @@ function parseNumber(text: string, mark: DecimalMark | undefined): number | unde
     : parseNumberCell(text, false, text.startsWith('0') ? undefined : mark);
 }
 
-/** Undefined for a result in words, such as `negative`, `1:160`, `2+` or `3-5`. */
+/** Undefined for a text result, such as `negative`, `1:160`, `2+` or `3-5`. */
 function numericResult({ value: cell, unit }: LaboratoryCells, mark: DecimalMark | undefined) {
   const [comparator, bound] = splitComparator(cell);
   const [, digits = '', rest = ''] = NUMBER_AND_REST.exec(bound) ?? [];
@@ -137,7 +139,10 @@ function referenceRange(cells: LaboratoryCells, unit: string | undefined, mark: 
 /** Whether a cell holds a result. "None" and "nil" are results in a laboratory, and placeholders elsewhere. */
 export const isResultCell = (cell: string): boolean => !isBlankCell(cell) || /^(?:none|nil)$/i.test(cell);
 
-/** What earlier releases may have made of the cells. They knew fewer names, and took "Ca++" and "Plasma Hb" for "Ca" and "Hb". */
+/**
+ * The results that earlier releases may have produced from these cells. They knew fewer names, and read
+ * "Ca++" and "Plasma Hb" as "Ca" and "Hb".
+ */
 export const earlierResults = (cells: LaboratoryCells, mark: DecimalMark | undefined): LaboratoryResult[] =>
   [cells.name, '', cells.name.replaceAll(/\+|\b(plasma|serum)\b/gi, ' ')].map((name) =>
     laboratoryResult(cells, mark, name),
@@ -159,7 +164,7 @@ export function laboratoryResult(
       ? loincCode(codedName, numeric.quantity.unit ?? '')
       : undefined;
   const knownStatus = lookupOwn(STATUSES, normalizeHeading(status));
-  // Portals call the column of their flags "Status".
+  // Portals often label their flag column "Status".
   const flags = [cells.flag, numeric?.flag, knownStatus ? '' : status].flatMap((flag) =>
     flag ? interpretation(flag) : [],
   );

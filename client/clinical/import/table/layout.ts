@@ -28,20 +28,25 @@ import { resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
 
 /** A column of measured values. */
 export interface ValueColumn extends ImportColumn {
-  /** For cells that name no unit: from an answer, from the device, or the only one that the values allow. */
+  /**
+   * The unit for cells that have none: from a user's answer, from the device, or inferred from the values.
+   */
   readonly assumedUnit?: string | undefined;
   /** The column that holds the remainder in the smaller unit, such as pounds beside stones. */
   readonly rest?: ImportColumn;
 }
 
-/** What every column of a table means, and by which conventions its cells are written. */
+/** The meaning of each column of a table, and the conventions of its cells. */
 export interface TableLayout {
   readonly columns: readonly ImportColumn[];
   readonly context: TableContext;
   readonly format: DeviceTableFormat | undefined;
   readonly values: readonly ValueColumn[];
   readonly groups: readonly TimeGroup[];
-  /** Columns that are about the whole row. `name` names its value, and `event` is the device's. */
+  /**
+   * Columns that apply to the whole row. `name` names the row's measure, and `event` is the device's event
+   * type.
+   */
   readonly at: Readonly<Record<'zone' | 'name' | 'event' | 'person' | 'control', ImportColumn | undefined>>;
   /** Every named row is a laboratory result, whether or not we know its test. */
   readonly isLaboratory: boolean;
@@ -51,7 +56,7 @@ export interface TableLayout {
   readonly zone: ImportTimeZone | undefined;
   readonly order: DateOrder | undefined;
   readonly isNewestFirst: boolean;
-  /** An empty date means the date above, even in a row without a time of day. */
+  /** Whether an empty date cell repeats the date above, even in a row without a time of day. */
   readonly namesDaysOnce: boolean;
 }
 
@@ -123,13 +128,16 @@ export function inferTableLayout(
   };
 }
 
-/** Of several columns such as "Value" and "Quantity", the first counts, with those that repeat its heading. */
+/**
+ * If there are several value columns, such as "Value" and "Quantity", only the first and those with the same
+ * heading are used.
+ */
 const isNamedValue = (column: ImportColumn, columns: readonly ImportColumn[]): boolean =>
   column.date !== undefined || column.words === columns.find(({ role }) => role === 'value')?.words;
 
 const BREATHS_MAX = 60;
 
-/** Headings with two meanings, which their cells tell apart. */
+/** Resolves ambiguous headings by looking at their cells. */
 function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: SampleRows): ImportColumn {
   if (column.role === undefined && tellsSpecimensApart(column, columns, rows))
     return { ...column, role: 'specimen' };
@@ -138,7 +146,7 @@ function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: S
   // "RR" is a blood pressure in German and a respiratory rate in English.
   if (column.role === 'pressure' && cells.length > 0 && cells.every((cell) => Number(cell) <= BREATHS_MAX))
     return { ...column, role: RESPIRATION };
-  // "Name" is that of a person or of a test.
+  // "Name" may mean a person's name or a test's name.
   const hasValue = columns.some(({ role }) => role === 'value');
   const isMeasure = (cell: string): boolean =>
     analyteByName(cell) !== undefined || isVitalRole(parseHeading(cell).role);
@@ -147,7 +155,10 @@ function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: S
   return column.role === 'person' && namesValues ? { ...column, role: 'test' } : column;
 }
 
-/** Whatever its heading, a column holds the specimen if it says "Blood" for a test and something else for the same test. */
+/**
+ * Detects a specimen column regardless of its heading: the same test appears once with "Blood" and once with
+ * something else.
+ */
 function tellsSpecimensApart(
   { index }: ImportColumn,
   columns: readonly ImportColumn[],
@@ -165,7 +176,7 @@ function isLaboratoryTable(name: ImportColumn, columns: readonly ImportColumn[],
   if (columns.some(({ role }) => role === 'range' || role === 'specimen' || role === 'loinc')) return true;
   const names = [...new Set(sampleCells(rows, name.index))].map(parseHeading);
   const hasAnalyte = names.some((one) => !isVitalRole(one.role) && analyteByName(one.name) !== undefined);
-  // "Type" also heads the events of a pump or an app, of which few are tests.
+  // Pumps and apps also use "Type" for events, most of which are not tests.
   if (name.role !== 'test') return hasAnalyte && name.words.startsWith('param');
   const units = columns.flatMap(({ role, index, writtenUnit }) =>
     role === 'unit' ? sampleCells(rows, index) : (writtenUnit ?? []),
@@ -184,7 +195,7 @@ const isWordResult = (cell: string): boolean =>
 export const fitsSign = (unit: string, sign: VitalSign): boolean =>
   convertUnit(1, knownUnit(unit) ?? unit, sign.ucum) !== undefined;
 
-/** The unit that an answer or the device gives to values that name none. */
+/** The default unit for values without one, from a user's answer or the device format. */
 export function givenUnit(
   column: Pick<ImportColumn, 'text' | 'words'>,
   sign: VitalSign,
@@ -209,7 +220,7 @@ function withUnit(
   const { role } = column;
   if (typeof role !== 'object' || knownUnit(column.unit ?? '') !== undefined) return column;
   const given = givenUnit(column, role, table.hints, table.format);
-  // An answer also replaces a unit that we do not know.
+  // A unit from the user's answer also overrides an unrecognised unit in the heading.
   if (given !== undefined) return { ...column, unit: undefined, assumedUnit: given };
   if (column.unit !== undefined || table.hasUnits) return column;
   const plain = sampleCells(rows, column.index).flatMap((cell) => {

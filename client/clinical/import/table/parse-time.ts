@@ -86,7 +86,7 @@ function names(): NonNullable<typeof calendarNames> {
     for (const width of ['long', 'short'] as const)
       for (const parts of [{ month: width }, { month: width, day: 'numeric', weekday: width } as const]) {
         const format = new Intl.DateTimeFormat(language, { ...parts, timeZone: 'UTC' });
-        // The same day of twelve months falls on every weekday.
+        // One fixed day of the month covers all seven weekdays over a year.
         for (let month = 0; month < 12; month += 1)
           for (const { type, value } of format.formatToParts(Date.UTC(2026, month, 3))) {
             if (type === 'month') calendarNames.months.set(plain(value), month + 1);
@@ -110,7 +110,10 @@ type WrittenDate = Pick<TimeCell, 'date' | 'isOpen'>;
 const FIRST_WORD = /^([\p{L}-]+)\.?,?\s*(.+)$/u;
 const LAST_WORD = /^(.+?)[\s,(]+([\p{L}-]+)\.?\)?$/u;
 
-/** "mar." is Tuesday in three languages and March in others: it is the weekday if the rest is a date without it. */
+/**
+ * "mar." means Tuesday in three languages and March in others. It is read as the weekday if the rest is a
+ * complete date.
+ */
 function dateOf(text: string): WrittenDate | undefined {
   if (!/\p{L}/u.test(text)) return dateWithoutWeekday(text);
   const [, first = '', behind = ''] = FIRST_WORD.exec(text) ?? [];
@@ -220,7 +223,7 @@ export interface FhirTime {
   readonly iso: string;
   /** The local wall-clock time, expressed as if it were UTC. */
   readonly localMs: number;
-  /** The later of the two moments, for a time in the hour that repeats when clocks are set back. */
+  /** The later of the two instants, for a time in the hour that repeats when clocks go back. */
   readonly repeatedIso?: string;
 }
 

@@ -6,7 +6,7 @@ import { lookupOwn } from '../../resource.ts';
 /** The decimal separator of a table, if its numbers reveal it. */
 export type DecimalMark = '.' | ',';
 
-/** What devices and spreadsheets write into a cell that has no value. */
+/** Placeholders that devices and spreadsheets write in empty cells. */
 const NONE = /^(?:[-–—.?]+|null|nil|none|n\/?a|n\.a\.|nan|#n\/a|undefined|k\.?\s?a\.?|leer)$/i;
 export const isBlankCell = (cell: string): boolean => cell === '' || NONE.test(cell);
 

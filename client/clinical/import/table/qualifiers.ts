@@ -1,6 +1,7 @@
 /**
- * Words beside the name of a vital sign. Only the words listed as neutral leave its meaning alone: any other word means that
- * the column is reported and not stored. The other lists catch tables whose heading is plain but whose context is not.
+ * Qualifiers in the heading of a vital sign. Only the words listed as neutral keep its meaning; with any
+ * other word, the column is reported and not stored. The other lists catch tables whose heading is
+ * unqualified but whose context changes its meaning.
  */
 import { HEART_RATE, HEIGHT, GLUCOSE, TEMPERATURE, WEIGHT } from '../../vitals/vital-sign-codes.ts';
 import type { VitalRole } from './column-names.ts';
@@ -14,7 +15,7 @@ const DAY_PARTS = new Set([
     nuit manana noche mattina mattino notte manha noite ochtend middag morgon rano`),
 ]);
 
-/** When, how or in which order it was measured, and the names under which JSON groups its values. */
+/** Words for the time, method or order of a measurement, and JSON member names that only group values. */
 const NEUTRAL = new Set([
   ...DAY_PARTS,
   ...wordSet(`fasting fasted nuchtern ayunas jeun digiuno before after pre post prandial postprandial meal meals breakfast
@@ -46,10 +47,10 @@ export function isNeutralWord(word: string, role?: VitalRole): boolean {
   return NEUTRAL.has(word) || /^\d{1,2}h?$/.test(word) || (isCuff && CUFF.has(word));
 }
 
-/** Whether a word says that a value was set or made up, and not measured. */
+/** Whether a word marks a value as a setting or an example rather than a measurement. */
 export const isPlannedWord = (word: string): boolean => PLANNED.has(word);
 
-/** Whether a word says that a temperature is not the body's. */
+/** Whether a word marks a temperature as something other than body temperature. */
 export const isPlaceWord = (word: string): boolean => NOT_BODY_TEMPERATURE.has(word);
 
 const LIFTING =
@@ -63,7 +64,7 @@ const NUTRIENT =
 const SUGAR = /^(?:sugars?|zucker|azucar|sucre|cukier)(?: |$)/;
 const OF_THE_BODY = /body|korper|corpor|lichaam|kropp|ciala|core|oral|ear|forehead|rectal|axillary/;
 
-/** What surrounds a column, as normalised words. */
+/** A column's context, as normalised words. */
 export interface TableContext {
   readonly headings: readonly string[];
   /** The names of the file and of the sheet or list. */
@@ -74,8 +75,8 @@ export const isFoodDiary = ({ headings }: TableContext): boolean =>
   headings.filter((words) => NUTRIENT.test(words) && !/reactive|total protein/.test(words)).length > 1;
 
 /**
- * The heading or title that makes a plain name mean something else: a weight beside repetitions was lifted, a temperature
- * beside humidity is the air's, and sugar beside protein was eaten.
+ * The heading or title that changes the meaning of an unqualified name. Weight next to repetitions is a
+ * lifted weight, temperature next to humidity is air temperature, and sugar next to protein is dietary sugar.
  */
 export function contextQualifier(
   role: VitalRole,

@@ -1,13 +1,13 @@
 import { HOUR_MS } from '#base';
 import type { RowTime } from './row-time.ts';
 
-/** Two hours of one row a second, for several measures. */
+/** Maximum rows held: two hours at one row per second, for several measures. */
 const HELD_ROWS_MAX = 30_000;
 
 export interface TimedRow {
-  /** The first time of the row decides for all of them. */
+  /** The row's times. The first one determines the UTC offset for all of them. */
   readonly times: readonly RowTime[];
-  /** Rows of one series follow each other in time: one person, one measure. */
+  /** Identifies the row's series (one person and one measure). Rows of a series are in time order. */
   readonly series: string;
 }
 
@@ -60,7 +60,7 @@ export class RepeatedHour<Row extends TimedRow> {
       this.#beforeMs === undefined ? (afterMs ?? Infinity) < firstMs : this.#beforeMs > firstMs;
     const oldestFirst = isNewestFirst ? rows.toReversed() : rows;
     const times = oldestFirst.map((row) => localMsOf(row) ?? 0);
-    // In an hourly series the clock stands still instead of going back.
+    // In an hourly series, the repeated hour appears as two equal times instead of a step back.
     const isHourly =
       times.length === 2 && [this.#beforeMs, afterMs].some((ms) => Math.abs((ms ?? 0) - firstMs) === HOUR_MS);
     const turns = times.flatMap((ms, i) => {

@@ -1,4 +1,4 @@
-/** What a table says about a value beside the value itself: the other cells of its row, and the titles above it. */
+/** The context of a value: the other cells of its row, and the titles above it. */
 import { namesOtherSpecimen } from '../../display/measurements/test-identity.ts';
 import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -8,15 +8,18 @@ import { isBlankCell } from './parse-value.ts';
 import type { TableRow } from './table-row.ts';
 
 export interface RowContext {
-  /** `Heading: cell` for each cell that has no place of its own in the record. A comment needs no heading. */
+  /** `Heading: cell` for each cell that has no field in the record. Comments are added without a heading. */
   readonly notes: readonly string[];
-  /** The cell or title that says that the value is not of blood; '' if none does. */
+  /** The cell or title that names a specimen other than blood; '' if there is none. */
   readonly specimen: string;
   /** Whether the row has words that we do not understand, which may change what the value means. */
   readonly hasUnreadWords: boolean;
 }
 
-/** Every value of a row repeats its notes, so a table with hundreds of columns must not multiply. */
+/**
+ * Maximum notes per value. Every value repeats its row's notes, which would multiply in a table with hundreds
+ * of columns.
+ */
 const NOTES_MAX = 24;
 const KEPT_ROLES: ReadonlySet<ColumnRole | undefined> = new Set([
   undefined,
@@ -25,7 +28,10 @@ const KEPT_ROLES: ReadonlySet<ColumnRole | undefined> = new Set([
   'specimen',
 ] as const);
 
-/** The columns that may describe a value. Of several with one heading, as for morning and evening, the next one does. */
+/**
+ * The columns that may describe a value. If several share a heading, as for morning and evening, the next one
+ * is used.
+ */
 export function contextColumns(
   value: ValueColumn,
   { columns, at, groups, format }: TableLayout,
@@ -33,7 +39,8 @@ export function contextColumns(
   const used = new Set(
     [at.name, at.event, ...groups.map(({ meridiem }) => meridiem)].map((one) => one?.index),
   );
-  // The other columns of a sensor's or an app's log hold its own ids and counters, in each of many thousand rows.
+  // In a sensor's or app's log, the other columns only hold ids and counters, repeated over thousands of
+  // rows.
   const isLog = format !== undefined && format.value === undefined;
   const kept = columns.filter(
     ({ role, index, person }) =>

@@ -108,7 +108,7 @@ export class RowReader {
   *push(source: SourceRow): Generator<ParsedItem> {
     const { values, at } = this.#layout;
     const cells = this.#cellsOf(source.fields ?? []);
-    // A merged date or name holds for each row that it covers. A merged value was measured once.
+    // A merged date or name applies to each row that it covers, but a merged value counts only once.
     for (const [index, text] of source.covered ?? [])
       if (!values.some((column) => column.index === index)) {
         while (cells.length <= index) cells.push('');
@@ -117,7 +117,7 @@ export class RowReader {
     const row = new TableRow(source.line, cells, this.#caption);
     const isMeasured = values.some((column) => hasValue(row, column, this.#layout));
     const [alone = '', ...others] = cells.filter((cell) => cell !== '');
-    // A caption in the column of the tests may as well be a test that has no result yet.
+    // A caption in the test column could also be a test that has no result yet.
     if (!isMeasured && others.length === 0 && /\p{L}/u.test(alone))
       this.#caption = alone === row.peek(at.name) && alone.includes(' ') ? '' : alone;
     const times = this.#times.map((reader) => reader.read(row, isMeasured));
@@ -168,7 +168,7 @@ export class RowReader {
     this.#reportLeftOver(row, (column) => isWhole || values.some(({ index }) => index === column.index));
   }
 
-  /** @returns false if the values were left out for their time or their person */
+  /** @returns false if the values were skipped because of their time or person */
   *#readGroup(row: TableRow, group: ValueGroup, times: readonly RowTime[]): Generator<ParsedItem, boolean> {
     const { at, format } = this.#layout;
     const [time, reader] = [times[group.time], this.#times[group.time]];
@@ -239,7 +239,10 @@ export class RowReader {
     return isAny;
   }
 
-  /** The time of a row without values goes with its remarks, or heads the rows below. Otherwise the row is reported. */
+  /**
+   * In a row without values, the time belongs to the row's remarks or is a heading for the rows below.
+   * Otherwise the row is reported.
+   */
   #reportEmptyRow(row: TableRow, [time]: readonly RowTime[], isNamed: boolean): void {
     const { groups, namesDaysOnce } = this.#layout;
     const hasNote = this.#reportLeftOver(row, ({ role }) => role === 'note');

@@ -54,7 +54,7 @@ export class RowTimeReader {
     return toFhirDateTime(time, { zone, order: order ?? this.group.date?.order }, this.#nowMs);
   }
 
-  /** Accounts for the cells that gave the time. */
+  /** Marks the time cells as consumed. */
   take(row: TableRow): void {
     const { date, clock, meridiem } = this.group;
     row.take(date);
@@ -99,7 +99,10 @@ export class RowTimeReader {
     return current.isHeading || this.#layout.isNewestFirst || minutes >= (current.minutes ?? 0);
   }
 
-  /** The zone of the cell, else of the heading or device, else of the row. A time in UTC is shown in the zone of its row. */
+  /**
+   * Uses the cell's time zone, then the heading's or device's, then the row's. A UTC time is shown in its
+   * row's zone.
+   */
   #zoned(time: TimeCell, row: TableRow): TimeCell {
     if (time.zone !== undefined || time.clock === undefined) return time;
     const { at, format, order } = this.#layout;

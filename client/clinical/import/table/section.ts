@@ -35,7 +35,7 @@ export class TableSection {
     );
   }
 
-  /** Rows of a laboratory report may be all words, as headings are. */
+  /** Whether data rows may be all text, like headings, as in a laboratory report. */
   get hasRowsOfWords(): boolean {
     return hasNamedRows(this.header.columns);
   }

@@ -4,8 +4,8 @@ import { sampleCells, type SampleRows } from './time-columns.ts';
 const isNumeric = (cell = ''): boolean => /^\d/.test(cell);
 
 /**
- * Returns a test for rows of a text file whose values may have moved to the right, as when `71,45` is typed for a weight between
- * commas. A remark at the end of a row that has a separator in it moves nothing.
+ * Returns a test for CSV rows whose values may have shifted right, as when a weight is typed as `71,45` in a
+ * comma-separated file. A separator inside a trailing remark does not shift any values.
  */
 export function shiftedRowTest(
   { columns, values }: TableLayout,
@@ -25,7 +25,7 @@ export function shiftedRowTest(
     const isPushedOut = !endsInValue && isNumeric(cells[last]);
     if (extra !== undefined && (isPushedOut || (isNumeric(extra) && (endsInValue || cells[last] === ''))))
       return true;
-    // Only an empty cell was pushed out, or words: look for the two halves of a number.
+    // The extra cell is empty or text, so look for a number that was split in two.
     const isSplit = ({ index }: { index: number }): boolean =>
       /^\d+,\d{1,2}$/.test(`${cells[index]},${cells[index + 1]}`);
     return isWidthKept && fractional.some(isSplit);

@@ -5,21 +5,22 @@ import type { ImportItem, ParsedItem } from '../import-item.ts';
 
 /** The slot of a day's total, after those of its hours. */
 const WHOLE_DAY = 24;
-/** A file with this many items and no steps among them is not read further for its steps. */
+/** The step survey skips the rest of a file after this many items without steps. */
 const ITEMS_WITHOUT_STEPS_MAX = 500;
 
 const TABLE_FILE = /\.(?:[ct]sv|txt|xlsx?|json)(?:\.gz)?$/i;
 
 const slotOf = (time: string): number => (time.length > 10 ? Number(time.slice(11, 13)) : WHOLE_DAY);
 
-/** The parts of one table are in files that are named after their days. */
+/** One table may be split into files that are named by day. */
 const tableOf = (file: string, time: string): string =>
   slotOf(time) === WHOLE_DAY ? file : file.replaceAll(/\d+/g, '');
 
 /**
- * Decides which table's steps count, among files that are imported together. One phone's files have the same
- * steps as totals and in parts, as do a phone and a watch. Only overlapping counts compete: in each hour the
- * larger count wins, and a day's total competes with the sum of its hours. On a tie the first wins.
+ * Chooses which table's steps to count when files are imported together. A phone's export has the same steps
+ * both as daily totals and as intervals, and a phone and a watch count the same walks. Only overlapping
+ * counts are compared: the larger count wins in each hour, and a day's total is compared with the sum of its
+ * hours. On a tie the first wins.
  */
 export class StepSourceByDay {
   readonly #days = new Map<string, Map<string, Float64Array>>();

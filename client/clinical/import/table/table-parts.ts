@@ -45,7 +45,9 @@ export async function* readParts(
   const measured = parts.filter(({ name }) => !isPlanned(name));
   const people = await peopleAmong(measured, options);
   const warnings = new WarningCounter();
-  /** The columns of parts that are not tables of readings. They matter only if no part is one. */
+  /**
+   * The columns of parts that are not tables of readings. They are reported only if no part is such a table.
+   */
   const unread: ParsedItem[] = [];
   let failure: RecordsError | undefined;
   let isRead = false;
@@ -90,7 +92,9 @@ export async function* readParts(
   yield* warnings.take();
 }
 
-/** "Goals" and "Example 1", but not "Weight and goal". */
+/**
+ * Whether a part's name marks it as goals or examples: "Goals" and "Example 1", but not "Weight and goal".
+ */
 function isPlanned(name: string): boolean {
   const words = normalizeHeading(name).split(' ');
   return words.some(isPlannedWord) && words.every((word) => isPlannedWord(word) || isNeutralWord(word));
@@ -100,9 +104,9 @@ const GENERIC_WORD =
   /^(?:sheet|tabelle|feuil|feuille|hoja|foglio|blad|planilha|arkusz|table|week|woche|kw|q|log|diary|entries)?\d*$/;
 
 /**
- * What the name of a part says: how it differs from the others ("Evening", "CGM"), nothing that tells people apart ("Sheet1",
- * "2026"), or something that we do not understand ("Maria").
- * @param hasMonths whether several parts are called after months; "April" alone may be a person
+ * Classifies a part's name as descriptive ("Evening", "CGM"), generic ("Sheet1", "2026") or unknown
+ * ("Maria").
+ * @param hasMonths whether several parts are named after months; "April" alone may be a person
  */
 function kindOfName(name: string, hasMonths: boolean): 'telling' | 'generic' | 'unknown' {
   const words = normalizeHeading(name).split(' ');
@@ -142,7 +146,10 @@ async function peopleAmong(parts: readonly TablePart[], options: TableImportOpti
   return [...people];
 }
 
-/** What the first rows of a part measure. Open questions get any answer, since nothing of this is stored. */
+/**
+ * Samples the measures in the first rows of a part. Open questions get arbitrary answers, since the results
+ * are not stored.
+ */
 async function* survey(part: TablePart, options: TableImportOptions) {
   const { stepDays: _, people: __, ...answers } = options;
   const units = [...(answers.units ?? []), ...['kg', 'cm', 'mg/dL'].map((unit) => ({ unit }))];

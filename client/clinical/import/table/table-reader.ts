@@ -105,7 +105,7 @@ export class TableReader {
     } else yield* this.#add(row);
   }
 
-  /** Adds a row to the current table, after the caption that no heading followed. */
+  /** Adds a row to the current table, preceded by any pending caption that turned out not to be a title. */
   *#add(row: SourceRow | undefined): Generator<ParsedItem> {
     const rows = [this.#caption, row];
     this.#caption = undefined;
@@ -163,7 +163,7 @@ export class TableReader {
     }
   }
 
-  /** Names the columns of the row that is most like a heading, so that an answer can say what they hold. */
+  /** Reports the columns of the most heading-like row, so that the user can specify their meanings. */
   *#refuse(rows: readonly SourceRow[]): Generator<ParsedItem, never> {
     const [best] = rows
       .map(({ line, fields }) => {
@@ -187,7 +187,7 @@ export class TableReader {
   }
 }
 
-/** How much a row looks like a heading: by the columns that we know, then by all of them. */
+/** Scores a row as a heading: first by its known columns, then by its total columns. */
 export function headingScore(columns: readonly ImportColumn[]): number {
   const named = columns.filter(({ text }) => text !== '');
   return named.filter(({ role, qualified }) => role ?? qualified).length * COLUMNS_MAX + named.length;

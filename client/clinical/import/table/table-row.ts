@@ -33,8 +33,8 @@ export function plainText(field: string): string {
 }
 
 /**
- * The cells of a row, and which of them are accounted for. Code that stores or reports a cell takes it; the section reports
- * every cell that nothing took. So no cell can vanish because a reader forgot about it.
+ * The cells of a row, and which of them have been consumed. Code that stores or reports a cell takes it, and
+ * the section reports every cell that was not taken. This ensures that no cell is dropped silently.
  */
 export class TableRow {
   readonly line: number;
@@ -49,7 +49,7 @@ export class TableRow {
     this.cells = cells;
   }
 
-  /** The text of a cell, without accounting for it. Empty if the table has no such column. */
+  /** The text of a cell, without consuming it. Empty if the table has no such column. */
   peek(column: { readonly index: number } | undefined): string {
     return column === undefined ? '' : (this.cells[column.index] ?? '');
   }
@@ -59,7 +59,7 @@ export class TableRow {
     return this.peek(column);
   }
 
-  /** The columns of cells that say something and were not taken. */
+  /** The columns of non-blank cells that were not consumed. */
   leftOver(): number[] {
     const indexes: number[] = [];
     for (const [index, cell] of this.cells.entries())

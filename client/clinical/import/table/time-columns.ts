@@ -1,4 +1,4 @@
-/** Decides which columns give the time of which values. */
+/** Assigns time columns to value columns. */
 import { parseMeridiem } from './column-heading.ts';
 import { isEntryTime, timeColumnRank } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -11,7 +11,7 @@ export type SampleRows = readonly (readonly string[])[];
 /** Value columns that share a time, and the columns that give it. */
 export interface TimeGroup {
   readonly values: readonly ImportColumn[];
-  /** It may include the time of day. */
+  /** The date column, which may include the time of day. */
   readonly date?: ImportColumn | undefined;
   readonly clock?: ImportColumn | undefined;
   /** AM or PM. */
@@ -29,7 +29,7 @@ const isMidnight = ({ clock }: TimeCell): boolean =>
 /** Spreadsheets and databases put the first day of their calendar before a time of day. */
 const hasDummyDate = ({ date }: TimeCell): boolean => [1899, 1900, 1904, 1970].includes(date?.[0] ?? 0);
 
-/** What the cells of a time column turn out to hold. */
+/** The contents of a time column, as inferred from its cells. */
 interface TimeColumn {
   readonly column: ImportColumn;
   readonly times: readonly TimeCell[];
@@ -50,9 +50,9 @@ export function describeTimeColumn(column: ImportColumn, rows: SampleRows): Time
 }
 
 /**
- * A value takes the nearest time to its left, in a table that has several: morning and evening in one row, or two tables side
- * by side. Where each time follows its values, it takes the nearest to its right.
- * @param isOrdered whether the order of the columns means anything; it does not in JSON, or in the export of a database
+ * In a table with several times (morning and evening in one row, or two tables side by side), each value uses
+ * the nearest time to its left. If each time follows its values, the nearest time to the right is used.
+ * @param isOrdered whether the column order is meaningful; it is not in JSON or in a database export
  */
 export function timeGroups(
   columns: readonly ImportColumn[],
@@ -126,8 +126,8 @@ function splitIntoRuns(
 }
 
 /**
- * One column with date and time, or else one for each. The time of entry counts only if it does not
- * contradict the date.
+ * Chooses one date-time column, or else a date column and a time column. The time of entry is used only if it
+ * agrees with the date.
  */
 function chooseTimes(columns: readonly TimeColumn[]): Pick<TimeGroup, 'date' | 'clock'> {
   const ranked = columns.toSorted((a, b) => timeColumnRank(a.column.words) - timeColumnRank(b.column.words));
@@ -145,11 +145,11 @@ function chooseTimes(columns: readonly TimeColumn[]): Pick<TimeGroup, 'date' | '
     ? undefined
     : usable.find(({ hasDate, times }) => hasDate && times.some(isMidnight));
   const date = (atMidnight ?? usable.find(({ hasDate }) => hasDate))?.column;
-  // A column of times that cannot be read is named in the reason for each row.
+  // Keep an unreadable time column, so that each row's rejection can name it.
   return date === undefined && clock === undefined ? { date: ranked[0]?.column } : { date, clock };
 }
 
-/** By its heading, or by its cells if it stands next to a time. */
+/** Recognises an AM/PM column by its heading, or by its cells if it is next to a time column. */
 function isMeridiemColumn(
   { role, index, qualified }: ImportColumn,
   times: readonly TimeColumn[],

@@ -79,7 +79,10 @@ const reject = ({ row, column }: ValueCell, code: RejectCode, about: RejectDetai
   about: { column: column.text, ...about },
 });
 
-/** Whether a value cell says something, or is the missing result of a test that has a comment: "haemolysed, repeat". */
+/**
+ * Whether a value cell has content, or is the missing result of a test with a comment such as "haemolysed,
+ * repeat".
+ */
 export function hasValue(row: TableRow, column: ValueColumn, layout: TableLayout): boolean {
   const { isLaboratory, at, columns, values } = layout;
   if (!isLaboratory) return !isBlankCell(row.peek(column));
@@ -141,7 +144,7 @@ export class ValueReader {
     }
   }
 
-  /** Reports the halves of blood pressures whose other half never came. */
+  /** Reports blood pressures that have only a systolic or a diastolic value. */
   *end(): Generator<ParsedItem> {
     for (const half of this.#halves.values()) yield* this.#joined(half, undefined);
     this.#halves.clear();
@@ -165,7 +168,10 @@ export class ValueReader {
     return this.#companions.get(key);
   }
 
-  /** Takes the cells that describe a value. @param placed columns that already have their place in its record */
+  /**
+   * Consumes the cells that describe a value.
+   * @param placed columns that already have a field in the value's record
+   */
   #rowContext({ row, column }: ValueCell, placed: readonly (ImportColumn | undefined)[] = []): RowContext {
     const columns = this.#contextColumns.get(column.index) ?? contextColumns(column, this.#layout);
     this.#contextColumns.set(column.index, columns);
@@ -248,7 +254,7 @@ export class ValueReader {
     const details = Object.fromEntries(LABORATORY_ROLES.map((role) => [role, said(role)]));
     const hasUnitCell = column.role === 'value' || heading.writtenUnit === undefined;
     const rowUnit = hasUnitCell ? said('unit') : '';
-    // What looks like a unit in the name of a row that has one is part of the name: "Neutrophils (%)".
+    // If the row has its own unit, a unit-like suffix is part of the name: "Neutrophils (%)".
     const name = rowUnit === '' && analyteByName(heading.text) === undefined ? heading.name : heading.text;
     const unit = rowUnit || (heading.writtenUnit ?? column.writtenUnit ?? '');
     const placed = this.#companion(column, 'specimen');
@@ -326,7 +332,9 @@ export class ValueReader {
       .find((text) => normalizeHeading(text).split(' ').some(isPlaceWord));
   }
 
-  /** Returns the number of a cell with its unit. Otherwise it yields or counts what the cell says instead. */
+  /**
+   * Returns a cell's number and unit. If the cell is not a number, its content is yielded or counted instead.
+   */
   *#quantity(cell: ValueCell, sign: VitalSign): Generator<ParsedItem, CellQuantity | undefined> {
     const { row, column } = cell;
     const { format, mark } = this.#layout;
@@ -357,7 +365,8 @@ export class ValueReader {
   #unitOf({ row, column }: ValueCell, sign: VitalSign): string | undefined | null {
     const unitColumn = this.#companion(column, 'unit');
     const written = row.peek(unitColumn);
-    // Beside several measures, the unit of a row is that of the measure which it fits. HealthKit calls a ratio a count.
+    // In a row with several measures, the unit cell applies to the measure that it fits. HealthKit uses
+    // "count" for ratios.
     const isOwn = this.#layout.columns[column.index]?.role === 'value';
     const applies =
       fitsSign(written, sign) || (isOwn && !isBlankCell(written) && knownUnit(written) !== STEPS.ucum);
@@ -378,7 +387,7 @@ export class ValueReader {
     };
   }
 
-  /** Joins systolic and diastolic values that stand in rows of their own. */
+  /** Pairs systolic and diastolic values from separate rows. */
   *#awaitOtherHalf(half: HalfPressure): Generator<ParsedItem> {
     const key = `${half.effective}|${half.person}`;
     const other = this.#halves.get(key);
@@ -434,7 +443,7 @@ function deviceWord(text: string): DeviceCode | undefined {
   return DEVICE_ERROR.test(words) ? 'error' : undefined;
 }
 
-/** A glucose beyond the range of a device whose limits we do not know: no number is made up for it. */
+/** An out-of-range glucose from a device with unknown limits. It is stored without a number. */
 function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResult {
   const isLow = code === 'below-range';
   return {

@@ -6,7 +6,7 @@ import type { FolderFile } from '../documents/import-document.ts';
 import { bytesFile } from '../streams/seekable-file.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 
-/** Unpacked; tables of measurements are far smaller. */
+/** Maximum unpacked size of a part; tables of measurements are far smaller. */
 const PART_BYTES_MAX = 256 * 1024 * 1024;
 const DEPTH_MAX = 128;
 
@@ -65,7 +65,8 @@ export class OfficePackage {
   }
 
   /**
-   * Parses a part, and yields after each piece so that what was found can be handed on. A missing part is empty.
+   * Parses a part, yielding after each chunk so that the caller can process the results so far. A missing
+   * part is treated as empty.
    * @throws RecordsError `breaks-off`, `too-large`
    */
   async *walk(path: string | undefined, handlers: XmlHandlers): AsyncGenerator<void> {

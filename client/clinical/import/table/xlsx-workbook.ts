@@ -114,7 +114,7 @@ async function readSharedTexts(parts: OfficePackage, path: string | undefined): 
   await parts.read(path, {
     open: (name) => {
       if (name === 'si') text = '';
-      // The pronunciation of a Japanese word is not part of it.
+      // Skip phonetic guides for Japanese text.
       if (name === 'rPh') isPhonetic = true;
       isText = name === 't' && !isPhonetic;
     },
@@ -138,7 +138,7 @@ function columnOf(address: string): number {
 
 const lineOf = (address: string): number => Number(/\d+/.exec(address)?.[0] ?? 0);
 
-/** Follows the position in a sheet, whose rows and cells may leave out their addresses. */
+/** Tracks the position in a sheet, whose rows and cells may omit their addresses. */
 class CellCursor {
   line = 0;
   column = -1;
