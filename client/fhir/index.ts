@@ -1,4 +1,4 @@
-/** A FHIR R4 server for the records of one account. A client of the network like any other. */
+/** A FHIR R4 server for the records of one account. It is an ordinary client of the network. */
 export { AccessScopes } from './auth/access.ts';
 export type { FhirAccount } from './account/account.ts';
 export { PersonAccount } from './account/person-account.ts';

@@ -1,4 +1,7 @@
-/** Health and metrics of a FHIR server, on a port of their own and with the paths that a node uses. They name no patient. */
+/**
+ * Health and metrics endpoints of a FHIR server, on a separate port and with the same paths as a node. They
+ * contain no patient data.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { readAccountHead, type PhrClient } from '#client/sdk';
@@ -9,7 +12,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 /** Below Prometheus's default timeout for a scrape. */
 const NODE_ANSWER_MS_MAX = 5_000;
 
-/** A part of the server that reports on itself. */
+/** A server component that reports metrics and problems. */
 export interface Monitored {
   register(registry: Registry): void;
   /** A failure makes the server not ready. */
@@ -27,7 +30,7 @@ export class MetricsServer extends LocalServer {
   readonly #init: MetricsServerInit;
   readonly #registry = new Registry();
   readonly #ready: Gauge;
-  /** Requests that overlap share one question to the node. */
+  /** Concurrent requests share one query to the node. */
   #asking: Promise<string | undefined> | undefined;
 
   constructor(init: MetricsServerInit) {

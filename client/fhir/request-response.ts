@@ -12,9 +12,11 @@ export interface FhirRequest {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body: Uint8Array;
-  /** Where this caller reaches the server, for the links in its answer. It can contain the caller's token. */
+  /**
+   * The server's base URL for this caller, used for links in the response. It can contain the caller's token.
+   */
   readonly base: string;
-  /** The same address without a token, for everything that is stored or reaches somebody else. */
+  /** The base URL without a token, for anything that is stored or sent to another party. */
   readonly publicBase: string;
   readonly signal: AbortSignal;
   /** What the caller may do. */
@@ -41,7 +43,7 @@ export const prefersLenient = (request: FhirRequest): boolean =>
 export const prefersStrict = (request: FhirRequest): boolean =>
   /handling\s*=\s*strict/.test(request.header('prefer') ?? '');
 
-/** Whether to return the resource after a write. A caller who may not read it does not get it. */
+/** Whether to return the resource after a write. It is never returned to a caller without read access. */
 export const shouldReturnResource = (request: FhirRequest, type: string): boolean =>
   request.access.allows(type, 'r') && !/return\s*=\s*minimal/.test(request.header('prefer') ?? '');
 

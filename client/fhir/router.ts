@@ -79,7 +79,10 @@ export class FhirRouter {
     await this.#repository.account.close();
   }
 
-  /** The patients by name, for the person who chooses one. An institution's are searched for instead. */
+  /**
+   * The patients by name, for the patient picker. Undefined for an institution, whose patients are searched
+   * instead.
+   */
   async patients(request: FhirRequest): Promise<{ id: string; name: string }[] | undefined> {
     if (this.#repository.account.directory !== undefined) return undefined;
     const records = new RecordSet(this.#repository, { ...request, access: AccessScopes.whole });
@@ -101,7 +104,7 @@ export class FhirRouter {
     return this.#repository.account.holder(request);
   }
 
-  /** Whether a request needs no token, because it reveals nothing about anybody. */
+  /** Whether a request needs no token, because it reveals no personal data. */
   static isPublic({ method, path }: Pick<FhirRequest, 'method' | 'path'>): boolean {
     return path === 'metadata' && (method === 'GET' || method === 'HEAD');
   }

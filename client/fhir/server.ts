@@ -10,7 +10,7 @@ import { acceptsOnlyXml, encodeFhirXml } from './format/xml-encoder.ts';
 
 /** Maximum request size: enough for several laboratory Bundles or one large document. */
 export const FHIR_BODY_BYTES_MAX = 32 * 1024 * 1024;
-/** The limit for requests that are read before their sender is known. */
+/** The size limit for request bodies that are read before the caller is authenticated. */
 const FORM_BYTES_MAX = 64 * 1024;
 const CONNECTIONS_MAX = 256;
 const REQUEST_TIMEOUT_MS = 60_000;

@@ -23,13 +23,13 @@ export interface FhirAccount {
   holder(options: CallOptions): Promise<AccountHolder | undefined>;
   /** Hex ids. */
   patients(asker: FhirCaller): Promise<readonly string[]>;
-  /** Records of these patients, by their ids. Writes no audit line: see `report`. */
+  /** The records of these patients, keyed by patient id. Writes no audit line; see `report`. */
   views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews>;
-  /** Present for an institution. Without it, a look-up goes through all the account's patients. */
+  /** Present for an institution. Without it, a lookup scans all the account's patients. */
   readonly directory?: PatientDirectory;
   /**
-   * Writes the audit lines for sending these resources, or for a search if there are none. An export always gets lines;
-   * anything else does unless the same client caused one within the last hour.
+   * Writes the audit lines for sending these resources, or for a search if there are none. An export is
+   * always audited; other access is audited at most once an hour per client.
    */
   report(
     patient: string,
@@ -62,26 +62,27 @@ export interface FhirAccount {
 export interface TeamPatients {
   readonly id: string;
   readonly name: string;
-  /** `sinceMs` is the start of her care. */
+  /** `sinceMs` is the start of the patient's care. */
   readonly patients: readonly { readonly patient: string; readonly sinceMs: number }[];
 }
 
 /** Finds an institution's patients without opening their records. */
 export interface PatientDirectory {
-  /** Catches up with the ledger. The account answers as of the last call, or later. */
+  /** Catches up with the ledger. Results are at least as recent as the last call. */
   follow(): Promise<void>;
   serves(patient: string, caller: FhirCaller): Promise<boolean>;
-  /** How much of her record the caller's teams may see, if any. */
+  /** The part of the patient's record that the caller's teams may see, if any. */
   scopeOf(patient: string, caller: FhirCaller): Scope | undefined;
   /** The patients, visible or not, whose records have any of these `TERMS`. */
   holders(terms: readonly string[]): Promise<string[]>;
-  /** Those of these patients whose record's outline passes the test. */
+  /** Filters these patients to those whose record outline passes the test. */
   narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]>;
   /**
-   * An empty view that represents the records which the index rules out, and says whether that is certain.
+   * An empty view that stands for the records which the index rules out, and reports whether the index is
+   * complete.
    */
   coverage(scope: ChartScope): ChartView;
-  /** Her record and her care have not changed after this ledger time. */
+  /** The ledger time after which the patient's record and care have not changed. */
   changedMs(patient: string): number;
   teams(caller: FhirCaller): Promise<TeamPatients[]>;
   /** @throws FhirError 400 if one request may not open or disclose the records of so many patients */

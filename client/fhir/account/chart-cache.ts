@@ -43,7 +43,7 @@ interface Indexed {
   readonly byOwnKey: ReadonlyMap<string, ResourceView>;
 }
 
-/** What a record holds at one height of the ledger. */
+/** The contents of a record at one ledger height. */
 export interface ChartView extends Indexed {
   /** Everything anchored up to this block has been searched. */
   readonly height: number;
@@ -53,7 +53,7 @@ export interface ChartView extends Indexed {
   readonly lacksKeys?: boolean;
   /** The caller's scopes cover only some categories, so an answer must not claim to be complete. */
   readonly isRestricted?: boolean;
-  /** Deletions, without content, of the resources that have left the record since this process first read it. */
+  /** Tombstones for the resources that were erased since this process first read the record. */
   readonly erased?: readonly ResourceView[];
 }
 
@@ -69,7 +69,7 @@ const OPENED_TOGETHER = 512;
 /** Maximum delay before a patient's erasure reaches this cache. */
 const ERASED_CHECK_MS = 60_000;
 
-/** The only trace of erased resources, without which their deletion could not be reported. */
+/** Remembers erased resources, which leave no other trace, so that their deletion can be reported. */
 export interface ErasureMemory {
   /** The keys of the patient's own resources in the last complete view. */
   readonly keys: readonly string[];
@@ -140,7 +140,7 @@ export class ChartCache {
 
   /** Notes a write of this process. Without `bytes`, the record is opened when it is next needed. */
   remember(recordId: Uint8Array, bytes: Uint8Array | undefined): void {
-    // A prescription is opened like any other record, because readers get it marked if its writer is staff.
+    // Prescriptions are not cached directly, because opening one marks it if its writer is staff.
     const resource = bytes && markStaffEntry(bytes) === bytes ? tryParseStoredResource(bytes) : undefined;
     if (resource !== undefined) this.#opened.set(toHex(recordId), [resource]);
     this.#known.clear();
@@ -185,7 +185,7 @@ export class ChartCache {
   }
 
   /**
-   * After a restart of the network, cached records may be stored nowhere else, so they must be accepted
+   * After a network restart, cached records may no longer be stored anywhere else, so they must be accepted
    * again.
    */
   #forgetEarlierTerm(): void {
@@ -196,7 +196,7 @@ export class ChartCache {
     this.#known.clear();
   }
 
-  /** @returns false when a disaster has left some of them without a copy, which must not close the whole chart */
+  /** @returns false if a disaster left some records without a copy; the rest of the chart stays readable */
   async #open(hits: readonly Hit[], options: CallOptions): Promise<boolean> {
     const { records } = this.#client;
     let isWhole = true;
@@ -215,7 +215,8 @@ export class ChartCache {
 
   async #noteErasures({ all, byKey }: Indexed, options: CallOptions): Promise<void> {
     const gone = this.#keys.filter((key) => !byKey.has(key));
-    // Not earlier than the `transactionTime` of any export that still had them.
+    // The deletion time must not precede the `transactionTime` of any export that still contained the
+    // resources.
     const timeMs = gone.length === 0 ? 0 : (await this.#client.head(options)).time + 1;
     const deletions = gone.map((key) => this.#deletion(key, timeMs));
     this.#erased = [...this.#erased.filter(({ key }) => !byKey.has(key)), ...deletions];
@@ -229,8 +230,8 @@ export class ChartCache {
   }
 
   /**
-   * Searches keep finding an erased record until somebody tries to open it, and the cache has opened these
-   * already.
+   * Checks for erased records explicitly. Searches keep finding an erased record until it is opened, and
+   * cached records are never reopened.
    */
   async #forgetErased(options: CallOptions): Promise<void> {
     if (Date.now() - this.#checkedMs < ERASED_CHECK_MS) return;
@@ -256,7 +257,8 @@ export function indexResources(whole: readonly ResourceView[]): Indexed {
   return {
     all,
     byKey: new Map(whole.map((view) => [view.key, view])),
-    // A patient's correction was stored with the id of the clinician's resource, which keeps it.
+    // A patient's correction is stored with the id of the clinician's resource, but that id must resolve to
+    // the clinician's resource.
     byOwnKey: new Map(
       whole
         .filter(({ kept }) => !newestVersion(kept).hit?.corrects)
@@ -326,7 +328,7 @@ export function tryParseStoredResource(bytes: Uint8Array): Resource | undefined 
   }
 }
 
-/** The patient's versions of a clinician's entry are a resource of their own. */
+/** Splits a version chain, so that a patient's versions of a clinician's entry form a separate resource. */
 function splitAtUpheld(chain: readonly Hit[]): (readonly Hit[])[] {
   const end = chain.findIndex(({ upheld }) => upheld !== undefined) + 1;
   return end === 0 ? [chain] : [chain.slice(0, end), chain.slice(end)];

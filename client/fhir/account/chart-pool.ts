@@ -3,7 +3,7 @@ import type { PhrClient } from '#client/sdk';
 import { ChartCache, type ErasureMemory } from './chart-cache.ts';
 
 interface ChartPoolInit {
-  /** Opened records of all patients together. */
+  /** Maximum number of opened records across all patients. */
   readonly recordsMax: number;
   /** Patients whose keys the client holds; no limit by default. */
   readonly patientsMax?: number;
@@ -52,7 +52,7 @@ export class ChartPool {
     if (this.#withKeys.size > (this.#init.patientsMax ?? Number.POSITIVE_INFINITY)) this.drop(oldest);
   }
 
-  /** Forgets the records of everybody else. */
+  /** Evicts the records of all other patients. */
   keepOnly(patients: readonly string[]): void {
     const kept = new Set(patients);
     for (const patient of this.#charts.keys()) if (!kept.has(patient)) this.#charts.delete(patient);

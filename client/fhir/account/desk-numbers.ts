@@ -1,6 +1,7 @@
 /**
- * Every institution stores its desk's patient numbers under one system, so two patients can have the same one. A server
- * keeps that system for its own institution's numbers, and serves the others under a system that names their issuer.
+ * All institutions store their front desk's patient numbers under one system, so two patients can have the
+ * same number. A server keeps that system for its own institution's numbers, and serves the others under a
+ * system that names their issuer.
  */
 import { toHex } from '#crypto';
 import { objectsOf, originOf } from '#client/clinical';
@@ -36,7 +37,8 @@ export class DeskNumbers {
       issuers = new Map();
       for (const { value } of stored.filter(({ system }) => system === DESK_SYSTEM)) {
         const issuer = earlier.get(value);
-        // If the earlier number is there under its issuer's name, this is the writer's own with the same value.
+        // If the earlier number is already stored under its issuer's system, this one is the writer's own
+        // number with the same value.
         const isCarriedOver = issuer !== undefined && !stored.some(({ system }) => system === issuer);
         issuers.set(value, isCarriedOver ? issuer : await this.#writerSystem(version, options));
       }
@@ -60,7 +62,10 @@ export class DeskNumbers {
     return system;
   }
 
-  /** Undefined for a patient who has moved since, because the state has only her present institution. */
+  /**
+   * The writer's institution at the time of writing. Undefined for a patient who has moved since, because the
+   * state has only the current institution.
+   */
   async #writerHome({ writer, height }: Hit, options: CallOptions): Promise<Uint8Array | undefined> {
     const person = await this.#client.people.find(writer, options);
     if (person?.role === 'patient' && (person.decidedHeight ?? 0) >= height)

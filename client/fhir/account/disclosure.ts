@@ -1,4 +1,6 @@
-/** Audit lines follow what leaves the server, and name no patient whom an answer is not about. */
+/**
+ * Writes audit lines for the data that leaves the server. Only patients whom a response is about get a line.
+ */
 import { mapConcurrently } from '#client/sdk';
 import { FhirError } from '../fhir-error.ts';
 import { isWrittenHere } from '../write/meta-tags.ts';
@@ -8,12 +10,12 @@ import type { RecordSet } from './record-set.ts';
 import { newestResource, NO_PATIENT, type ResourceView } from './resource-view.ts';
 import { isShared } from './subjects.ts';
 
-/** What an answer reveals. */
+/** The data that a response reveals. */
 interface Revealed {
   readonly sent: readonly ResourceView[];
   /** Resources that the answer only counts. */
   readonly counted?: readonly ResourceView[];
-  /** Patients whom the request names: even an empty answer says something about them. */
+  /** Patients named in the request. Even an empty response reveals something about them. */
   readonly named?: readonly string[] | undefined;
 }
 
@@ -51,7 +53,7 @@ async function writeLines(
   { repository, caller }: RecordSet,
   { sent, counted = [], named = [] }: Revealed,
 ): Promise<Map<string, FhirError>> {
-  // The hospital's own staff and drugs say nothing about the patient whose copy was read.
+  // Shared resources, such as staff and drugs, reveal nothing about the patient whose copy was read.
   const isPersonal = ({ resource, kept }: ResourceView): boolean =>
     caller.access.patient !== undefined || !isShared(resource) || !isWrittenHere(newestResource(kept));
   const patients = new Set([

@@ -18,7 +18,7 @@ export interface PatientEnrolment {
   readonly client: PhrClient;
 }
 
-/** The scopes of such a system. It can only create, since its keys decrypt nothing. */
+/** The scopes of an enrolled system. It can only create, since its keys cannot decrypt. */
 export const ENROLLED_SCOPES = 'system/*.c';
 
 /**
@@ -29,7 +29,7 @@ export class EnrolledAccount implements FhirAccount {
   readonly #enrolments: ReadonlyMap<string, PatientEnrolment>;
   readonly #numberSystem: string | undefined;
   readonly #written = new Map<string, Map<string, StoredResource>>();
-  /** The network's term when the first of them was written. */
+  /** The network's term when the first remembered record was written. */
   #term: number | undefined;
 
   /** @param numberSystem the identifier system of the patient numbers */
@@ -58,7 +58,7 @@ export class EnrolledAccount implements FhirAccount {
     if (this.#written.size > 0) {
       await this.#anyClient.head();
       const { term } = this.#anyClient.vault;
-      // A conditional create must not match what a restart of the network has undone.
+      // A conditional create must not match a write that a network restart has undone.
       if (term !== this.#term) this.#written.clear();
     }
     const views = patients.map((patient) => {
@@ -135,7 +135,7 @@ export class EnrolledAccount implements FhirAccount {
     written.set(id, { id, versions: [{ resource, timeMs: Date.now() }] });
   }
 
-  /** This account opens nothing: all that it shows, it wrote itself. */
+  /** No audit lines are needed, because this account returns only what it wrote itself. */
   report(): Promise<void> {
     return Promise.resolve();
   }

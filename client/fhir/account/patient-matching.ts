@@ -1,4 +1,7 @@
-/** Decides which patient a write is about. Anything short of certainty is refused, because it could reach a wrong record. */
+/**
+ * Identifies the patient of a write. Uncertain matches are refused, because the write could reach the wrong
+ * record.
+ */
 import {
   isSamePerson,
   objectsOf,
@@ -51,7 +54,10 @@ export class PatientNumbers {
     );
   }
 
-  /** Whether a condition found this Patient by id or by number, rather than by something that others may share. */
+  /**
+   * Whether a condition selected this Patient by id or number, rather than by details that other patients may
+   * share.
+   */
   areSelectedBy({ filters }: FhirSearchQuery, person: Resource): boolean {
     return filters.some(({ parameter, modifier, values }) => {
       if (modifier !== undefined) return false;
@@ -105,8 +111,10 @@ const shortNames = (person: Resource): string[] =>
   });
 
 /**
- * Refuses a Patient who seems to be somebody other than the stored one. A correction is accepted where enough else agrees.
- * @param foundBy how the request named the stored one. Two senders can choose the same alias for different people.
+ * Refuses a Patient who appears to be a different person from the stored one. A correction is accepted if
+ * enough other details agree.
+ * @param foundBy how the request identified the stored Patient. Two senders can choose the same alias for
+ * different people.
  */
 export function requireSamePerson(
   sent: Resource,

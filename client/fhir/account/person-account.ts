@@ -10,7 +10,7 @@ const OPEN_RECORDS_MAX = 200_000;
 /** Maximum age of demographics in a list of many patients, since refreshing takes a request for each. */
 const PERSON_MS = 5_000;
 const FEW_PATIENTS = 16;
-/** How long a doctor may still be served after her care of a patient has ended. */
+/** How long a patient may still be served after the doctor's care has ended. */
 const PATIENTS_MS = 5_000;
 
 /** An account for a patient's own record, or for the records of a doctor's patients. */
@@ -36,7 +36,7 @@ export class PersonAccount extends ClientAccount {
     while (performance.now() >= this.#patients.untilMs) {
       const expired = this.#patients;
       const ids = await this.#patientsNow(asker);
-      // A list that was read while somebody was being registered may lack her.
+      // A list that was read during a registration may lack the new patient.
       if (this.#patients === expired) this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
     }
     const { ids } = this.#patients;
@@ -53,7 +53,8 @@ export class PersonAccount extends ClientAccount {
     const active = assigned.flatMap(({ patient, status, hasKeys }) =>
       status === 'active' && hasKeys ? [toHex(patient)] : [],
     );
-    // An assignment outlives an erased account. A closed duplicate may have the same number as the record that stays.
+    // Skip ended records: an assignment outlives an erased account, and a closed duplicate may share its
+    // number with the surviving record.
     const ended = await readEndedRecords(client, active, options);
     const served = active.filter((patient) => !ended.has(patient));
     this.charts.keepOnly(served);

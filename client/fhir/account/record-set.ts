@@ -32,7 +32,10 @@ export const LEDGER_ID = /^[0-9a-f]{64}$/;
 
 /** Placeholder in a selection for the records that the index has ruled out. */
 const RULED_OUT = 'ruled out';
-/** Records that an institution opens to search the staff, places and drugs which are not in its store. */
+/**
+ * Maximum number of records that an institution opens to find staff, places and drugs that are not in its
+ * shared store.
+ */
 const SHARED_SEARCH_RECORDS_MAX = 64;
 
 /** Everything that the server reads and writes. */
@@ -73,7 +76,7 @@ export class RecordSet {
     return (await this.patients()).filter((patient) => (directory?.changedMs(patient) ?? timeMs) >= timeMs);
   }
 
-  /** The records that the history of these types, or of all, is made from. */
+  /** The records needed for the history of these types, or of all types. */
   async withHistory(types: readonly string[] | undefined, sinceMs: number): Promise<readonly string[]> {
     const directory = await this.#directory();
     if (directory === undefined || this.caller.access.patient !== undefined) return await this.patients();
@@ -89,8 +92,8 @@ export class RecordSet {
   }
 
   /**
-   * The patients whose records may have one of these `TERMS`: without an index, all. It includes patients hidden from the
-   * caller, because ids and numbers must be unique among all of them.
+   * The patients whose records may have one of these `TERMS`, or all patients if there is no index. It
+   * includes patients hidden from the caller, because ids and numbers must be unique across all patients.
    */
   async holders(terms: readonly string[]): Promise<readonly string[]> {
     const directory = await this.#directory();
@@ -168,7 +171,7 @@ export class RecordSet {
     );
   }
 
-  /** A file that waits for its document may be about any team's patient. */
+  /** A file whose document has not arrived yet may belong to any team's patient. */
   #listsFromStore(type: string): boolean {
     return isSharedType(type) || (type === 'Binary' && this.caller.access.principal.teams === undefined);
   }
@@ -217,7 +220,7 @@ export class RecordSet {
     const [original] =
       this.isInstitution && this.isVisible(NO_PATIENT) ? await this.copies(key, [NO_PATIENT]) : [];
     if (original !== undefined) return original;
-    // Most ids are those of a first record, and the ledger says which patient that record belongs to.
+    // Most ids are the id of a resource's first record, and the ledger gives that record's patient.
     const entry = LEDGER_ID.test(id)
       ? await this.repository.account.entryOf(fromHex(id), this.caller)
       : undefined;
@@ -291,13 +294,14 @@ export class RecordSet {
     if (directory === undefined || this.caller.access.patient !== undefined) return await this.patients();
     // Blocks that arrive during the look-up may not be indexed by its end.
     const { height } = directory.coverage(scope);
-    // Demographics are in memory, and a later page needs those who matched at the time of the first.
+    // Demographics are already in memory, and later pages need the patients who matched when the first page
+    // was built.
     const narrowing =
       scope === 'person' ? filters.filter((filter) => filterTerms(type, filter) !== undefined) : filters;
     const patients = await findCandidates(this, type, narrowing);
     const coverage = directory.coverage(scope);
     const isSkipped = isNeverPersonal(type) && patients.length > SHARED_SEARCH_RECORDS_MAX;
-    // A search of several types has one mark for all.
+    // A search across several types has a single completeness flag.
     const isComplete =
       coverage.isComplete && !isSkipped && this.#loaded[scope].get(RULED_OUT)?.isComplete !== false;
     this.#loaded[scope].set(RULED_OUT, { ...coverage, height, isComplete });
@@ -354,7 +358,9 @@ export class RecordSet {
   }
 }
 
-/** A Patient who is addressed by an alias is returned under it, as a read or an update must be. */
+/**
+ * A Patient that is addressed by an alias is returned with the alias as its id, as reads and updates require.
+ */
 export const underId = (view: ResourceView, id: string | undefined): ResourceView =>
   id === undefined || !isRecordOwner(view)
     ? view

@@ -54,7 +54,7 @@ export interface ResourceView {
   /** A deleted resource keeps its id and its history. */
   readonly isDeleted: boolean;
   readonly kept: StoredResource;
-  /** Gives a stored version the references that callers see. */
+  /** Rewrites the references of a stored version to those that callers see. */
   readonly link: (stored: Resource) => Resource;
 }
 
@@ -175,7 +175,7 @@ function ownPatients(standing: readonly StoredResource[], { patient }: RecordCon
   const [maintained] = people.filter(wasWrittenHere).toSorted((a, b) => createdMs(a) - createdMs(b));
   const first = maintained ?? people.find((kept) => toR4(newestResource(kept)) === patient);
   if (first === undefined) return [];
-  // Earlier versions count, so that correcting a date of birth does not turn her imports into somebody else's.
+  // Earlier versions count, so that correcting a date of birth does not detach the patient's imports.
   const isOwner = (kept: StoredResource): boolean =>
     first.versions.some(({ resource }) => isSamePerson(toR4(newestResource(kept)), toR4(resource)));
   return [first, ...people.filter((kept) => kept !== first && isOwner(kept))];
@@ -200,7 +200,7 @@ function createLinker(
   self: string,
   context: RecordContext,
 ): ResourceView['link'] {
-  /** Undefined for a name that several resources have. */
+  /** A name that is shared by several resources maps to undefined. */
   const byName = new Map<string, string | undefined>();
   const byResource = new Map<Resource | undefined, string>();
   const subjects = new Set<unknown>();
@@ -216,7 +216,10 @@ function createLinker(
     for (const { reference } of subjectReferences(resource)) subjects.add(reference);
   }
 
-  /** References that this server stored are final, except that it names a resource of the same record by its UUID. */
+  /**
+   * References stored by this server need no rewriting, except those that name a resource in the same record
+   * by UUID.
+   */
   const linkResolved = (reference: string): string => {
     const [plain, version] = splitVersion(reference);
     return plain.startsWith('urn:uuid:') ? (byName.get(plain) ?? plain) + version : reference;
@@ -224,7 +227,7 @@ function createLinker(
   const linkForeign = (reference: string, from: Resource): string => {
     const [plain] = splitVersion(reference);
     const known = byResource.get(context.resolve(plain, from)) ?? byName.get(plain);
-    // The version numbers of another server mean nothing here.
+    // Drop the version, because another server's version numbers do not apply here.
     if (known !== undefined) return known === plain ? reference : known;
     const isOwner =
       parseReference(plain).type === 'Patient' &&
@@ -232,12 +235,13 @@ function createLinker(
       !context.isSomebodyElse(plain, from);
     return isOwner ? self : reference;
   };
-  /** Whether a subject that names no resource of a server means the owner of the record. */
+  /** Whether a subject that is not a reference to a server's resource refers to the record's owner. */
   const meansOwner = (subject: JsonObject, from: Resource): boolean => {
     const { reference, identifier, type = 'Patient' } = subject;
     if (type !== 'Patient' || !/^(?:$|#|urn:|Patient\?)/.test(textOf(reference) ?? '')) return false;
     if (isObject(identifier) && byName.get(conditionFor('Patient', identifier)) === self) return true;
-    // An imported file can hold other people's entries, whereas a writer here has chosen this record.
+    // An imported file can hold other people's entries, whereas a local writer chose this record
+    // deliberately.
     const isOtherNumber =
       isObject(identifier) &&
       originOf(from).file !== undefined &&

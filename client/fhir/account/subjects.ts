@@ -1,4 +1,4 @@
-/** The elements in which a resource says whose record it belongs to. */
+/** The elements that identify the patient of a resource. */
 import { isObject, type JsonObject, type Resource } from '#client/clinical';
 import { valuesAtPath } from '../search/element-values.ts';
 import { searchParametersFor } from '../search/parameters.ts';

@@ -23,7 +23,10 @@ export function hasTooManyGroups(settings: OpenIdSettings, claims: OpenIdClaims)
   return isPointer || claims['hasgroups'] === true;
 }
 
-/** The part of the requested record scopes that a user's rules allow, and the teams for which they allow all of it. */
+/**
+ * The requested record scopes that a user's rules allow, and the teams for which all of those scopes are
+ * allowed.
+ */
 export function rightsUnder(rules: readonly AccessRule[], asked: readonly string[]): Rights {
   const covering = (scopes: readonly string[]): AccessRule[] =>
     rules.filter((rule) => coversAll(limitOf(rule), scopes));
@@ -39,7 +42,10 @@ export function rightsUnder(rules: readonly AccessRule[], asked: readonly string
   };
 }
 
-/** Names a registered client in a principal. Its own teams narrow the user's, and its purpose comes first. */
+/**
+ * The principal fields for access through a registered client. The client's teams narrow the user's, and its
+ * purpose takes precedence.
+ */
 export function throughClient(
   client: RegisteredClient,
   user?: Rights,
@@ -52,6 +58,6 @@ export function throughClient(
   };
 }
 
-/** A user may grant for one patient whatever she may do for all of hers. */
+/** Each `user/` scope in a rule also allows the matching `patient/` scope. */
 const limitOf = ({ scope }: AccessRule): string =>
   `${scope} ${scope.replaceAll(/(?<=^| )user\//g, 'patient/')}`;

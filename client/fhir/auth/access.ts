@@ -2,7 +2,7 @@ import type { Resource } from '#client/clinical';
 import { fhirError } from '../fhir-error.ts';
 import { isInCategory, parseScopes, type Scope, type ScopeInteraction } from './scopes.ts';
 
-/** Who presented a token. Subscriptions belong to a principal and stop with it. */
+/** The party that presented a token. Subscriptions belong to a principal and end with it. */
 export interface Principal {
   /** The holder of the server's own token, a registered system, or an app that a person approved. */
   readonly kind: 'owner' | 'system' | 'app';
@@ -19,16 +19,16 @@ export interface Principal {
   readonly teams?: readonly string[] | undefined;
 }
 
-/** A member of staff, as the hospital's OpenID provider names her. */
+/** A member of staff, as identified by the hospital's OpenID provider. */
 export interface StaffUser {
-  /** The id of her Practitioner resource. */
+  /** The id of the user's Practitioner resource. */
   readonly id: string;
   readonly issuer: string;
   readonly subject: string;
   readonly name: string;
 }
 
-/** The resource that a user's `fhirUser` claim leads to. */
+/** The resource that a user's `fhirUser` claim refers to. */
 export const practitionerOf = ({ id, issuer, subject, name }: StaffUser): Resource => ({
   resourceType: 'Practitioner',
   id,

@@ -1,4 +1,6 @@
-/** The page on which a person decides about an app. Its forms post back to the authorization request's address. */
+/**
+ * The page on which a user approves or denies an app. Its forms post back to the authorization request's URL.
+ */
 import { escapeMarkup } from '#client/clinical';
 import type { FhirResponse } from '../request-response.ts';
 import { alertBox, hiddenField, htmlPage, link } from './html-page.ts';
@@ -16,7 +18,7 @@ const VERBS: Readonly<Record<string, string>> = {
 export interface ApprovalPageInit {
   /** Undefined for an app that is not registered. */
   readonly appName: string | undefined;
-  /** Sends the browser back to the app with a refusal. */
+  /** The URL that redirects to the app with a refusal. */
   readonly cancelUrl: string;
   readonly scopes: readonly string[];
   /** The inputs that authenticate the form. */

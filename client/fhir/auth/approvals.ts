@@ -7,7 +7,7 @@ import { TokenStore } from './token-store.ts';
 
 export const CODE_MS = 60_000;
 export const APP_TOKEN_MS = HOUR_MS;
-/** A working day: the life of one refresh token, and of an approval with `online_access`. */
+/** The lifetime of a refresh token and of an `online_access` approval: one working day. */
 export const REFRESH_TOKEN_MS = 12 * HOUR_MS;
 const OFFLINE_MS = 30 * DAY_MS;
 
@@ -27,7 +27,7 @@ export interface Approval {
   readonly claims: IdentityClaims | undefined;
   /** Undefined if it was approved with the server's token. */
   readonly session: StaffSession | undefined;
-  /** Refreshing never moves its end. */
+  /** Refreshing a token never extends `endMs`. */
   readonly principal: Principal & { readonly endMs: number };
 }
 
@@ -49,7 +49,10 @@ export class Approvals {
     this.#all.take(principal.id);
   }
 
-  /** Whether the approval stands and its user is still admitted. @throws FhirError 503 */
+  /**
+   * Whether the approval is still valid and its user is still authorized.
+   * @throws FhirError 503
+   */
   async confirm(approval: Approval): Promise<boolean> {
     if ((await approval.session?.identity?.confirm()) === false) this.revoke(approval);
     return this.#all.find(approval.principal.id) !== undefined;

@@ -29,7 +29,7 @@ export interface AuthorizeEndpointInit {
   readonly owner: AccessScopes;
 }
 
-/** A valid authorization request, cut down to the rights of the client and the user. */
+/** A valid authorization request, narrowed to the rights of the client and the user. */
 interface Proposal extends Pick<ApprovalPageInit, 'appName' | 'cancelUrl' | 'scopes'> {
   readonly request: FhirRequest;
   readonly session: StaffSession | undefined;
@@ -41,7 +41,10 @@ interface Proposal extends Pick<ApprovalPageInit, 'appName' | 'cancelUrl' | 'sco
 /** SMART App Launch, standalone or from an EHR: https://hl7.org/fhir/smart-app-launch/app-launch.html */
 export class AuthorizeEndpoint {
   readonly #init: AuthorizeEndpointInit;
-  /** Requests for which the server's token was given, while the person chooses a patient. */
+  /**
+   * Requests that were authenticated with the server's token and are waiting for the user to choose a
+   * patient.
+   */
   readonly #choosing = new TokenStore<string>(CHOICE_MS);
 
   constructor(init: AuthorizeEndpointInit) {
@@ -80,7 +83,8 @@ export class AuthorizeEndpoint {
     const isSignInOnly = context.includes('openid') && !/(?:^|\s)(?:patient|user|system)\//.test(asked);
     if (granted.length === 0 && !isSignInOnly)
       throw new OAuthError('invalid_scope', 'none of these scopes is allowed');
-    // A token is confined to a patient as a whole, and its scopes must say so.
+    // A token is confined to a patient either entirely or not at all, so all its scopes become patient
+    // scopes.
     const confined = granted.some(isPatientScope)
       ? granted.map((scope) => scope.replace(/^user/, 'patient'))
       : granted;
@@ -149,7 +153,7 @@ export class AuthorizeEndpoint {
     return await this.#findPatient(proposal, page);
   }
 
-  /** Staff search for their patient: a list of everybody would be a disclosure about each of them. */
+  /** Staff must search for a patient, because listing all patients would disclose each of them. */
   async #findPatient(proposal: Proposal, page: ApprovalPageInit): Promise<FhirResponse> {
     const { request, lookup } = proposal;
     const form = postedForm(request);
@@ -210,7 +214,10 @@ export class AuthorizeEndpoint {
   }
 }
 
-/** The patient whom the EHR named. @throws OAuthError unless the user may see her, and the encounter is hers */
+/**
+ * The patient that the EHR named.
+ * @throws OAuthError unless the user may see the patient and the encounter belongs to that patient
+ */
 async function launchedPatient({ launch, lookup }: Proposal): Promise<PatientChoice | undefined> {
   const { patient: id, encounter } = launch?.context ?? {};
   if (id === undefined) return undefined;
@@ -234,7 +241,10 @@ const unknownLaunch = (): OAuthError =>
 const returnUrl = ({ query }: FhirRequest, parameters: Record<string, string>): string =>
   withParameters(query.get('redirect_uri') ?? '', { ...parameters, state: query.get('state') ?? '' });
 
-/** An unregistered app gets its code only on this machine, where no other site can fetch it, and never from staff. */
+/**
+ * Checks the redirect URI. An unregistered app may redirect only to this machine, where no other site can
+ * intercept the code, and staff cannot approve it.
+ */
 function redirectProblem(
   address: string,
   client: RegisteredClient | undefined,

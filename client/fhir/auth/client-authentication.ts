@@ -9,7 +9,7 @@ const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
 export interface CallingClient {
   /** Empty if the caller gave no name. */
   readonly id: string;
-  /** Present if the caller proved itself with a key or a secret. */
+  /** Present if the caller authenticated with a key or a secret. */
   readonly authenticated: RegisteredClient | undefined;
 }
 

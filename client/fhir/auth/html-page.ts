@@ -1,4 +1,4 @@
-/** The frame of every page that the FHIR server shows to a person. */
+/** The layout shared by all HTML pages of the FHIR server. */
 import { escapeMarkup } from '#client/clinical';
 import type { FhirResponse } from '../request-response.ts';
 import { sha256 } from './oauth-messages.ts';

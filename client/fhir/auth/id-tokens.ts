@@ -11,7 +11,7 @@ const LIFETIME = '1h';
 export interface IdentityClaims {
   readonly iss: string;
   readonly sub: string;
-  /** The address of her Practitioner or Patient, if the app asked for it. */
+  /** The URL of the user's Practitioner or Patient, if the app requested it. */
   readonly fhirUser: string | undefined;
 }
 

@@ -11,7 +11,7 @@ const FIELDS = ['app', 'patient', 'encounter', 'user', 'need_patient_banner'];
 
 export interface Launch {
   readonly clientId: string;
-  /** The provider's subject of the only user who may complete it. */
+  /** The OpenID subject of the only user who may complete the launch. */
   readonly user: string | undefined;
   readonly context: LaunchContext;
 }

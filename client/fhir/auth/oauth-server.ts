@@ -30,7 +30,7 @@ export interface OAuthServerInit {
 
 /** The SMART on FHIR authorization server. docs/SMART.md says why it is not built on `oidc-provider`. */
 export class OAuthServer {
-  /** The access of whoever has the server's own token. */
+  /** The access granted by the server's own token. */
   readonly owner: AccessScopes;
   readonly #hasFixedUrl: boolean;
   readonly #clients: RegisteredClients;
@@ -70,7 +70,9 @@ export class OAuthServer {
     return this.#signIn.isServerToken(token) ? this.owner : await this.#tokens.accessOf(token);
   }
 
-  /** The part of earlier access that is left today; undefined when its principal is gone. */
+  /**
+   * The part of previously granted access that is still valid; undefined if its principal no longer exists.
+   */
   remaining(granted: AccessScopes): AccessScopes | undefined {
     const { kind, id } = granted.principal;
     if (kind === 'owner') return id === this.owner.principal.id ? granted : undefined;

@@ -26,7 +26,10 @@ export interface RecordSource {
   holder(request: FhirRequest): Promise<{ readonly resourceType: string; readonly id: string } | undefined>;
 }
 
-/** Finds an app's patient by ordinary searches in the user's name, so that her teams and the audit apply. */
+/**
+ * Finds an app's patient with ordinary searches on the user's behalf, so that the user's teams and auditing
+ * apply.
+ */
 export class PatientLookup {
   readonly #records: RecordSource;
   readonly #request: FhirRequest;

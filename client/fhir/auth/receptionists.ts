@@ -1,10 +1,13 @@
-/** The server reads with its own account, so the ledger's rules do not see a receptionist who signs in to it. */
+/**
+ * Detects receptionists at sign-in. The server reads with its own account, so the ledger's rules cannot
+ * restrict them.
+ */
 import { loginOf } from '#node/api/openid.ts';
 import type { PhrClient } from '#client/sdk';
 
 /**
- * Whether the provider's user is a receptionist in one of the server's teams and a member of none. The server can tell only
- * if she has linked her account to that provider.
+ * Whether an OpenID user is a receptionist in one of the server's teams and a member of none. This works only
+ * if the user has linked an account to that provider.
  */
 export async function isReceptionistLogin(
   client: PhrClient,

@@ -129,7 +129,10 @@ export class RegisteredClients {
   }
 }
 
-/** `jose` follows no redirect and gives up after five seconds. This adds a bound on the size. */
+/**
+ * Adds a size limit to the key set fetch. `jose` itself follows no redirects and times out after five
+ * seconds.
+ */
 const remoteKeySet = (address: string): JWTVerifyGetKey =>
   createRemoteJWKSet(new URL(address), {
     cacheMaxAge: KEY_SET_CACHE_MS,

@@ -43,7 +43,7 @@ export const parseScopes = (text: string): Scope[] => text.split(' ').flatMap((o
 
 export const isPatientScope = (scope: string): boolean => scope.startsWith('patient/');
 
-/** The requested scopes that are understood and at these levels, each cut down to its part within `most`. */
+/** The requested scopes that are recognised and at these levels, each narrowed to `most`. */
 export function grantedScopes(asked: string, levels: readonly string[], most?: string): readonly string[] {
   const within = most === undefined ? undefined : parseScopes(most);
   const granted = asked.split(/\s+/).flatMap((text) => {
@@ -78,7 +78,7 @@ const covers = (wide: Scope, narrow: Scope): boolean =>
   (wide.category === undefined || wide.category === narrow.category) &&
   narrow.letters.every((letter) => wide.letters.includes(letter));
 
-/** A scope with a category only ever reads and searches. */
+/** A scope with a category allows only read and search. */
 function intersection(a: Scope, b: Scope): Scope | undefined {
   const category = a.category ?? b.category;
   const letters = a.letters.filter(

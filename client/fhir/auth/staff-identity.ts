@@ -7,7 +7,7 @@ import type { StaffUser } from './access.ts';
 import { sha256 } from './oauth-messages.ts';
 import type { AccessRule, OpenIdSettings } from './settings.ts';
 
-/** How long the provider's last confirmation counts while the provider does not answer. */
+/** How long the provider's last confirmation stays valid while the provider is unreachable. */
 const UNCONFIRMED_MS_MAX = 5 * MINUTE_MS;
 const RETRY_MS = 15_000;
 const NAME_LENGTH_MAX = 128;
@@ -15,7 +15,7 @@ const NAME_LENGTH_MAX = 128;
 export interface OpenIdInit {
   readonly settings: OpenIdSettings;
   readonly clientSecret: string;
-  /** Such a user is refused, whatever the access rules say. Asked at sign-in and at each recheck. */
+  /** Receptionists are refused regardless of the access rules. Called at sign-in and at each recheck. */
   readonly isReceptionist?: (subject: string) => Promise<boolean>;
   /** Receives lines for the security log. */
   onEvent(line: {
@@ -25,7 +25,9 @@ export interface OpenIdInit {
   }): void;
 }
 
-/** One sign-in at the provider. The browser session and every approval made in it are valid only while this is. */
+/**
+ * One sign-in at the provider. The browser session and all approvals made in it end when the sign-in ends.
+ */
 export class StaffIdentity {
   readonly user: StaffUser;
   readonly rules: readonly AccessRule[];
@@ -47,7 +49,10 @@ export class StaffIdentity {
     this.#session = session;
   }
 
-  /** Whether the user is still admitted. @throws FhirError 503 if the provider has not answered for too long */
+  /**
+   * Whether the user is still authorized.
+   * @throws FhirError 503 if the provider has been unreachable for too long
+   */
   async confirm(): Promise<boolean> {
     await this.#checkIfDue();
     if (this.#isLockedOut) return false;
@@ -56,7 +61,10 @@ export class StaffIdentity {
     throw new FhirError(503, { code: 'transient', diagnostics }, { 'retry-after': String(RETRY_MS / 1000) });
   }
 
-  /** Like `confirm`, for background work that asks often: it starts a due check without waiting for it. */
+  /**
+   * Like `confirm`, for frequent background checks: it starts a recheck if one is due, but does not wait for
+   * it.
+   */
   poll(): boolean {
     void this.#checkIfDue();
     return !this.#isLockedOut && this.#isFresh;

@@ -14,7 +14,7 @@ export interface StaffVisit {
   /** The page's own address, and the path below it. */
   readonly url: string;
   readonly path: string;
-  /** The fields of a POST, which has passed the check against cross-site requests. */
+  /** The fields of a POST that has passed the CSRF check. */
   readonly form: URLSearchParams | undefined;
   /** A hidden input that every form must contain. */
   readonly csrfField: string;

@@ -13,7 +13,7 @@ import { TokenStore } from './token-store.ts';
 
 const SESSION_MS = 12 * HOUR_MS;
 const ATTEMPT_MS = 10 * MINUTE_MS;
-/** Anybody can begin a sign-in, and each holds an address of up to 16 KiB. */
+/** Maximum pending sign-ins. Anybody can start one, and each holds a URL of up to 16 KiB. */
 const ATTEMPTS_MAX = 2_000;
 /** Replaces the session cookie, so that the provider does not silently sign the last user in again. */
 const SIGNED_OUT = 'signed-out';
@@ -26,7 +26,7 @@ export interface StaffSession {
 
 interface Attempt {
   readonly pending: PendingSignIn;
-  /** The cookie of the browser that began it. */
+  /** The cookie of the browser that started the sign-in. */
   readonly browser: string;
   readonly returnTo: string;
 }
@@ -66,13 +66,16 @@ export class StaffSignIn {
     return isSameSecret(token, this.#token);
   }
 
-  /** The browser's session, if its user is still admitted. @throws FhirError 403, 503 */
+  /**
+   * The browser's session, if its user is still authorized.
+   * @throws FhirError 403, 503
+   */
   async sessionOf(request: FhirRequest): Promise<StaffSession | undefined> {
     const session = this.#find(request);
     return (await session?.identity?.confirm()) === false ? undefined : session;
   }
 
-  /** Asks the browser to sign in, and then to come back to this request's address. */
+  /** Starts a sign-in that returns the browser to this request's URL. */
   async challenge(request: FhirRequest): Promise<FhirResponse> {
     const { publicBase, path, query } = request;
     const returnTo = `${publicBase}/${encodeURI(path)}${query.size > 0 ? `?${query}` : ''}`;
@@ -106,7 +109,8 @@ export class StaffSignIn {
     const { init, party } = this.#provider;
     try {
       const session = await party.finish(attempt.pending, request.query);
-      // The user is known only now. If this attempt proves no credentials since her sign-out, a second one must.
+      // The user is known only at this point. If they have not re-entered their credentials since signing
+      // out, force a second attempt.
       const signedOutMs = this.#signOuts.find(session.subject) ?? 0;
       if (signedOutMs > (attempt.pending.authenticatedSinceMs ?? 0))
         return await this.#begin(request, attempt.returnTo, signedOutMs);

@@ -1,6 +1,9 @@
 import { randomBytes } from 'node:crypto';
 
-/** More than a hospital's systems and apps hold at a time. Beyond it, the oldest token is evicted. */
+/**
+ * Maximum stored tokens, well above what a hospital's systems and apps need. Beyond it, the oldest token is
+ * evicted.
+ */
 const TOKENS_MAX = 10_000;
 
 /** Issues random, expiring tokens. They are kept only in memory, so a restart invalidates them all. */

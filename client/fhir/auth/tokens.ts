@@ -70,7 +70,10 @@ export class Tokens {
     }
   }
 
-  /** An unknown token is not an error. Revoking the last means of using an approval ends the approval. */
+  /**
+   * Revokes a token; an unknown token is not an error. Revoking the last means of using an approval also ends
+   * the approval.
+   */
   revoke(token: string, caller: CallingClient | 'privileged'): void {
     const store = this.#storeOf(token);
     const spent = this.#spent.find(token)?.approval;
@@ -191,7 +194,7 @@ export const systemPrincipal = (client: RegisteredClient): Principal => ({
 
 function appToken(approval: Approval, granted: readonly string[]): IssuedToken {
   const { clientId, scopes, context, principal } = approval;
-  // A launch context alone tells the app whom to show, and does not confine `user/` scopes.
+  // A launch context only tells the app which patient to show, and does not confine `user/` scopes.
   const patient = scopes.some(isPatientScope) ? context.patient : undefined;
   return { clientId, approval, access: new AccessScopes(granted.join(' '), patient, principal) };
 }

@@ -1,4 +1,7 @@
-/** The entries of a batch are independent, and each has its own answer: http://hl7.org/fhir/R4/http.html#brules */
+/**
+ * Processes a batch, whose entries are independent and each get their own response:
+ * http://hl7.org/fhir/R4/http.html#brules
+ */
 import { at, textOf } from '#client/clinical';
 import { isSharedType } from '../account/subjects.ts';
 import { fhirError, toFhirError } from '../fhir-error.ts';
@@ -37,7 +40,8 @@ class Batch {
   readonly #writer: ResourceWriter;
   readonly #answers = new Map<BundleEntry, object>();
   /**
-   * Names by which the sender refers to an entry, but which mean nothing or something else on this server.
+   * Names by which the sender refers to an entry, but which are unknown or mean something else on this
+   * server.
    */
   readonly #unusable = new Set<string>();
   #pending: PendingEntry[] = [];
@@ -50,7 +54,7 @@ class Batch {
   }
 
   async run(): Promise<object[]> {
-    // A group follows the single entries of its rank, so that it knows of a refused Patient.
+    // A group runs after the single entries of its rank, so that it can see whether a Patient was refused.
     const firstRank = (group: readonly BundleEntry[]): number =>
       Math.min(...group.map(rankOf)) + (group.length > 1 ? 0.5 : 0);
     try {
@@ -72,7 +76,7 @@ class Batch {
     return [...listReferences(value)].map((one) => splitVersion(this.#context.records.relative(one))[0]);
   }
 
-  /** The entries, with those in one group that refer to each other by a name that only this Bundle knows. */
+  /** Groups the entries that refer to each other by Bundle-local names. */
   #linkedGroups(): BundleEntry[][] {
     const groups = new Map(this.#entries.map((entry) => [entry, [entry]]));
     const named = this.#entries.flatMap((entry) => localNames(entry).map((name) => ({ name, entry })));
@@ -124,7 +128,7 @@ class Batch {
         entry.place,
       );
     }
-    // These can affect any other entry.
+    // These types can affect any other entry, so they are committed alone.
     const isAlone = asked.type === 'Patient' || asked.type === 'Binary' || isSharedType(asked.type);
     if (isAlone || this.#dependsOnPending(asked, references)) await this.#flush();
     const draft = await draftOf(records, asked);
@@ -171,7 +175,7 @@ class Batch {
         );
     } catch (error) {
       for (const one of group) {
-        // One of them is at fault; running each alone shows which.
+        // One entry in the group failed, so run each alone to find out which.
         if (group.length > 1 && (toFhirError(error).status < 500 || this.#writer.isStored(one.prepared)))
           await this.#commit([one]);
         else this.#refuse(one.entry, error);
@@ -183,12 +187,12 @@ class Batch {
     // While the network is down, every further entry would wait for its own timeout.
     if (toFhirError(error).status === 503) throw error;
     this.#answers.set(entry, refusedEntry(error));
-    // Here the id may belong to somebody else, who must not get this person's results.
+    // On this server the id may belong to another patient, who must not receive this person's results.
     if (entryType(entry) === 'Patient' && entry.call.method === 'PUT') this.#unusable.add(sentKey(entry));
   }
 }
 
-/** The names of an entry that do not lead to it once it is stored. */
+/** The names of an entry that no longer resolve once it is stored. */
 const localNames = (entry: BundleEntry): string[] =>
   entry.call.method === 'POST'
     ? [...entry.fullUrls, sentKey(entry)]
@@ -197,8 +201,9 @@ const localNames = (entry: BundleEntry): string[] =>
 const sentKey = (entry: BundleEntry): string => `${entryType(entry)}/${textOf(at(entry.value, 'id')) ?? ''}`;
 
 /**
- * Converters of HL7 v2 send batches of updates that refer to each other by id. Patients and visits go before what is about
- * them, and shared resources after it, when the records that need them are known.
+ * Orders the entries, because HL7 v2 converters send batches of updates that refer to each other by id.
+ * Patients and visits go first, then the resources about them. Shared resources go last, when the records
+ * that need them are known.
  */
 function rankOf(entry: BundleEntry): number {
   const type = entryType(entry);

@@ -48,14 +48,17 @@ interface ExportParameters {
   readonly sinceMs: number;
   readonly elements: readonly string[];
   readonly patients: readonly string[];
-  /** Patients who came into care after `sinceMs`. The caller has none of their earlier records, so it gets them all. */
+  /**
+   * Patients who entered care after `sinceMs`. The caller has none of their earlier records, so all are
+   * exported.
+   */
   readonly admitted: ReadonlySet<string>;
   readonly warnings: readonly string[];
 }
 
 /** Exports whole records to files in the background: https://hl7.org/fhir/uv/bulkdata/export.html */
 export class BulkExports {
-  /** Whether the caller who started an export is still allowed in. */
+  /** Whether the caller who started an export is still authorized. */
   isAllowed: (access: AccessScopes) => boolean = () => true;
   readonly #repository: FhirRepository;
   readonly #jobs = new Map<string, ExportJob>();
@@ -131,7 +134,8 @@ export class BulkExports {
     const warn = (code: OutcomeIssue['code'], diagnostics: string): Promise<void> =>
       files.add('error', operationOutcome([{ severity: 'warning', code, diagnostics }]));
     for (const warning of warnings) await warn('not-supported', warning);
-    // A patient whose keys have not arrived yet is in no list, and a later `_since` would skip her record.
+    // A patient whose keys have not arrived yet is not listed, and a later `_since` would skip that patient's
+    // record.
     if (this.#repository.account.directory?.coverage('person').isComplete === false)
       await warn('incomplete', 'some patients could not be read: ask for this period again later');
     const isAsked = ({ resource: { resourceType }, patient, updatedMs, isDeleted }: ResourceView): boolean =>
@@ -168,7 +172,10 @@ export class BulkExports {
     for (const { list, line, source } of shared.values()) await files.add(list, line, source);
   }
 
-  /** A patient who is not served just now, as after a discharge, is left out instead of failing the export. */
+  /**
+   * A patient who is no longer served, for example after a discharge, is left out instead of failing the
+   * export.
+   */
   async #disclose(
     patient: string,
     isAsked: (view: ResourceView) => boolean,
@@ -286,7 +293,7 @@ async function parseExportParameters(records: RecordSet, request: FhirRequest): 
   return { ...selected, types, sinceMs, elements: listed('_elements'), warnings };
 }
 
-/** The patients whose records can hold something for the export. */
+/** The patients whose records may contain data for the export. */
 async function selectPatients(
   records: RecordSet,
   { path }: FhirRequest,

@@ -13,7 +13,7 @@ import { locationHeader, parseWriteRequest, type WriteRequest } from './write-ha
 const ENTRIES_MAX = 1_000;
 
 export interface BundleEntry {
-  /** The entry as a request of its own, without a body. */
+  /** The entry as a standalone request, without a body. */
   readonly call: FhirRequest;
   readonly place: string;
   readonly value: unknown;
@@ -128,7 +128,7 @@ export const answeredEntry = ({ status, resource }: FhirResponse): object => ({
   response: { status: String(status) },
 });
 
-/** @throws the error itself if it is a fault of this server */
+/** @throws the original error if it is an internal server error */
 export function refusedEntry(error: unknown): object {
   if (!(error instanceof FhirError || error instanceof ClientError)) throw error;
   const { status, issues } = toFhirError(error);

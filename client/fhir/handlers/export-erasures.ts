@@ -1,4 +1,4 @@
-/** Keeps a finished export from serving what a patient has erased since. */
+/** Stops a finished export from serving data that a patient erased after it was created. */
 import { fromHex } from '#crypto';
 import { findErased, type CallOptions } from '#client/sdk';
 import type { FhirAccount } from '../account/account.ts';

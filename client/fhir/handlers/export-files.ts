@@ -79,7 +79,7 @@ export class ExportFiles {
   }
 }
 
-/** Made outside `#close`, whose closures would keep a spilled file's bytes in memory. */
+/** Defined outside `#close`, whose closures would keep a spilled file's bytes in memory. */
 const linesFrom = (load: () => Promise<Buffer>) => async (): Promise<ExportLine[]> =>
   (await load())
     .toString()
@@ -90,7 +90,7 @@ const linesFrom = (load: () => Promise<Buffer>) => async (): Promise<ExportLine[
       return { source, json };
     });
 
-/** The system frees the file however the process ends. */
+/** The file is unlinked at once, so the operating system frees it even if the process crashes. */
 async function openUnlinked(): Promise<FileHandle> {
   const path = join(tmpdir(), `phr-export-${randomUUID()}`);
   const handle = await open(path, 'ax+', 0o600);

@@ -47,7 +47,7 @@ export async function requireTeam(records: RecordSet, id: string): Promise<Team>
   return team;
 }
 
-/** Leaves out the members, so that looking for a Group's id discloses nobody. */
+/** Omits the members, so that looking up a Group's id discloses no patients. */
 async function searchGroups(records: RecordSet, { access, query, base }: FhirRequest): Promise<FhirResponse> {
   access.require('Group', 's');
   let groups = (await records.teams()).map(groupOf);

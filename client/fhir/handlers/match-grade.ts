@@ -1,6 +1,7 @@
 /**
- * Grades how well two Patients agree: http://hl7.org/fhir/R4/valueset-match-grade.html
- * Twins share nearly everything, so demographics alone are never certain. That takes a unique number, and no disagreement.
+ * Grades how well two Patients match: http://hl7.org/fhir/R4/valueset-match-grade.html
+ * Twins share nearly all demographics, so a certain match requires a unique number and no conflicting
+ * details.
  */
 import { objectsOf, shareBirthDate, textOf, type JsonObject } from '#client/clinical';
 import type { PatientNumbers } from '../account/patient-matching.ts';
@@ -12,7 +13,9 @@ export interface MatchGrade {
   readonly score: number;
 }
 
-/** `partial`: one side says less, such as an initial or a year. `close`: they differ, perhaps by a typing error. */
+/**
+ * `partial`: one side is less precise, such as an initial or a year. `close`: they differ, perhaps by a typo.
+ */
 const AGREEMENTS = ['same', 'partial', 'close', 'different'] as const;
 type Agreement = (typeof AGREEMENTS)[number] | 'unknown';
 
@@ -25,7 +28,7 @@ const POINTS: Readonly<Record<Agreement, number>> = {
 };
 /** Each grade has its own range of scores. */
 const SCORES = { certain: [0.9, 1], probable: [0.6, 0.89], possible: [0.2, 0.59] } as const;
-/** Names or contact points of one Patient that are compared. */
+/** Maximum number of names or contact points compared per Patient. */
 const VALUES_MAX = 16;
 
 /**

@@ -15,7 +15,7 @@ const GRADE_EXTENSION = 'http://hl7.org/fhir/StructureDefinition/match-grade';
 const COUNT_DEFAULT = 10;
 const COUNT_MAX = 100;
 const BODY_BYTES_MAX = 1024 * 1024;
-/** Identifiers, names, addresses or contact points of the Patient that is sent. */
+/** Maximum number of identifiers, names, addresses or contact points in the submitted Patient. */
 const LIST_LENGTH_MAX = 64;
 
 interface MatchParameters {
@@ -88,7 +88,7 @@ const refuse = (name: string, diagnostics: string): never => {
   throw fhirError(400, 'invalid', diagnostics, name);
 };
 
-/** The body is Parameters, or the Patient itself with the other parameters in the address. */
+/** The body is a Parameters resource, or the Patient itself with the other parameters in the query string. */
 function parseMatchParameters({ body, query }: FhirRequest, numbers: PatientNumbers): MatchParameters {
   if (body.length > BODY_BYTES_MAX) refuse('resource', `$match takes at most ${BODY_BYTES_MAX} bytes`);
   const sent = parseObjectBody(body);

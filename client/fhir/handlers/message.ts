@@ -26,8 +26,9 @@ const UNSUPPORTED_EVENT = /^A(?:18|2[349]|3[045679]|4\d|5[01])$/;
 const resourceOf = (entry: unknown): Resource => (objectsOf(at(entry, 'resource'))[0] ?? {}) as Resource;
 
 /**
- * Converters name no patient in the MessageHeader, the message's Provenance or a Specimen. In a message about one patient,
- * these gain a reference to her. Other entries, and Bundles without a MessageHeader, are unchanged.
+ * Adds the patient reference that converters omit from the MessageHeader, the message's Provenance and
+ * Specimens, if the message is about one patient. Other entries, and Bundles without a MessageHeader, are
+ * unchanged.
  */
 export function withMessagePatient(entries: readonly unknown[]): readonly unknown[] {
   if (resourceOf(entries[0]).resourceType !== 'MessageHeader') return entries;
@@ -146,14 +147,18 @@ function requestFor(resource: Resource, numbers: PatientNumbers, isAdt: boolean)
       ? { method: 'PUT', url: `${type}/${id}` }
       : { method: 'POST', url: type };
   const tokens = known.map(({ system, value }) => encodeURIComponent(`${escaped(system)}|${escaped(value)}`));
-  // Any of a patient's numbers identifies her, but visits can share one, such as an account number.
+  // Any one number identifies a patient, but a visit must match all its numbers, because visits can share one
+  // (such as an account number).
   const condition = `identifier=${tokens.join(type === 'Patient' ? ',' : '&identifier=')}`;
   return isAdt
     ? { method: 'PUT', url: `${type}?${condition}` }
     : { method: 'POST', url: type, ifNoneExist: condition };
 }
 
-/** A message says only what its sender knows, so an update keeps other elements, and the numbers of other systems. */
+/**
+ * A message has only the data that its sender knows, so an update keeps other elements and other systems'
+ * identifiers.
+ */
 async function asUpdate({ records }: BundleContext, entry: BundleEntry): Promise<BundleEntry> {
   const { type, condition } = parseWriteEntry(entry);
   const { id, ...sent } = objectsOf(entry.value)[0] ?? {};

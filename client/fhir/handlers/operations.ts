@@ -133,7 +133,7 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
   if (!/^[1-9]\d{0,3}$/.test(max))
     throw fhirError(400, 'value', 'max must be a whole number from 1 to 9999', 'max');
   parameters.delete('max');
-  // Any other order would change which results are the last.
+  // Any other sort order would change which results count as the latest.
   parameters.set('_sort', '-date');
   const { query, charts: selected } = await records.select(parseFhirSearch('Observation', parameters, false));
   const { resource } = await discloseAmong(

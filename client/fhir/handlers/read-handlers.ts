@@ -47,7 +47,7 @@ export async function read(
   const isPerson = version === undefined && (type === 'Practitioner' || type === 'Patient');
   const holder = isPerson ? await records.repository.account.holder(request) : undefined;
   const isHolder = holder?.resourceType === type && holder.id === id;
-  // An app that was told who approved it may read that person.
+  // An app with the `fhirUser` scope may read the resource of the user who approved it.
   if (!isHolder || user !== undefined || !request.access.knowsUser) request.access.require(type, 'r');
   if (isHolder && type === 'Practitioner') return { status: 200, resource: holder };
   const found = await records.find(type, id);

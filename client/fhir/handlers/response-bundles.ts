@@ -73,7 +73,7 @@ export function searchset(matches: readonly { fullUrl: string; resource: Resourc
 /** The part of a Bundle's `meta` that says whether these records were read completely. */
 export function proofTagOf(charts: readonly ChartView[]): { tag?: readonly object[] } {
   const height = Math.min(...charts.map((chart) => chart.height));
-  // No record was searched: at most the shared store, which has no proof.
+  // No record was searched, except possibly the shared store, which has no proof.
   if (!Number.isFinite(height)) return {};
   const proof = charts.every(({ isComplete, isRestricted }) => isComplete && isRestricted !== true)
     ? { code: 'complete', display: `Every record up to block ${height} was searched, and this is proven` }

@@ -16,7 +16,10 @@ import {
 } from './bundle-entries.ts';
 import { draftOf } from './write-handlers.ts';
 
-/** Earlier releases took transactions of any size without an index, so there the sender must ask for the refusal. */
+/**
+ * Earlier releases accepted transactions of any size on servers without an index, so those servers refuse
+ * non-atomic ones only on request.
+ */
 const mustBeAtomic = ({ records, request }: BundleContext): boolean =>
   records.isInstitution ? !prefersLenient(request) : prefersStrict(request);
 
@@ -105,7 +108,10 @@ function mergeRepeatedCreates(
   return merged;
 }
 
-/** A condition that another entry meets would create the duplicate that it is meant to prevent. */
+/**
+ * Refuses a conditional create whose condition matches another entry, since it would create the duplicate
+ * that it is meant to prevent.
+ */
 function requireSeparateConditions(drafts: readonly ResourceDraft[]): void {
   const created = drafts.filter(({ existing, replaces }) => (existing ?? replaces) === undefined);
   const conditions = new Set<string>();
@@ -124,7 +130,7 @@ function requireSeparateConditions(drafts: readonly ResourceDraft[]): void {
   }
 }
 
-/** Reads come last, but one that will fail must refuse the transaction before it writes. */
+/** Reads run last, but a read that will fail must abort the transaction before anything is written. */
 async function tryRead(
   { route }: BundleContext,
   { call, place }: BundleEntry,

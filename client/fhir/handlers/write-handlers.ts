@@ -28,7 +28,7 @@ import { ResourceWriter } from '../write/resource-writer.ts';
 import { parseResourceBody } from './binary.ts';
 import { requireCurrent } from './read-handlers.ts';
 
-/** One write, as a request or an entry of a Bundle asks for it. */
+/** One write from a request or a Bundle entry. */
 export interface WriteRequest extends Pick<ResourceDraft, 'method' | 'id' | 'place' | 'fullUrls'> {
   readonly type: string;
   /** The resource, or the operations of a patch. */
@@ -103,7 +103,8 @@ export async function write(records: RecordSet, request: FhirRequest, type: stri
 }
 
 /**
- * Checks a write and finds what it changes. Undefined for a delete that has nothing left to do.
+ * Validates a write and finds the resource that it changes. Undefined if it deletes a resource that is
+ * already gone.
  * @param deleted keys that the same transaction deletes
  */
 export async function draftOf(
@@ -113,7 +114,7 @@ export async function draftOf(
 ): Promise<ResourceDraft | undefined> {
   const { method, type, condition, place, fullUrls } = asked;
   const { access } = records.caller;
-  // The operations of a patch can test what is there.
+  // A patch also needs read access, because its `test` operations reveal the stored content.
   access.require(type, ...({ POST: ['c'], PUT: ['u'], PATCH: ['u', 'r'], DELETE: ['d'] } as const)[method]);
   if (condition !== undefined && type !== 'Patient') access.require(type, 's');
   const matches = condition === undefined ? [] : await conditionMatches(records, condition, deleted);
@@ -184,7 +185,7 @@ async function requireFreeId(records: RecordSet, type: string, id: string, place
     throw fhirError(409, 'duplicate', `${place}: this id is already in use`, `${place}.id`);
 }
 
-/** The patient erases a resource for good. Anybody else marks it as entered in error. */
+/** A patient's delete erases the resource permanently. Anybody else's marks it as entered in error. */
 async function deletionDraft(
   records: RecordSet,
   asked: WriteRequest,

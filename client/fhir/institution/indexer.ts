@@ -1,4 +1,7 @@
-/** Keeps a `PatientIndex` in step with the ledger: first who is in care, which is quick, and then what their records hold. */
+/**
+ * Keeps a `PatientIndex` in sync with the ledger. It first updates who is in care, which is fast, and then
+ * indexes their records.
+ */
 import { SerialQueue } from '#base';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import type { ChartPool } from '../account/chart-pool.ts';
@@ -7,7 +10,7 @@ import { readChanges, type LedgerChanges } from './ledger-changes.ts';
 import { hasFullScope, type IndexedPatient, type PatientIndex } from './patient-index.ts';
 
 const POLL_MS = 2_000;
-/** Records that are opened side by side, so that their keys come with one request to the ledger. */
+/** Number of records opened concurrently, so that their keys are fetched in one ledger request. */
 const RECORDS_TOGETHER = 16;
 /** How long a request waits for the index before it gets a 503. */
 const WAIT_MS_MAX = 20_000;
@@ -36,10 +39,10 @@ export class Indexer {
   #nextFollow: Promise<void> | undefined;
   /** Patients whose batch has not begun. */
   readonly #queued = new Set<string>();
-  /** The last batch of each patient that has not ended. */
+  /** Each patient's latest unfinished batch. */
   readonly #pending = new Map<string, Promise<void>>();
   readonly #failures = new Map<string, { delayMs: number; retryAtMs: number }>();
-  /** No period ends before this time. */
+  /** The earliest time at which a care period can expire. */
   #nextExpiryMs = 0;
   #isResumed = false;
   #timer: NodeJS.Timeout | undefined;
@@ -49,12 +52,15 @@ export class Indexer {
     void this.#poll(false);
   }
 
-  /** Patients whose latest changes could not be read. They hold up nobody else. */
+  /** Patients whose latest changes could not be read. They do not block other patients. */
   get failed(): ReadonlyMap<string, unknown> {
     return this.#failures;
   }
 
-  /** Resolves when the index knows who is in care now. @throws ClientError, FhirError */
+  /**
+   * Resolves when the index has the current list of patients in care.
+   * @throws ClientError, FhirError
+   */
   async follow(): Promise<void> {
     await this.#within(this.#follow());
   }
@@ -136,7 +142,7 @@ export class Indexer {
     const changed = new Map<string, IndexedPatient>();
     for (const [patient, periods] of all) {
       const known = index.patients.get(patient);
-      // Nothing that was read under the full scope may outlive it.
+      // Data read under the full scope must be dropped when that scope ends.
       const kept =
         known && periods.length > 0 && hasFullScope(known.periods) === hasFullScope(periods)
           ? known
@@ -197,7 +203,7 @@ export class Indexer {
     const earlier = this.#failures.get(patient);
     const delayMs = Math.min(2 * (earlier?.delayMs ?? POLL_MS), RETRY_MS_MAX);
     this.#failures.set(patient, { delayMs, retryAtMs: performance.now() + delayMs });
-    // A team gets a patient's keys a few blocks after her admission.
+    // A team receives a patient's keys a few blocks after admission.
     const isExpected = error instanceof ClientError && error.code === 'no-access' && delayMs < RETRY_MS_MAX;
     if (!isExpected) onFailure(error);
   }

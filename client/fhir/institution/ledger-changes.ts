@@ -1,4 +1,7 @@
-/** Finds out from certified blocks and proven state which of a server's patients have come, gone or changed. */
+/**
+ * Uses certified blocks and proven state to find which of a server's patients were admitted, discharged or
+ * changed.
+ */
 import { fromHex, toHex } from '#crypto';
 import {
   ClientError,
@@ -13,7 +16,9 @@ import type { IndexCursor, PatientIndex, TeamPeriod } from './patient-index.ts';
 
 export interface LedgerChanges {
   readonly cursor: IndexCursor;
-  /** The running periods of each patient who may have changed; none if she is no longer served. */
+  /**
+   * The active care periods of each patient who may have changed; empty if the patient is no longer served.
+   */
   readonly periods: ReadonlyMap<string, readonly TeamPeriod[]>;
   /** Patients whose records must be read again. */
   readonly written: ReadonlySet<string>;
@@ -29,7 +34,8 @@ interface Mentions {
 
 /**
  * Undefined if there is no new block.
- * @param expiredBy the patients with a period that has run out by a time, which no transaction announces
+ * @param expiredBy returns the patients with a period that has expired by a given time, which no transaction
+ * announces
  * @throws ClientError; FhirError 403 while the account is suspended
  */
 export async function readChanges(
@@ -68,7 +74,10 @@ export async function readChanges(
   };
 }
 
-/** A discharge moves the list's last patient into the gap, so one pass beside it can miss her. The second finds her. */
+/**
+ * A concurrent discharge moves the list's last patient into the gap, so one pass can miss that patient. A
+ * second pass finds them.
+ */
 async function listPatients(client: PhrClient, team: string, options: CallOptions): Promise<string[]> {
   const pass = async (): Promise<string[]> =>
     (await client.carePeriods.patients(fromHex(team), options)).map(({ patient }) => toHex(patient));

@@ -1,7 +1,7 @@
 /**
- * The codes and dates in a record, without values or text. A search across patients opens only the records whose outline
- * allows a match, because getting a patient's keys leaves a line in her history. Outlines are encrypted rows rather than
- * terms, which would show on disk who shares a diagnosis.
+ * The codes and dates in a record, without values or text. A search across patients opens only the records
+ * whose outline allows a match, because fetching a patient's keys adds a line to that patient's audit log.
+ * Outlines are stored as encrypted rows, since terms would reveal on disk which patients share a diagnosis.
  */
 import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
@@ -27,7 +27,10 @@ const TIME_MS_MAX = 9e14;
 const isCode = ({ kind, name }: SearchParameter): boolean =>
   kind === 'token' && /(?:^|-)(?:category|class|code|intent|priority|status|type)$/.test(name);
 
-/** Covers earlier versions, from which later pages are cut, and contained resources, to which a chain can lead. */
+/**
+ * Includes earlier versions, which later result pages may use, and contained resources, which a chained
+ * search can reach.
+ */
 export function outlineOf({ byKey, erased = [] }: ChartView): Outline {
   const groups = new Map<string, OutlineGroup>();
   for (const { resource, timeMs } of [...byKey.values(), ...erased].flatMap(({ kept }) => kept.versions))
@@ -42,7 +45,7 @@ export function outlineOf({ byKey, erased = [] }: ChartView): Outline {
   return [...groups.values()];
 }
 
-/** Each write outlines the whole record again. */
+/** Cached, because each write rebuilds the outline of the whole record. */
 const described = new WeakMap<JsonObject, OutlineGroup>();
 
 function describe(resource: JsonObject): OutlineGroup {
@@ -72,7 +75,7 @@ function widen({ dates }: OutlineGroup, name: string, { fromMs, toMs }: TimeSpan
   };
 }
 
-/** A test that every record with a match passes; undefined if outlines say nothing about these filters. */
+/** A test that passes every record that has a match; undefined if outlines cannot evaluate these filters. */
 export function outlineTest(
   type: string,
   filters: readonly FhirSearchFilter[],

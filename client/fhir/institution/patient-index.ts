@@ -1,4 +1,7 @@
-/** The patients in the care of a server's teams: who they are, and which ids and identifiers their records hold. */
+/**
+ * Index of the patients in the care of a server's teams: their demographics, and the ids and identifiers in
+ * their records.
+ */
 import type { Scope } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { indexResources, type ChartView, type ErasureMemory } from '../account/chart-cache.ts';
@@ -16,11 +19,14 @@ export interface TeamPeriod {
 
 export interface IndexedPatient {
   readonly periods: readonly TeamPeriod[];
-  /** Her record has changed since it was indexed. */
+  /** Whether the patient's record has changed since it was indexed. */
   readonly isStale: boolean;
-  /** Ledger time of the last change to her record or care, or later. */
+  /** An upper bound for the ledger time of the last change to the patient's record or care. */
   readonly changedMs: number;
-  /** How much of her record could be read. Absent until it has been opened once; she is not served until then. */
+  /**
+   * How much of the record could be read. Absent until the record is first opened; the patient is not served
+   * until then.
+   */
   readonly coverage?: 'all' | 'person' | 'part';
 }
 

@@ -17,7 +17,9 @@ import { indexBehind, Indexer, type IndexerInit } from './indexer.ts';
 import type { Outline } from './outline.ts';
 import { hasFullScope, PatientIndex, type TeamPeriod } from './patient-index.ts';
 
-/** Patients whose records and keys stay in memory, and so the most that one request may open. */
+/**
+ * Maximum number of patients whose records and keys stay in memory, and therefore that one request may open.
+ */
 const OPEN_PATIENTS_MAX = 1_000;
 const OPEN_RECORDS_MAX = 20_000;
 
@@ -134,9 +136,10 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
   }
 
   async #chart(patient: string, caller: FhirCaller): Promise<ChartView> {
-    // She can leave while a long request, such as an export, is running.
+    // A patient can be discharged during a long request, such as an export.
     if (!this.#index.patients.has(patient)) return EMPTY_CHART;
-    // A number or a condition may have been looked up in her outdated terms, so this request must not go on to write.
+    // A number or condition may have been looked up in this patient's outdated terms, so the request must not
+    // proceed to a write.
     if (this.#indexer.failed.has(patient)) {
       this.#indexer.enqueue([patient]);
       throw indexBehind("the latest changes to a patient's record could not be read yet");

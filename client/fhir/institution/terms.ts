@@ -17,7 +17,7 @@ export const TERMS = {
   key: (key: string): string => `key ${key}`,
   /** `Type/id`, or the id alone. */
   reference: (reference: string): string => `reference ${parseReference(reference).key}`,
-  /** An undefined system stands for any. */
+  /** An undefined system matches any system. */
   identifier: (type: string, system: string | undefined, value: string): string =>
     `identifier ${JSON.stringify([type, system, value])}`,
 };
@@ -26,7 +26,7 @@ export const TERMS = {
 export const chartTerms = ({ byKey }: ChartView, account: Uint8Array): Set<string> =>
   new Set([...byKey.values()].flatMap((view) => resourceTerms(view, account)));
 
-/** The original of such a copy is searched in the shared store. */
+/** Whether a resource is a copy from the shared store, where its original is searched instead. */
 const isCopyFromStore = (
   {
     resource,
@@ -44,7 +44,7 @@ const isCopyFromStore = (
 function resourceTerms(view: ResourceView, account: Uint8Array): string[] {
   const { key, resource, kept, link } = view;
   const aliases = isRecordOwner(view) ? patientAliases(view).map((id) => `Patient/${id}`) : [];
-  // Later pages of a search are cut from earlier versions.
+  // Later pages of a search may use earlier versions.
   const versions = [resource, ...kept.versions.slice(0, -1).map((version) => link(version.resource))];
   const targets = [...listReferences(versions)].flatMap((one) => [
     one,
@@ -102,7 +102,9 @@ const SAME_RECORD_PARAMETERS: ReadonlySet<string> = new Set(['encounter', 'patie
 export const chainInRecord = ({ parameter, chained }: FhirSearchFilter): FhirSearchFilter['chained'] =>
   SAME_RECORD_PARAMETERS.has(parameter.name) ? chained : undefined;
 
-/** Terms of which a record with a match has at least one; undefined if the index cannot tell. */
+/**
+ * Terms of which every matching record has at least one; undefined if the index cannot evaluate the filter.
+ */
 export function filterTerms(type: string, filter: FhirSearchFilter): string[] | undefined {
   const { parameter, modifier, chained, values } = filter;
   if ((modifier ?? chained) !== undefined) return undefined;

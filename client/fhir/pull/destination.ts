@@ -28,7 +28,7 @@ export class Destination {
       ],
     });
     const body = await readJson(response);
-    // The Patient says too little to match.
+    // The Patient has too few details to match.
     if (response.status === 400) return undefined;
     if (body['resourceType'] !== 'Bundle') throw this.#refusal(response, body);
     const [match, ...others] = objectsOf(body['entry']).filter(

@@ -7,7 +7,7 @@ import { describeRefusal, PullError, readJson, type RemoteServer } from './remot
 export const RESOURCE_BYTES_MAX = 24 * 1024 * 1024;
 const FILE_BYTES_MAX = 64 * 1024 ** 3;
 const DEPTH_MAX = 100;
-/** Consecutive failures of a poll, or of a download that gets no further. */
+/** Maximum consecutive failures of a poll, or of a download that makes no progress. */
 const FAILURES_MAX = 5;
 const TYPE = /^[A-Z][A-Za-z]{1,63}$/;
 /** `transient` and its children in http://hl7.org/fhir/R4/codesystem-issue-type.html */

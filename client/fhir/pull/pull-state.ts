@@ -1,4 +1,6 @@
-/** The memory of a recurring pull. It holds ids, hashes and times, but no names and no clinical content. */
+/**
+ * The persistent state of a recurring pull. It holds ids, hashes and times, but no names or clinical content.
+ */
 import { SqliteFile } from '../../sqlite-file.ts';
 import { PullError } from './remote-server.ts';
 
@@ -28,13 +30,13 @@ export interface PullProblem {
   readonly detail: string;
 }
 
-/** Where a resource of the source is stored here. */
+/** Maps a source resource to its local copy. */
 export interface Copy {
   /** `Type/id` at the source. */
   readonly key: string;
-  /** `Type/id` here. */
+  /** `Type/id` on our server. */
   readonly local: string;
-  /** `Patient/id` at the source, and here. Both are empty for a shared resource. */
+  /** `Patient/id` at the source and on our server. Both are empty for a shared resource. */
   readonly subject: string;
   readonly patient: string;
   /** Hash of the stored content; empty until our server has confirmed a write. */
@@ -84,7 +86,7 @@ export class PullState {
     this.#database.run('DELETE FROM copies WHERE key = ?', key);
   }
 
-  /** The source reports a deletion only once, so it stays queued until our server has taken it. */
+  /** The source reports a deletion only once, so it stays queued until our server has applied it. */
   queueWithdrawal({ key, local, patient }: Copy): void {
     this.#database.run('REPLACE INTO withdrawals VALUES (?, ?, ?)', local, key, patient);
     this.forget(key);

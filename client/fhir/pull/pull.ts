@@ -16,7 +16,7 @@ import { ResourceCopier } from './resource-copier.ts';
 
 /** A file with more unreadable lines than this is not NDJSON. */
 const UNREADABLE_LINES_MAX = 1_000;
-/** Longer than R4 allows, because some servers' ids are. */
+/** Allows longer ids than R4 does, because some servers use them. */
 const SOURCE_ID = /^[\w.-]{1,256}$/;
 /** After a first export with gaps, this `_since` asks for everything again, and for deletions too. */
 const EARLIEST = '1970-01-02T00:00:00Z';
@@ -57,7 +57,7 @@ export async function pullExport(init: PullInit): Promise<PullResult> {
   const since = isFull === true ? undefined : state.get('since');
   const isIncremental = since !== undefined;
   const job = isIncremental ? 'incremental-export' : 'full-export';
-  // An unfinished export of the other kind would later overwrite newer data.
+  // Discard an unfinished export of the other kind, which would later overwrite newer data.
   state.set(isIncremental ? 'full-export' : 'incremental-export', undefined);
   const resumed = state.get(job);
   const address = resumed ?? (await startExport(source, init, since));
@@ -69,7 +69,8 @@ export async function pullExport(init: PullInit): Promise<PullResult> {
     const { requiresAccessToken, transactionTime } = manifest;
     const copier = new ResourceCopier({ source, destination, state, isIncremental, requiresAccessToken });
     const { isWhole, hasMessages } = await new ExportReader(init, manifest, copier).read();
-    // A full export lists no deletions, so the next pull must still ask for those since the last incremental one.
+    // A full export lists no deletions, so the next pull must still request the deletions since the last
+    // incremental export.
     if (isWhole && (isIncremental || state.get('since') === undefined)) state.set('since', transactionTime);
     else if (state.get('since') === undefined) state.set('since', EARLIEST);
     if (isWhole && !isIncremental) state.resolveEarlier(Object.keys(PULL_PROBLEMS));
@@ -157,7 +158,7 @@ class ExportReader {
     }
   }
 
-  /** The source's own words can name a patient, so only its codes and references are kept. */
+  /** The source's free text can name a patient, so only its codes and references are kept. */
   #noteOutcome({ issue }: Resource, place: string): boolean {
     const issues = objectsOf(issue).filter(({ severity }) => severity !== 'information');
     if (issues.length === 0) return issue !== undefined;

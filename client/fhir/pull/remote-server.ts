@@ -59,7 +59,7 @@ export class RemoteServer {
       const response: Response | undefined = await this.#follow(url, request, token).catch(
         (cause: unknown) => {
           if (!(cause instanceof TypeError)) throw cause;
-          // A server that has never answered is probably a mistyped address.
+          // Do not retry a server that has never responded, since its address is probably mistyped.
           if (this.#hasAnswered && attempt < attemptsMax) return undefined;
           const reason =
             cause.cause instanceof Error && 'code' in cause.cause ? ` (${String(cause.cause.code)})` : '';

@@ -1,6 +1,7 @@
 /**
- * Copies the resources of an export into the right records. The source's ids mean something else here, so none of them is
- * passed on: a patient is found by `$match`, and every other id is derived from the source, its id and the patient.
+ * Copies the resources of an export into the right records. Source ids are never reused, because they mean
+ * something else on our server: a patient is found by `$match`, and every other id is derived from the
+ * source, the source id and the patient.
  */
 import { hash } from 'node:crypto';
 import { isObject, parseReference, textOf, type Resource } from '#client/clinical';
@@ -57,7 +58,8 @@ export class ResourceCopier {
     if (subject === undefined) return state.report(key, 'no-patient');
     const patient = subject === '' ? '' : state.copyOf(subject)?.patient;
     const earlier = state.copyOf(key);
-    // The source has changed its patient, so it must leave the first record even if it cannot enter another.
+    // The source has moved the resource to another patient, so it must be withdrawn from the first record
+    // even if it cannot be added to the new one.
     if (
       earlier?.patient &&
       (patient === undefined ? earlier.subject !== subject : earlier.patient !== patient)
@@ -67,14 +69,17 @@ export class ResourceCopier {
     await this.#enqueue({ key, local: this.#localKey(key, patient), subject, patient }, resource);
   }
 
-  /** Takes a deletion from the source. @returns false if the address names none of the source's resources */
+  /**
+   * Applies a deletion from the source.
+   * @returns false if the address names none of the source's resources
+   */
   delete(address: string): boolean {
     const { state } = this.#init;
     const key = this.#sourceKey(address);
     if (key === undefined) return false;
     const copy = state.copyOf(key);
     state.resolve(key);
-    // Accounts are not the source's to delete, and records still refer to its former staff and drugs.
+    // The source cannot delete accounts, and records still refer to its former staff and drugs.
     if (copy?.patient && copy.local !== copy.patient) state.queueWithdrawal(copy);
     else state.forget(key);
     return true;
@@ -85,7 +90,7 @@ export class ResourceCopier {
     const pending = [...this.#pending.values()];
     this.#pending.clear();
     this.#pendingBytes = 0;
-    // The intent goes to disk first, so that a write whose answer is lost can still be withdrawn.
+    // Persist the intent first, so that a write whose response is lost can still be withdrawn.
     state.commit();
     if (pending.length === 0) return;
     const outcomes = await destination.write(
@@ -204,7 +209,7 @@ export class ResourceCopier {
     return `${type}/pull-${hash('sha256', name).slice(0, 40)}`;
   }
 
-  /** A reference to something that is not copied becomes its full address at the source. */
+  /** A reference to a resource that is not copied becomes an absolute URL at the source. */
   #localReference(reference: string, patient: string): string {
     const { source, state } = this.#init;
     const key = this.#sourceKey(reference);

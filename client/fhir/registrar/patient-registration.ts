@@ -1,4 +1,6 @@
-/** The registrar. Networks with care teams enrol patients at a desk instead, so this keeps working and gains no features. */
+/**
+ * The registrar, which is maintained but frozen: networks with care teams enrol patients at a desk instead.
+ */
 import { HOUR_MS } from '#base';
 import { derivePersonKeys, equalBytes, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
 import { objectsOf, textOf } from '#client/clinical';
@@ -14,14 +16,16 @@ export const CHECKS_PER_HOUR_MAX = 240;
 interface Application {
   readonly client: PhrClient;
   readonly profile: Profile;
-  /** Until it has been handed to `keep`. */
+  /** Cleared once it has been passed to `keep`. */
   recoveryCode: string | undefined;
-  /** The tags by which later checks find her; undefined until she has been checked. */
+  /**
+   * The tags by which later duplicate checks find the patient; undefined until the patient has been checked.
+   */
   identifiers?: readonly Uint8Array[];
   isAccepted?: boolean;
 }
 
-/** The details for the person who gives the patient her recovery code. */
+/** The details for the staff member who hands the recovery code to the patient. */
 export interface RegisteredPatient {
   readonly id: string;
   readonly name: string;
@@ -41,12 +45,12 @@ export interface PatientRegistrationInit {
 }
 
 /**
- * Registers the patients that a hospital system creates, as the hospital's office would. Each gets her own
- * account, whose keys are discarded here as soon as her Patient resource is stored.
+ * Registers the patients that a hospital system creates, as the hospital's office would. Each patient gets a
+ * separate account, whose keys are discarded here as soon as the Patient resource is stored.
  */
 export class PatientRegistration implements Registrar {
   readonly #init: PatientRegistrationInit;
-  /** Accounts whose Patient is not stored yet. A request that is sent again after a failure continues with them. */
+  /** Accounts whose Patient is not stored yet. A retried request reuses them. */
   readonly #unfinished = new Map<string, Application>();
   /** The checks of the current hour, with the accounts that each refused applicant matched. */
   #hour = { endMs: 0, checks: 0, matches: new Map<string, readonly string[]>() };
@@ -56,9 +60,10 @@ export class PatientRegistration implements Registrar {
   }
 
   /**
-   * Approves nobody until all have passed the duplicate check.
+   * Registers the applicants. None is approved until all have passed the duplicate check.
    * @returns the hex ids of the new accounts
-   * @throws FhirError 409 for a possible duplicate, 422 without a name, 429 when this hour's checks are used up
+   * @throws FhirError 409 for a possible duplicate, 422 without a name, 429 when the hourly limit of checks
+   * is reached
    */
   async register(applicants: readonly Applicant[], options: CallOptions): Promise<string[]> {
     if (Date.now() >= this.#hour.endMs)
@@ -81,7 +86,7 @@ export class PatientRegistration implements Registrar {
     }
     const tagged = new Set<string>();
     for (const application of applications) {
-      // The ledger gives a tag to one patient, so of two namesakes only the first has it.
+      // The ledger assigns each tag to one patient, so only the first of two namesakes gets it.
       const tags = (application.identifiers ?? []).map(toHex).join();
       if (tagged.has(tags)) application.identifiers = [];
       tagged.add(tags);
@@ -202,7 +207,9 @@ export class PatientRegistration implements Registrar {
   }
 }
 
-/** Names no account number, which would link a name to everything on the ledger, for life. */
+/**
+ * The error omits the account number, which would permanently link a name to that account's ledger history.
+ */
 function requireNoDuplicate({ isDistinctFrom, place }: Applicant, accounts: readonly string[]): void {
   if (accounts.every(isDistinctFrom)) return;
   const advice =
@@ -216,7 +223,7 @@ function requireNoDuplicate({ isDistinctFrom, place }: Applicant, accounts: read
   );
 }
 
-/** Stays the same if a sender adds an address or a telephone number before it tries again. */
+/** An applicant's key, which stays the same if a sender adds an address or a phone number before retrying. */
 function keyOf(applicant: Applicant): string {
   const { family, given } = profileOf(applicant);
   return canonicalJson([

@@ -1,4 +1,4 @@
-/** All that the FHIR server knows about registering patients. Only a server started with `--registrar` does it. */
+/** The FHIR server's interface to patient registration, which is enabled only with `--registrar`. */
 import type { JsonObject, Resource } from '#client/clinical';
 import type { CallOptions } from '#client/sdk';
 
@@ -6,11 +6,11 @@ import type { CallOptions } from '#client/sdk';
 export interface Applicant {
   readonly resource: Resource;
   readonly place: string;
-  /** Her identifiers in the systems that are declared unique. */
+  /** The applicant's identifiers in the systems that are declared unique. */
   readonly numbers: readonly JsonObject[];
-  /** The server's own patients who have her name and could have her date of birth. */
+  /** The server's patients with the same name and a compatible date of birth. */
   readonly namesakes: readonly string[];
-  /** Whether an account with her name and date of birth is known to be somebody else's. */
+  /** Whether an account with the same name and date of birth is known to belong to somebody else. */
   isDistinctFrom(this: void, patient: string): boolean;
 }
 

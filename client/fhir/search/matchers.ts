@@ -42,7 +42,7 @@ export const parameterValues = (resource: JsonObject, { paths, target }: SearchP
     .flatMap((path) => (path === '' ? [resource] : valuesAtPath(resource, path)))
     .filter((value) => target === undefined || (referencedType(value) ?? target) === target);
 
-/** The type that a Reference leads to, if it says so. */
+/** The target type of a Reference, if it states one. */
 export const referencedType = (value: unknown): string | undefined =>
   isObject(value)
     ? (parseReference(textOf(value['reference']) ?? '').type ?? textOf(value['type']))
@@ -106,7 +106,7 @@ function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): 
 export const foldText = (text: string): string =>
   text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
 
-/** The system is undefined, and the code is empty, if any will match. */
+/** Parses a token. An undefined system or an empty code matches any value. */
 export function parseToken(text: string): { system: string | undefined; code: string } {
   const [first = '', ...rest] = splitEscaped(text, '|').map(unescaped);
   return rest.length === 0 ? { system: undefined, code: first } : { system: first, code: rest.join('|') };
@@ -225,7 +225,7 @@ function quantityMatcher(name: string, text: string): ValueMatcher {
   };
 }
 
-/** Removes the error of binary arithmetic from a sum of decimals. */
+/** Removes floating-point error from a sum of decimals. */
 const rounded = (sum: number): number => Number(sum.toPrecision(15));
 
 function compareNumber(prefix: Prefix, { low, high }: NumberSpan, wanted: number, half: number): boolean {

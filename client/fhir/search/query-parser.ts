@@ -199,11 +199,11 @@ function numberOf(name: string, text: string | undefined, otherwise: number): nu
 const parameterOf = (type: string, name: string): SearchParameter | undefined =>
   COMMON.get(name) ?? searchParametersFor(type).get(name);
 
-/** Parses one parameter with its whole chain, so that a mistake is refused whether or not any record would reveal it. */
+/** Parses one parameter with its whole chain, so that an invalid query is refused regardless of the data. */
 class FilterParser {
   readonly #key: string;
   readonly #values: readonly string[];
-  /** A link without a type leads to every type, so each remainder of the chain is parsed only once for each. */
+  /** An untyped link can lead to any type, so each remainder of the chain is parsed only once per type. */
   readonly #parsed = new Map<string, FhirSearchFilter | undefined>();
 
   constructor(key: string, value: string) {

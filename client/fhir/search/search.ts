@@ -104,7 +104,7 @@ const referencesAt = ({ resource }: Candidate, parameter: SearchParameter): stri
     (value) => (isObject(value) ? textOf(value['reference']) : undefined) ?? [],
   );
 
-/** What a resource refers to by a parameter: resources of its own record, and other patients. */
+/** The targets of a resource's reference parameter: resources in the same record, and other patients. */
 const referencedViews = (charts: ChartViews, from: Candidate, parameter: SearchParameter): ResourceView[] =>
   referencesAt(from, parameter)
     .map((reference) => splitVersion(reference)[0])
@@ -214,7 +214,7 @@ function orderOf(
   };
 }
 
-/** Of several values, the one that comes first in the order that is asked for. */
+/** If there are several values, the one that sorts first in the requested direction is used. */
 function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending: boolean): number | string {
   const keys = parameterValues(resource, parameter).flatMap((value): (number | string)[] => {
     switch (parameter.kind) {
@@ -309,7 +309,9 @@ function referring(
   });
 }
 
-/** Elements that change the meaning of the others, which a part of a resource must therefore keep. */
+/**
+ * Modifier elements, which a subset of a resource must keep because they change the meaning of the others.
+ */
 const MODIFIERS = [
   'implicitRules',
   'modifierExtension',

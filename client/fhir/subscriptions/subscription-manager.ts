@@ -29,7 +29,9 @@ const EVENTS_MAX = 100;
 /** Decides which principals still have access. */
 export interface SubscriptionAuthorizer {
   readonly owner: AccessScopes;
-  /** What is left today of access that was granted earlier; undefined when its principal is gone. */
+  /**
+   * The part of previously granted access that is still valid; undefined if its principal no longer exists.
+   */
   remaining(granted: AccessScopes): AccessScopes | undefined;
 }
 
@@ -57,9 +59,9 @@ export class SubscriptionManager {
   readonly #reported = new WeakSet<StoredSubscription>();
   #authority: SubscriptionAuthorizer | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** The block time up to which there was nothing left to deliver. */
+  /** The block time up to which everything has been delivered. */
   #seenMs = 0;
-  /** When to look once more even if no block has come. */
+  /** When to check again even if there is no new block. */
   #recheckMs = Number.POSITIVE_INFINITY;
   #turn: Promise<void> = Promise.resolve();
 
@@ -194,7 +196,9 @@ export class SubscriptionManager {
     }
   }
 
-  /** What may be delivered to a subscription now, or why nothing may. */
+  /**
+   * The access and settings for delivering to a subscription now, or the reason why delivery is not allowed.
+   */
   #allowed(kept: StoredSubscription): { plan: SubscriptionSettings; access: AccessScopes } | OffReason {
     if (Date.now() >= kept.endMs) return 'ended';
     const access = this.#authority?.remaining(new AccessScopes(kept.scopes, kept.patient, kept.principal));
@@ -207,7 +211,7 @@ export class SubscriptionManager {
     }
   }
 
-  /** Whether a subscription is still on. Reports it if not, and deletes it if it can never resume. */
+  /** Whether a subscription is still active. If not, reports it, and deletes it if it can never resume. */
   #review(kept: StoredSubscription): boolean {
     const allowed = this.#allowed(kept);
     if (typeof allowed !== 'string') return true;
@@ -255,7 +259,7 @@ export class SubscriptionManager {
         continue;
       }
       const sinceMs = kept.told[patient] ?? kept.sinceMs;
-      // Nothing is left of an erased resource to test a filter on, except its type.
+      // Only the type of an erased resource is known, so filters are tested against the type alone.
       const erased = (chart.erased ?? []).filter(
         (view) =>
           view.updatedMs > kept.sinceMs + 1 &&
@@ -263,7 +267,7 @@ export class SubscriptionManager {
           (own.length === 0 || own.some(({ type }) => type === view.resource.resourceType)),
       );
       for (const some of [...blocksOf(erased), ...blocksOf(changesSince(sinceMs, own, { charts, access }))]) {
-        // It can end or be deleted while earlier notifications are on their way.
+        // The subscription can end or be deleted while earlier notifications are in flight.
         if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return;
         const isReported = await disclose(records, { sent: some, named: [patient] }).then(
           () => true,
@@ -314,8 +318,8 @@ export class SubscriptionManager {
 }
 
 /**
- * The resources that changed, oldest change first. A filter counts if any version matched it: a subscriber to final results
- * must also hear that one was corrected or withdrawn.
+ * The resources that changed, oldest change first. A filter matches if any version matched it, because a
+ * subscriber to final results must also be notified when one is corrected or withdrawn.
  */
 function changesSince(
   sinceMs: number,
@@ -332,7 +336,7 @@ function changesSince(
     .toSorted((a, b) => a.updatedMs - b.updatedMs);
 }
 
-/** A patient whose record is not served just now must not hold up the notifications about others. */
+/** A patient whose record is currently unavailable must not block notifications about other patients. */
 function unlessRefused(error: unknown): undefined {
   if (error instanceof FhirError) return undefined;
   throw error;

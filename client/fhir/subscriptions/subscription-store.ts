@@ -16,7 +16,7 @@ const keptSchema = z.object({
   resource: z.looseObject({ resourceType: z.literal('Subscription') }),
   /** The server's address, without a token. */
   base: z.string(),
-  /** Who subscribed, and with which access. */
+  /** The subscriber and its access. */
   principal: z.object({
     kind: z.enum(['owner', 'system', 'app']),
     id: z.string(),
@@ -40,8 +40,9 @@ export type StoredSubscription = z.infer<typeof keptSchema>;
 const storedSchema = z.array(keptSchema.partial({ principal: true, endMs: true }));
 
 /**
- * Reads the stored subscriptions. Those of release 0.2.0 name no principal and no end, and can have a token in their base.
- * The ones with all rights go to `owner`; nothing says whose the others are, so they belong to nobody.
+ * Reads the stored subscriptions. Those from release 0.2.0 have no principal and no end, and can have a token
+ * in their base URL. If they have all rights they are assigned to `owner`; the others have no known owner and
+ * are left unowned.
  */
 export function readSubscriptions(
   store: SubscriptionStore,

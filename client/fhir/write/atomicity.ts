@@ -1,4 +1,7 @@
-/** The ledger commits one patient's records in anchors of a limited size, and cannot undo one if the next fails. */
+/**
+ * Checks that a transaction is atomic. The ledger commits a patient's records in anchors of limited size, and
+ * cannot undo one anchor if the next fails.
+ */
 import { NO_PATIENT } from '../account/resource-view.ts';
 import { isShared } from '../account/subjects.ts';
 import { fhirError } from '../fhir-error.ts';
@@ -9,8 +12,9 @@ export const ATOMIC_RESOURCES_MAX = 64;
 const ATOMIC_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * Copies of staff, places and drugs in other records do not count, or a doctor's new name would hold up every result.
- * @throws FhirError 422 unless one anchor, or one erasure, takes all the writes about patients
+ * Copies of staff, places and drugs in other records are not counted, or a doctor's name change would block
+ * every result.
+ * @throws FhirError 422 unless all the writes about patients fit into one anchor or one erasure
  */
 export function requireAtomic(
   planned: readonly PlannedWrite[],

@@ -26,7 +26,9 @@ export async function conditionMatches(
   return findMatches({ charts, access }, query).filter(({ key }) => deleted?.has(key) !== true);
 }
 
-/** Records can hold the same doctor or drug under ids of their own. Any of those will do to refer to. */
+/**
+ * Different records can hold the same doctor or drug under different ids. Any one of them is a valid target.
+ */
 export const withoutEqualShared = (views: readonly ResourceView[]): ResourceView[] => [
   ...new Map(
     views

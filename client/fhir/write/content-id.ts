@@ -1,14 +1,17 @@
-/** Ids derived from content, so that a repeated request creates nothing twice. */
+/** Derives ids from content, so that a repeated request creates no duplicates. */
 import { sha256, toHex, utf8 } from '#crypto';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { draftNames, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 
 const digestOf = (text: string): string => toHex(sha256(utf8(text)));
 
-/** A link within a Bundle counts by the content that it leads to, because senders draw new UUIDs each time. */
+/**
+ * A link within a Bundle is hashed by its target's content, because senders generate new UUIDs for each
+ * request.
+ */
 export class ContentIds {
   readonly #byName: ReadonlyMap<string, ResourceDraft>;
-  /** The digest of each entry without its links, and the targets of those. */
+  /** The digest of each entry without its links, and the targets of those links. */
   readonly #parts = new Map<ResourceDraft, { digest: string; targets: ResourceDraft[] }>();
 
   constructor(drafts: readonly ResourceDraft[]) {
@@ -17,7 +20,10 @@ export class ContentIds {
     );
   }
 
-  /** UUIDs of version 8 (RFC 9562). The first is the usual id, and later ones are for equal resources, such as two doses. */
+  /**
+   * Yields version 8 UUIDs (RFC 9562). The first is the usual id, and later ones are for identical resources,
+   * such as two doses.
+   */
   *candidates(draft: ResourceDraft, patient: string): Generator<string, never> {
     const content = mapReferences(withoutServerMetadata(draft.resource), (to) => {
       const target = this.#byName.get(to);

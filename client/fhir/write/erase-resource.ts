@@ -1,4 +1,6 @@
-/** `DELETE` on a patient's own server: the chart's erasure, with its result in FHIR's terms. */
+/**
+ * Handles `DELETE` on a patient's own server: erases the entry from the chart and reports the result as FHIR.
+ */
 import { fromHex, toHex } from '#crypto';
 import type { Resource } from '#client/clinical';
 import type { EntryCopy, PhrClient } from '#client/sdk';

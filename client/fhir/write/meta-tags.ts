@@ -48,7 +48,10 @@ export const withoutServerTags = (resource: Resource): Resource =>
 export const isSubsetted = (resource: Resource): boolean =>
   tagsOf(resource).some(({ system, code }) => system === SUBSETTED.system && code === SUBSETTED.code);
 
-/** Whether this server resolved the references. An imported export has the tag too, but it may be of another record. */
+/**
+ * Whether this server resolved the references. An imported export has the tag too, but may come from another
+ * record.
+ */
 export const isWrittenHere = (resource: Resource): boolean =>
   isMarked(resource, 'resolved') && Object.keys(originOf(resource)).length === 0;
 
@@ -61,8 +64,8 @@ export const withAliases = (resource: Resource, aliases: readonly string[]): Res
   withTags(resource, [...tagsOf(resource), ...aliases.map((code) => ({ system: ALIAS_SYSTEM, code }))]);
 
 /**
- * The id that a program gave a resource when it wrote it here. Other ids come from many systems and are not unique, so those
- * resources have the id of their record.
+ * The id that a client assigned when it wrote the resource to this server. Other ids come from many systems
+ * and are not unique, so those resources use their record id instead.
  */
 export const clientAssignedId = (resource: Resource): string | undefined =>
   isMarked(resource, 'chosen-id') ? textOf(resource['id']) : undefined;

@@ -1,4 +1,4 @@
-/** Decides whom each Patient in a request describes: somebody known, or somebody to register. */
+/** Matches each Patient in a request to a known patient, or marks it for registration. */
 import { isObject, objectsOf, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
 import {
   areNamesakes,
@@ -96,7 +96,7 @@ export class PatientDrafts {
         place,
       );
     }
-    // With a new number or alias, she would receive what is later sent for somebody else.
+    // Adding a number or alias would let this patient receive data that is later sent for somebody else.
     if (
       this.#records.caller.access.patient !== undefined &&
       !isOwn &&
@@ -163,7 +163,7 @@ export class PatientDrafts {
   }
 
   /**
-   * A patient's own server accepts the first Patient if her record has none, and recognises it afterwards.
+   * A patient's own server accepts the first Patient if the record has none, and recognises it afterwards.
    */
   async #ownAccount(draft: ResourceDraft): Promise<string | undefined> {
     const own = [(await this.#records.onlyPatient()) ?? []]
@@ -187,7 +187,7 @@ export class PatientDrafts {
     );
   }
 
-  /** A matcher that knows at least the patients with these terms. */
+  /** A matcher that covers at least the patients with these terms. */
   async #matcher(terms: readonly string[]): Promise<PatientMatcher> {
     const records = this.#records;
     const matcher =

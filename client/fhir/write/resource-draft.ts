@@ -43,7 +43,7 @@ export function parseObjectBody(body: Uint8Array): JsonObject {
   return value;
 }
 
-/** @throws FhirError 400 for another type, 422 for what the type's definition does not allow */
+/** @throws FhirError 400 for the wrong resource type, 422 if the resource violates its type's definition */
 export function requireValidResource(value: unknown, type: string, place = type): Resource {
   const actual = isObject(value) ? textOf(value['resourceType']) : undefined;
   if (actual !== type || !isSupportedType(type))

@@ -44,11 +44,13 @@ export class ResourceWriter {
   readonly #isAtomic: boolean;
   /** Stored keys of the creates so far, so that equal entries of a batch stay separate resources. */
   readonly #created: string[] = [];
-  /** Writes that the ledger turned out to have already. */
+  /** Writes that were already on the ledger. */
   readonly #repeated = new Set<PlannedWrite>();
-  /** Every write that `commit` was given, and how far it got. A sent one may be stored although no answer came. */
+  /**
+   * The progress of each write passed to `commit`. A `sent` write may be stored even if no response arrived.
+   */
   readonly #progress = new Map<PlannedWrite, 'unsent' | 'sent' | 'stored'>();
-  /** The write behind the bytes of each upload. */
+  /** Maps the bytes of each upload to its write. */
   readonly #writeOf = new Map<Uint8Array, PlannedWrite>();
   readonly #erasureOutcomes = new Map<ResourceView, Resource | undefined>();
 
@@ -115,9 +117,9 @@ export class ResourceWriter {
   }
 
   /**
-   * Up to 64 resources of one patient are stored together or not at all. The write goes on if the caller disconnects, so
-   * that the lock is held until its outcome is known.
-   * @throws FhirError, ClientError. What was written before a failure stays, and is recognised when it comes again.
+   * Commits the writes. Up to 64 resources of one patient are stored atomically. The write continues if the
+   * caller disconnects, so that the lock is held until its outcome is known.
+   * @throws FhirError, ClientError. Resources written before a failure stay, and are recognised on a retry.
    */
   async commit(prepared: readonly PreparedWrite[]): Promise<void> {
     const { account, shared } = this.#records.repository;
@@ -217,7 +219,7 @@ export class ResourceWriter {
     return upheld && chart?.all.find(({ kept }) => newestVersion(kept).recordId === toHex(upheld.recordId));
   }
 
-  /** An answer that has more than the caller sent is a disclosure. */
+  /** A response that contains more than the caller sent is a disclosure, and must be audited. */
   async #discloseStored(results: ReadonlyMap<ResourceDraft, PlannedWrite>): Promise<void> {
     const sent = [...results].flatMap(([{ existing, replaces, resource }, { current }]) => {
       const isRevised = replaces === undefined && current !== undefined && current.kept.versions.length > 1;
@@ -229,7 +231,9 @@ export class ResourceWriter {
     await disclose(this.#records, { sent });
   }
 
-  /** @throws FhirError 410 for what the patient has erased: sending it again does not bring it back */
+  /**
+   * @throws FhirError 410 for a resource that the patient has erased; sending it again does not restore it
+   */
   async #uploadsOf(patient: string, writes: readonly PlannedWrite[]): Promise<UploadRecord[]> {
     const { keys } = this.#records.repository.account.clientFor(patient);
     const person = (await this.#records.chart(patient))?.byKey.get(`Patient/${patient}`)?.resource;
@@ -266,7 +270,10 @@ export class ResourceWriter {
     return [...added, ...uploads.filter(({ amends }) => amends)];
   }
 
-  /** Missing keys for one patient must be noticed before another's records are written. */
+  /**
+   * Checks keys up front, so that missing keys for one patient are detected before another patient's records
+   * are written.
+   */
   async #requireKeys(patient: string, uploads: readonly UploadRecord[]): Promise<void> {
     const { records } = this.#records.repository.account.clientFor(patient);
     for (const [category, group] of Map.groupBy(uploads, (upload) => upload.category))

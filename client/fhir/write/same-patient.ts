@@ -1,12 +1,18 @@
-/** The references whose target must be about the same patient. If it is not, the reference or the subject is a mistake. */
+/**
+ * Decides which references must point to a resource about the same patient. A mismatch means that the
+ * reference or the subject is wrong.
+ */
 import { objectsOf, textOf, type Resource } from '#client/clinical';
 import { hasSeveralSubjects, subjectReferences } from '../account/subjects.ts';
 import { listReferences } from '../format/exact-json.ts';
 
-/** People, and what a family shares. */
+/** Types for people, and for resources that a family shares. */
 const FAMILY_TYPES: ReadonlySet<string> = new Set(['Account', 'Coverage', 'Patient', 'RelatedPerson']);
 
-/** Elements that link two patients on purpose, such as a donor's result or a newborn's stay within her mother's. */
+/**
+ * Elements that link two patients on purpose, such as a donor's result or a newborn's stay within the
+ * mother's.
+ */
 const LINKING_ELEMENTS: ReadonlySet<string> = new Set(['Encounter.partOf', 'Observation.focus']);
 
 /** Whether a reference in this resource, to a target of this type, must stay within its patient's record. */

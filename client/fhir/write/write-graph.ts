@@ -122,7 +122,10 @@ export class WriteGraph {
     return node;
   }
 
-  /** Looks in one record first. Other records are opened only for what can be copied, or if `isAnywhere`. */
+  /**
+   * Searches one record first. Other records are opened only for resources that can be copied, or if
+   * `isAnywhere` is set.
+   */
   async #findStored(
     reference: string,
     patient: string | undefined,
@@ -172,7 +175,8 @@ export class WriteGraph {
     const written = this.written.filter(
       ({ resource, draft }) => draft?.method !== 'DELETE' && matches(resource),
     );
-    // A repeated transaction would otherwise match both its own entry and what that entry stored the first time.
+    // A repeated transaction would otherwise match both its own entry and the resource that the entry stored
+    // the first time.
     const target = singleMatch(
       written.length > 0 ? written : stored.map((view) => this.#nodeOf(view, place)),
       place,
@@ -233,7 +237,10 @@ export class WriteGraph {
     }
   }
 
-  /** A resource belongs to the patient of its subject. Without a subject, it belongs to that of the entries that use it. */
+  /**
+   * Assigns each resource to its subject's patient or, without a subject, to the patient of the entries that
+   * refer to it.
+   */
   #assignPatients(nodes: readonly WriteNode[]): void {
     const open = nodes.filter(({ patient, resource }) => patient === undefined && !isShared(resource));
     const usersOf = (node: WriteNode): WriteNode[] =>

@@ -46,7 +46,7 @@ export interface PlannedWrite {
 
 export interface WritePlan {
   readonly writes: readonly PlannedWrite[];
-  /** The write that answers each draft. */
+  /** The write that provides the response for each draft. */
   readonly results: ReadonlyMap<ResourceDraft, PlannedWrite>;
 }
 
@@ -69,7 +69,7 @@ export class WritePlanner {
   readonly #graph: WriteGraph;
   /** The records that must hold each resource. */
   readonly #homes = new Map<WriteNode, Set<string>>();
-  /** For new resources. A public id is the one that callers see; otherwise they see the id of the record. */
+  /** The ids of new resources. Callers see this id if it is public, and the record id otherwise. */
   readonly #ids = new Map<WriteNode, { id: string; isPublic: boolean }>();
   readonly #taken: Set<string>;
 
@@ -110,7 +110,10 @@ export class WritePlanner {
     return { writes: [...planned.values()].flat(), results };
   }
 
-  /** A reference can arrive before its target, whose id must then not go to another patient. */
+  /**
+   * A reference can arrive before its target, so an id that is already referenced must not be assigned to
+   * another patient.
+   */
   async #requireUncited({ draft, stored, resource, patient, place }: WriteNode): Promise<void> {
     if (draft?.id === undefined || stored !== undefined || patient === undefined) return;
     const key = `${resource.resourceType}/${draft.id}`;
@@ -127,12 +130,13 @@ export class WritePlanner {
         );
   }
 
-  /** The record of its patient, or every record that holds a copy or waits for one. */
+  /** The records that must hold a resource: its patient's, or every record that has or needs a copy. */
   async #requiredHomes(node: WriteNode): Promise<string[]> {
     const { patient, stored, resource, draft, place } = node;
     if (patient !== undefined) return [patient];
     const records = this.#records;
-    // Senders repeat their staff in every message. The store is written last, so the copies are as new as it is.
+    // Senders repeat their staff in every message. The shared store is written last, so the copies are at
+    // least as recent as it is.
     if (
       records.isInstitution &&
       stored?.patient === NO_PATIENT &&
@@ -155,7 +159,8 @@ export class WritePlanner {
     // The store keeps the original, which outlives any patient's stay.
     const isStored =
       isShared(resource) && records.repository.shared !== undefined && this.#graph.only === undefined;
-    // Equal content alone does not make one resource: correcting one patient's drug must not change another's.
+    // Resources are not merged by content alone, because correcting one patient's drug must not change
+    // another patient's.
     const isIdentified = (draft?.condition ?? resource['identifier']) !== undefined;
     if (draft?.id === undefined) return isStored && records.isInstitution && isIdentified ? [NO_PATIENT] : [];
     const key = `${resource.resourceType}/${draft.id}`;
@@ -164,7 +169,7 @@ export class WritePlanner {
     return isStored ? [NO_PATIENT, ...waiting] : waiting;
   }
 
-  /** For a shared resource or a Binary that nothing refers to. */
+  /** The default location of a shared resource or Binary that nothing refers to. */
   #defaultHome({ resource, place }: WriteNode): string {
     const { only, nodes } = this.#graph;
     const [patient = only, ...others] = new Set([...nodes.values()].flatMap((node) => node.patient ?? []));
@@ -200,7 +205,8 @@ export class WritePlanner {
 
   async #assignIds(): Promise<void> {
     const contentIds = new ContentIds([...this.#graph.nodes.keys()]);
-    // The id of a record is known only after the write, so what another record refers to needs an id of its own.
+    // A record's id is known only after the write, so a resource that another record refers to needs its own
+    // id.
     const usedElsewhere = new Set(
       [...this.#homes].flatMap(([{ links }, homes]) =>
         [...links.values()].filter((target) =>
@@ -245,11 +251,12 @@ export class WritePlanner {
     const resource = this.#withIdentity(node, this.#contentFor(node, patient, chart), replaced);
     const current = locate({ patient, resource, current: replaced }, chart);
     const planned = { patient, resource, place, current };
-    // With a time in it, a copy can be made again after the patient has erased an earlier one.
+    // The timestamp makes the copy unique, so that it can be recreated after the patient has erased an
+    // earlier copy.
     if (draft === undefined)
       return { ...planned, resource: withTime(resource), isNeeded: current === undefined };
     if (current === undefined || isPlaceholder(current)) return { ...planned, isNeeded: true };
-    // The ledger takes a record once, so what was deleted comes back as its next version.
+    // The ledger accepts each record only once, so a deleted resource is restored as a new version.
     const isNeeded = stored === undefined ? current.isDeleted : this.#changes(resource, current);
     if (isNeeded && patient !== NO_PATIENT && newestVersion(current.kept).hit === undefined)
       throw fhirError(
@@ -266,7 +273,10 @@ export class WritePlanner {
     };
   }
 
-  /** The mark that a prescription got because this server's account is staff does not make a repeat an update. */
+  /**
+   * Ignores the staff mark that a prescription gets from this server's account, so that a repeat does not
+   * count as an update.
+   */
   #changes(planned: Resource, current: ResourceView): boolean {
     if (!differs(planned, current)) return false;
     const writer = newestVersion(current.kept).hit?.writer;
@@ -293,7 +303,7 @@ export class WritePlanner {
         ? relative
         : this.#nameOf(target, patient === NO_PATIENT || version !== '' ? undefined : chart) + version;
     });
-    // A caller copies links from its answers into resources, and its token must not be stored.
+    // Callers copy links from responses into resources, and the token in those links must not be stored.
     const { base, publicBase } = this.#records.caller;
     return (
       base === publicBase
@@ -343,7 +353,7 @@ const withTime = ({ meta, ...rest }: Resource): Resource => ({
 });
 
 interface ChartIndex {
-  /** What the resources that were written here refer to. */
+  /** The references in the resources that were written to this server. */
   readonly references: ReadonlySet<string>;
   /** By key, for resources that are stored under a UUID which is not their public id. */
   readonly uuids: ReadonlyMap<string, string>;
