@@ -1,4 +1,6 @@
-/** Keeps each live ward's desk supplied with its arrivals, and records the numbers that the desk confirms. */
+/**
+ * Posts each live ward's arrivals to its front desk, and records the patient numbers that the desk confirms.
+ */
 import { setTimeout } from 'node:timers/promises';
 import { fromHex, toHex } from '#crypto';
 import { objectsOf, textOf } from '#client/clinical';
@@ -25,9 +27,9 @@ export class ArrivalLists {
   readonly #init: Hl7FeedInit;
   /** By team. */
   readonly #posted = new Map<string, { readonly json: string; readonly atMs: number }>();
-  /** The confirmations that the node still has, and that need no further attempt. */
+  /** Confirmations that are still on the node but need no further attempt. */
   #settled = new Set<string>();
-  /** The patient who was confirmed for a visit and did not fit it, by visit. */
+  /** For each visit, the patient whom the desk confirmed but whose details did not match. */
   readonly #mismatches = new Map<string, string>();
   #problems: readonly string[] = [];
   #waiting = 0;
@@ -37,7 +39,7 @@ export class ArrivalLists {
     this.#init = init;
   }
 
-  /** Why a desk may have no list. */
+  /** The reasons why a desk may have no list. */
   get problems(): readonly string[] {
     return this.#problems;
   }
@@ -111,7 +113,7 @@ export class ArrivalLists {
     return { teams, problems };
   }
 
-  /** Undefined once the team cares for her, and her messages match her record. */
+  /** Undefined once the patient is in the team's care and the messages match the patient's record. */
   #arrivalOf({ id, patient, place, sinceMs }: WardVisit, team: LiveTeam): Arrival | undefined {
     const { census } = this.#feed;
     const [holder, ...others] = census.holders(patient);
@@ -153,7 +155,7 @@ export class ArrivalLists {
       const refusal = await this.#feed.addNumbers(patient, visit.patient);
       if (refusal === 'network') continue;
       settled.add(name);
-      // The desk waits for a newer list, even if it says the same.
+      // Force a repost, because the desk waits for a newer list even if its content is unchanged.
       this.#posted.delete(team.id);
       this.#mismatches.delete(arrival);
       if (refusal === 'details-differ' || refusal === 'several-patients')

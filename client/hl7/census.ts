@@ -1,4 +1,6 @@
-/** The patients in the server's care, in memory, so that a message about anybody else costs no look-up. */
+/**
+ * An in-memory list of the patients in the server's care, so that messages about other people need no lookup.
+ */
 import { objectsOf, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
 import { contradicts } from '#client/clinical/hl7';
 import { PatientNumbers, type RecordSet } from '#client/fhir';
@@ -7,7 +9,7 @@ import { nameWords } from './identities.ts';
 
 interface Entry {
   readonly id: string;
-  /** As the server holds it. A new object may have the same details. */
+  /** The server's current Patient resource. A new object may have the same details. */
   readonly resource: JsonObject;
   /** The numbers, names, date of birth and sex. */
   readonly person: JsonObject;
@@ -34,7 +36,10 @@ export class Census {
     return this.#isComplete;
   }
 
-  /** @param onRead gets the patients who have entered care or whose details have changed; the same again if it throws */
+  /**
+   * @param onRead receives the patients who have entered care or whose details have changed; if it throws, it
+   * receives them again on the next refresh
+   */
   async refresh(
     records: RecordSet,
     onRead: (changed: JsonObject[], everybody: () => JsonObject[]) => void,
@@ -68,7 +73,7 @@ export class Census {
     return this.#entries.get(id)?.person;
   }
 
-  /** The patients who have one of the sent numbers. For each number, only the best claims count. */
+  /** The patients who have one of the sent numbers. For each number, only the strongest matches count. */
   holders(sent: JsonObject): string[] {
     const ids = this.numbers.of(sent).flatMap((number) => {
       const claims = (this.#byNumber.get(number['value']) ?? []).map(({ id, person }) => ({
@@ -92,7 +97,8 @@ export class Census {
     const isKnownValue = identifiersOf(sent).some(({ value }) => this.#byNumber.has(value));
     if (this.numbers.of(sent).length === 0 && (birthDate === undefined || isKnownValue)) return true;
     if (birthDate === undefined) return false;
-    // Under another number of the same system, she was registered twice only if the family name agrees too.
+    // If the patient has another number in the same system, a duplicate registration is assumed only if the
+    // family name matches too.
     const sharesFamily = (person: JsonObject): boolean =>
       nameWords(person, 'family').some((word) => nameWords(sent, 'family').includes(word));
     return (this.#byBirthDate.get(birthDate) ?? []).some(
@@ -102,12 +108,12 @@ export class Census {
   }
 }
 
-/** From the best to the weakest. */
+/** Kinds of number match, from strongest to weakest. */
 const CLAIMS = ['current', 'merged', 'desk'] as const;
 
 /**
- * How a record has a number. The institution's desk enters numbers without a system, so such a number stands in until the
- * record has one from the sender's system, or the same value under any system.
+ * How a record matches a number. The institution's desk enters numbers without a system, so a desk number is
+ * used until the record has a number from the sender's system, or the same value under any system.
  */
 function claimTo(
   { system, value }: JsonObject,
@@ -120,7 +126,7 @@ function claimTo(
   if (same.length > 0) return same.some(({ use }) => use !== 'old') ? 'current' : 'merged';
   const withValue = identifiers.filter((one) => one['value'] === value);
   const isDeskNumber = withValue.length > 0 && withValue.every((one) => one['system'] === DESK_SYSTEM);
-  // The desk may number its patients differently, so the details must be able to contradict.
+  // The desk may number patients differently, so the match needs details that can be checked.
   const isCheckable = sent['birthDate'] !== undefined && stored['birthDate'] !== undefined;
   return isDeskNumber && isCheckable && ofSystem.length === 0 ? 'desk' : undefined;
 }

@@ -5,7 +5,7 @@ import { identitiesOf } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
 import type { Reading } from './triage.ts';
 
-/** Messages whose patients are checked with one request. */
+/** Maximum number of messages whose patients are checked in one request. */
 const PAGE_MESSAGES_MAX = 256;
 
 export class ErasedPatients {
@@ -20,14 +20,14 @@ export class ErasedPatients {
   }
 
   /**
-   * Notes whom these waiting messages are about, where an earlier message with the same identity has matched a patient. A
-   * message that comes after her erasure stays, because she may have registered again.
+   * Records the patient of each waiting message, if an earlier message with the same identity matched one. A
+   * message that arrives after the erasure is kept, because the patient may have registered again.
    */
   async check(readings: readonly Reading[]): Promise<void> {
     const { inbox } = this.#init;
     const found = readings.flatMap(({ entry: { id }, people }) => {
       const known = inbox.patients.subjectOf(id);
-      // An unreadable message about several people is not hers alone.
+      // An unreadable message about several people is not attributed to any one of them.
       const patient =
         known ?? (people.length === 1 ? inbox.patients.patientWith(people.flatMap(identitiesOf)) : undefined);
       return patient === undefined ? [] : [{ id, patient, isKnown: known !== undefined }];

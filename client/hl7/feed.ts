@@ -1,6 +1,6 @@
 /**
- * Files the messages in the inbox. A message leaves the inbox only after the ledger has its records. After a crash between
- * the two it is filed again, which changes nothing.
+ * Files the messages in the inbox. A message leaves the inbox only after the ledger has its records. After a
+ * crash between the two steps it is filed again, which is idempotent.
  */
 import { setTimeout } from 'node:timers/promises';
 import { DAY_MS, SerialQueue } from '#base';
@@ -33,11 +33,11 @@ type Outcome = readonly [Reading, HoldReason | null];
 export class Hl7Feed {
   readonly intake: Intake;
   readonly census: Census;
-  /** Messages since the start. */
+  /** Message counts since startup. */
   readonly counts = { filed: 0, expired: 0, evicted: 0 };
   readonly #init: Hl7FeedInit;
   readonly #erased: ErasedPatients;
-  /** Staff and the background loop take turns, so that no message is filed for two patients. */
+  /** Serialises staff actions and the background loop, so that no message is filed for two patients. */
   readonly #turns = new SerialQueue();
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
@@ -102,7 +102,7 @@ export class Hl7Feed {
     });
   }
 
-  /** Removes what has expired, and the messages of patients who have erased their accounts. */
+  /** Removes expired messages, and the messages of patients who have erased their accounts. */
   upkeep(): Promise<void> {
     return this.#turns.run(async () => {
       const { inbox, parkDays } = this.#init;
@@ -209,7 +209,10 @@ export class Hl7Feed {
     }
   }
 
-  /** Parking by the last census is safe, because the next one releases whoever has entered care. The pager cannot wait for it. */
+  /**
+   * Parking based on the last census is safe, because the next census releases patients who have entered
+   * care. Urgent alerts cannot wait for it.
+   */
   #reasonInOutage(reading: Reading, failure: HoldReason): HoldReason {
     const { entry } = reading;
     if (entry.urgent === 1) return entry.reason ?? failure;

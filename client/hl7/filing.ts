@@ -27,7 +27,7 @@ export const FEED_ACCESS = new AccessScopes('system/*.cruds', undefined, {
   client: 'hl7',
 });
 
-/** A member of staff has chosen the patient. */
+/** A staff member's manual choice of patient. */
 export interface Decision {
   /** The message also wins where it conflicts with the record. */
   readonly overrule: boolean;
@@ -124,7 +124,10 @@ export class Filing {
       });
   }
 
-  /** Checks the patient against her current record. For a member of staff, either the number or the details are enough. */
+  /**
+   * Checks the message's patient against the current record. If staff chose the patient, either the number or
+   * the details are enough.
+   */
   #identify(draft: ChartDraft, message: PatientMessage, decision?: Decision): void {
     const census = this.#census;
     const [sent, stored] = [
@@ -135,14 +138,14 @@ export class Filing {
       ? census.hasNumber(sent, stored) || !contradicts(sent, stored)
       : isCertain(sent, stored, census);
     if (!isSame) throw new Hold('details-differ');
-    // A result changes no numbers, except that it gives the desk's number its system.
+    // A result message changes no numbers, except that it adds a system to a desk number.
     if (message.type !== 'ADT' && decision === undefined && census.numbers.share(sent, stored)) return;
     if (census.holders(sent).every((holder) => `Patient/${holder}` === draft.subject))
       this.#renumber(draft, stored, message.patient, message.priorIdentifiers);
     else if (message.priorIdentifiers.length > 0) throw new Hold('merge-of-records');
   }
 
-  /** Retires merged numbers, and adds a number in a system where she has none. */
+  /** Retires merged numbers, and adds a number in any system in which the patient has none. */
   #renumber(draft: ChartDraft, stored: Resource, sent: JsonObject, prior: readonly JsonObject[]): void {
     const { numbers } = this.#census;
     const current = numbers.of(sent);

@@ -24,7 +24,7 @@ export const HOLD_TEXTS = {
 
 export type HoldReason = keyof typeof HOLD_TEXTS;
 
-/** A message has to wait. */
+/** Thrown when a message must be held. */
 export class Hold extends CodedError<HoldReason> {
   override readonly name = 'Hold';
 

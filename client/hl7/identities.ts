@@ -1,22 +1,29 @@
-/** The texts by whose keyed hashes the inbox recognises a person. */
+/** The identifying strings whose keyed hashes the inbox uses to recognise a person. */
 import { objectsOf, textOf, type JsonObject } from '#client/clinical';
 
 /**
- * What a message says about its patient: a number with the name and date of birth. Once a message with this identity has
- * matched a patient, a later one is about her too, even after her care has ended and the server has forgotten her number.
+ * A patient's identities in a message: each number combined with the name and date of birth. Once an identity
+ * has matched a patient, later messages with it belong to the same patient, even after care has ended and the
+ * server has forgotten the number.
  */
 export const identitiesOf = (patient: JsonObject): string[] =>
   objectsOf(patient['identifier']).map(({ system, value }) =>
     JSON.stringify([system, value, nameOf(patient), patient['birthDate']]),
   );
 
-/** Without its system, because a desk enters a number without one, and the operator can correct the systems later. */
+/**
+ * The label omits the system, because a desk enters numbers without one, and the operator can correct the
+ * systems later.
+ */
 export const numberLabel = (value: unknown): string => `number ${String(value)}`;
 
 export const numberLabels = (patient: JsonObject): string[] =>
   objectsOf(patient['identifier']).map(({ value }) => numberLabel(value));
 
-/** Labels that a message shares with the record that it may belong to. They select messages to try again, and decide nothing. */
+/**
+ * Labels that a message shares with the record that it may belong to. They only select messages to retry, and
+ * never decide a match.
+ */
 export function labelsOf(patient: JsonObject): string[] {
   const birthDate = textOf(patient['birthDate']);
   const names = birthDate === undefined ? [] : nameWords(patient, 'given').slice(0, 4);

@@ -1,4 +1,4 @@
-/** The inbox's SQLite file and its keys. Content is encrypted, and whatever is looked up is a keyed hash. */
+/** The inbox's SQLite file and its keys. Content is encrypted, and lookup columns hold keyed hashes. */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ export class InboxFile extends SqliteFile {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     super(join(directory, 'inbox.sqlite'), SCHEMA);
     try {
-      // The inbox has a secret of its own, so replacing the account's keys means sealing only that again.
+      // The inbox has its own secret, so replacing the account's keys requires resealing only that secret.
       const candidates = [person, ...(person.former ?? [])].map(({ root, id }) => draftKeys(root, id));
       const [row] = this.all<{ box: Uint8Array }>('SELECT box FROM secret');
       const secret = row === undefined ? randomBytes(32) : unsealFile(candidates, SECRET_NAME, row.box);

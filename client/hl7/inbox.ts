@@ -1,6 +1,6 @@
 /**
- * Received messages that are not in a record yet. Each is queued, held for staff, or parked until its patient enters care.
- * Parked messages have a quota of their own, so they never take the room of the others.
+ * Received messages that are not in a record yet. Each is queued, held for staff, or parked until its patient
+ * enters care. Parked messages have a separate quota, so they never displace the others.
  */
 import { randomUUID } from 'node:crypto';
 import type { PersonKeys } from '#crypto';
@@ -17,14 +17,19 @@ const LIMITS = {
   parkedMessagesMax: 500_000,
   parkedBytesMax: 2 * 1024 * 1024 * 1024,
 };
-/** Recent messages that are recognised without opening a record. An older repeat is filed again and changes nothing. */
+/**
+ * Number of recent messages remembered for duplicate detection. An older duplicate is filed again, which has
+ * no effect.
+ */
 const SEEN_MAX = 1_000_000;
 /** Parked messages that are removed in one transaction. */
 const REMOVAL_MESSAGES_MAX = 1_000;
 
 /** The due time of a held message that only staff can resolve. */
 export const DUE_NEVER = Number.MAX_SAFE_INTEGER;
-/** The due time of a held message that only other settings can resolve, so `retryAll` reaches it. */
+/**
+ * The due time of a held message that only a settings change can resolve. `retryAll` includes these messages.
+ */
 export const DUE_AT_RESTART = DUE_NEVER - 1;
 
 const UNPARKED = "waiting INDEXED BY unparked WHERE reason IS NOT 'parked'";
@@ -71,7 +76,7 @@ const SCHEMA = `
   CREATE TEMP TRIGGER removed AFTER DELETE ON waiting BEGIN ${tally('old', -1)} END;
 `;
 
-/** What reading a saved message has shown about it, or about one patient's part of it. */
+/** The parsed metadata of a saved message, or of one patient's part of it. */
 export interface MessagePart {
   /** Identifies the content. */
   readonly digest: string;
@@ -142,8 +147,8 @@ export class Inbox {
   }
 
   /**
-   * Writes a message to the disk as it came, and queues it.
-   * @param placement holds it instead
+   * Writes a message to disk as received, and queues it.
+   * @param placement holds the message instead
    * @returns its id
    * @throws Hl7Error if the inbox is full
    */
@@ -197,7 +202,7 @@ export class Inbox {
     return fresh.size === 0 ? 'repeated' : isReused ? 'control-id-reused' : 'new';
   }
 
-  /** Runs several changes as one, without waiting for the disk. */
+  /** Runs several changes in one transaction, without waiting for the disk. */
   together<T>(work: () => T): T {
     return this.#file.unsynced(work);
   }
@@ -268,7 +273,10 @@ export class Inbox {
     return counts;
   }
 
-  /** When the oldest queued message was queued, and when the oldest held one that is in no record arrived. */
+  /**
+   * The queue time of the oldest queued message, and the arrival time of the oldest held message that is in
+   * no record.
+   */
   oldest(): Record<'queuedMs' | 'heldMs', number | null> {
     const [row] = this.#file.all<Record<'queuedMs' | 'heldMs', number | null>>(
       `SELECT min(max(receivedMs, dueMs)) FILTER (WHERE reason IS NULL) AS queuedMs,

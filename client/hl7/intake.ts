@@ -1,4 +1,7 @@
-/** Saves each message, then reads it. What it says decides the acknowledgement, but never whether it is kept. */
+/**
+ * Saves each message, then parses it. The content determines the acknowledgement, but never whether the
+ * message is kept.
+ */
 import {
   createRecordContext,
   screenRecord,
@@ -32,7 +35,7 @@ const REMARKS = {
 } as const;
 
 export class Intake {
-  /** Messages since the start. A refused one is not saved whole. */
+  /** Message counts since startup. A refused message is not saved in full. */
   readonly counts = { accepted: 0, repeated: 0, ignored: 0, unreadable: 0, refused: 0 };
   readonly #init: Hl7FeedInit;
   readonly #numbers: PatientNumbers;
@@ -147,7 +150,7 @@ export class Intake {
     if (message.type !== 'ADT' || wards === undefined) return;
     const place = placeOf(message.original, settings);
     const isLive = teamOfWard(wards, place.ward) !== undefined;
-    // An urgent result from the emergency department can precede her transfer to a live ward.
+    // An urgent result from the emergency department can precede the patient's transfer to a live ward.
     if (inbox.visits.apply(message, this.#numbers.of(message.patient), place, isLive))
       inbox.release(numberLabels(message.patient), { isUrgentOnly: true });
   }

@@ -1,4 +1,4 @@
-/** What the inbox remembers of patients after their care has ended, when the server's index has forgotten them. */
+/** The inbox's data on patients whose care has ended and who are no longer in the server's index. */
 import { DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import type { InboxFile } from './inbox-file.ts';
@@ -22,7 +22,7 @@ export class KnownPatients {
     file.exec(SCHEMA);
   }
 
-  /** Remembers the patients whom identities have matched. See `identitiesOf`. */
+  /** Stores the patient that each identity has matched. See `identitiesOf`. */
   remember(matches: ReadonlyMap<string, string>): void {
     const file = this.#file;
     const changed = [...matches].filter(([identity, patient]) => this.patientWith([identity]) !== patient);

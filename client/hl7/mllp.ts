@@ -41,7 +41,7 @@ export class FrameReader {
       this.#length = length;
       if (end < 0) return;
       const frame = this.#buffer.subarray(0, length);
-      // A sender that gave up on one message and began another must not have them joined.
+      // If a sender abandons one message and starts another, the two must not be joined.
       if (frame.includes('\vMSH')) throw new RangeError('an unfinished MLLP frame');
       this.#buffer = undefined;
       at = end;

@@ -53,7 +53,7 @@ export class QueuePage implements StaffPage {
   async answer(visit: StaffVisit): Promise<FhirResponse> {
     const { path, form, request } = visit;
     if (path === '') {
-      // A search is posted, so that no patient's number is in an address.
+      // Searches use POST, so that patient numbers never appear in a URL.
       const number = form?.get('number')?.trim().slice(0, NUMBER_LENGTH_MAX) ?? '';
       const offset = /^\d{1,9}$/.exec(form?.get('offset') ?? request.query.get('offset') ?? '')?.[0] ?? 0;
       const list = this.#list(Number(offset), number);
@@ -94,7 +94,7 @@ export class QueuePage implements StaffPage {
         .slice(0, SEGMENTS_MAX)
         .map((text) => (text.length > SEGMENT_LENGTH_MAX ? `${text.slice(0, SEGMENT_LENGTH_MAX)}…` : text)),
       canBeFiled,
-      // The message must stay readable while the network is away.
+      // The message must stay readable while the network is unreachable.
       candidates:
         !canBeFiled || entry.reason === 'network'
           ? null

@@ -1,8 +1,14 @@
-/** When each sender was last heard. This outlives a restart, which would otherwise hide a silent sender. */
+/**
+ * The time of each sender's last message. It is persisted, because a restart would otherwise hide a silent
+ * sender.
+ */
 import { DAY_MS } from '#base';
 import type { InboxFile } from './inbox-file.ts';
 
-/** Each is a label of a metric, and anybody who can connect can invent names. */
+/**
+ * Maximum number of senders tracked. Each becomes a metric label, and anybody who can connect can invent
+ * names.
+ */
 const SENDERS_MAX = 64;
 const OTHERS = 'others';
 /** A sender that has been silent for this long counts as retired. */

@@ -1,4 +1,4 @@
-/** Picks out of a message what the server needs to route it, even if the message as a whole cannot be read. */
+/** Extracts the fields needed to route a message, even if the message as a whole cannot be parsed. */
 import { createHash } from 'node:crypto';
 import type { JsonObject } from '#client/clinical';
 import { decodeSegments, parseMessage, peekHeader, type Hl7Settings } from '#client/clinical/hl7';
@@ -14,7 +14,7 @@ export interface Origin {
   readonly controlId: string;
 }
 
-/** From PV1. What the message does not say is empty. */
+/** A patient's location, from PV1. Missing fields are empty. */
 export interface Place {
   /** The point of care in PV1-3. */
   readonly ward: string;
@@ -33,7 +33,7 @@ const label = (text: string): string =>
 export function originOf(bytes: Uint8Array): Origin {
   const header = peekHeader(bytes);
   const name = (position: number): string => header?.at(position) || (header?.at(position, 2) ?? '');
-  // A header that has lost its end runs on into the PID, whose fields must not reach a log.
+  // A header without its terminator runs into the PID segment, whose fields must not be logged.
   const isWhole =
     header !== undefined && /^[A-Z][A-Z\d]{2}(?:_|$)/.test(header.at(9)) && header.at(11).length <= 1;
   return { sender: label(`${name(3)} ${name(4)}`), controlId: isWhole ? label(header.at(10)) : '' };
@@ -56,7 +56,10 @@ export function rawDigest(bytes: Uint8Array): string {
   return createHash('sha256').update(lines.join('\r')).digest('hex');
 }
 
-/** Results that cannot be read cannot be checked either, so they count as urgent. In any other message, a flag must say so. */
+/**
+ * Unreadable results cannot be checked, so they count as urgent. Any other message is urgent only if it has a
+ * flag.
+ */
 export function mayBeUrgent(bytes: Uint8Array, { processingId = 'P' }: Hl7Settings): boolean {
   const header = peekHeader(bytes);
   const results = rawLines(bytes).filter((line) => line.startsWith('OBX'));

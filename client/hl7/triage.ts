@@ -8,18 +8,21 @@ import { numberLabels } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
 import { placeOf } from './skim.ts';
 
-/** A team gets a patient's keys a few blocks after her admission, so that delay must not page anybody. */
+/** A team receives a patient's keys a few blocks after admission, and that delay must not page anybody. */
 const ADMISSION_MS_MAX = 60_000;
-/** The share of the inbox that messages without an urgent result may take for being unreadable, and again for being partly read. */
+/**
+ * The share of the inbox that non-urgent unreadable messages may use. Partly read messages have a separate
+ * share of the same size.
+ */
 const UNREADABLE_SHARE_MAX = 0.2;
 
-/** A message as far as it can be read. */
+/** The readable parts of a message. */
 export interface Reading {
   readonly entry: InboxEntry;
   /** Undefined if it is damaged on disk. */
   readonly bytes: Uint8Array | undefined;
   readonly message: PatientMessage | undefined;
-  /** Its patient, with the numbers that it retires. Empty if even that is unknown. */
+  /** The message's patient, with any numbers that it retires. Empty if the patient is unreadable too. */
   readonly people: readonly JsonObject[];
 }
 
@@ -60,20 +63,26 @@ export function triage(reading: Reading, census: Census, init: Hl7FeedInit): Ver
 export const isCertain = (sent: JsonObject, stored: JsonObject, census: Census): boolean =>
   census.hasNumber(sent, stored) && !contradicts(sent, stored) && !census.numbers.differ(sent, stored);
 
-/** A sender's habit must not fill the inbox, which would stop the results of patients in care. */
+/**
+ * A sender's recurring format error must not fill the inbox, which would block the results of patients in
+ * care.
+ */
 export function hasRoomFor(reason: 'unreadable' | 'partly-read', { inbox }: Hl7FeedInit): boolean {
   const { messages = 0, bytes = 0 } = inbox.totals().find(({ state }) => state === reason) ?? {};
   return Math.max(messages / inbox.limits.messagesMax, bytes / inbox.limits.bytesMax) < UNREADABLE_SHARE_MAX;
 }
 
-/** An urgent result is held, which calls the pager, if somebody may be relying on this server for it. */
+/**
+ * An urgent result is held, which triggers the pager, if somebody may be relying on this server to deliver
+ * it.
+ */
 function strangerReason(
   { entry, bytes, people }: Reading,
   census: Census,
   { inbox, settings, wards }: Hl7FeedInit,
 ): HoldReason | null {
   if (entry.urgent === 0) return 'parked';
-  // Staff have been called about it, and must find it.
+  // Staff have already been paged about this message, so they must be able to find it.
   if (entry.reason !== null && entry.reason !== 'network' && entry.reason !== 'patients-unreadable')
     return 'not-in-care';
   const isOnLiveWard = (ward: string | undefined): boolean =>

@@ -24,14 +24,14 @@ export class UrgentAlarm {
     this.#init = init;
   }
 
-  /** Whether an urgent message waits, and the last call about it failed. */
+  /** Whether an urgent message is waiting and the last webhook call about it failed. */
   get isFailing(): boolean {
     return this.#isFailing;
   }
 
   /**
-   * Runs apart from filing, which may be stuck on the very outage that holds a result.
-   * @param page the address of the queue's page
+   * Runs independently of filing, which may be blocked by the same outage that holds a result.
+   * @param page the URL of the queue page
    */
   async run(page: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {

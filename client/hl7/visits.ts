@@ -1,4 +1,4 @@
-/** Who is on a live ward now, according to ADT messages. */
+/** Tracks the patients currently on live wards, from ADT messages. */
 import { DAY_MS } from '#base';
 import { utf8 } from '#crypto';
 import { objectsOf, type JsonObject } from '#client/clinical';
@@ -17,14 +17,14 @@ const ENDS = new Set(['A03', 'A11']);
 export interface WardVisit {
   /** A keyed hash of the patient's number. */
   readonly id: string;
-  /** Her declared numbers, names, date of birth and sex. */
+  /** The patient's declared numbers, names, date of birth and sex. */
   readonly patient: JsonObject;
   readonly place: Place;
-  /** When she came to this ward, or left it. */
+  /** When the patient entered or left this ward. */
   readonly sinceMs: number;
   /** An ended visit is kept for a day, so that a late message does not bring it back. */
   readonly hasEnded: boolean;
-  /** The sender's time of the last event that moved her. */
+  /** The sender's time of the last event that moved the patient. */
   readonly recordedMs: number;
   readonly expiresMs: number;
 }
@@ -56,9 +56,9 @@ export class Visits {
   }
 
   /**
-   * Follows an ADT message.
+   * Applies an ADT message.
    * @param numbers the message's numbers from declared systems
-   * @returns whether it has brought her to a live ward
+   * @returns whether the message moved the patient to a live ward
    */
   apply(message: PatientMessage, numbers: readonly JsonObject[], place: Place, isLive: boolean): boolean {
     const { event, recorded, priorIdentifiers } = message;
@@ -70,13 +70,13 @@ export class Visits {
     const sent = { ...stored?.patient, ...message.patient, identifier: numbers };
     const isOutdated = stored !== undefined && recordedMs < stored.recordedMs;
     if (!MOVES.has(event) && !ENDS.has(event)) {
-      // A correction or a merge. Only a merge's numbers count when it is late.
+      // Apply a correction or a merge. From a late message, only the numbers of a merge are used.
       const patient = isOutdated ? { ...stored.patient, identifier: numbers } : sent;
       if (stored) this.#put({ ...stored, id, patient }, stored);
       return false;
     }
     const arrives = MOVES.has(event) && isLive;
-    // An inpatient can have an outpatient visit elsewhere, which does not take her off the ward.
+    // An inpatient can have an outpatient visit elsewhere without leaving the ward.
     const isOtherVisit = Boolean(stored?.place.visit && place.visit && stored.place.visit !== place.visit);
     const isStay = stored !== undefined && isRunning(stored) && stored.place.isInpatient;
     if (isOutdated || (stored === undefined && !isLive)) return false;
