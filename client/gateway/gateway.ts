@@ -26,8 +26,8 @@ import { RoundRobin } from './upload/round-robin.ts';
 /** The time between segments while a doctor is viewing the patient. */
 export const SEGMENT_MS_DEFAULT = 2 * MINUTE_MS;
 /**
- * The time between segments while nobody is. With its day object, a day of one stream costs the ledger four
- * keys and under 5 kB.
+ * The time between segments while nobody is viewing. Including the day object, one day of one stream costs
+ * the ledger four keys and under 5 kB.
  */
 export const QUIET_MS_DEFAULT = 6 * HOUR_MS;
 const TICK_MS = 1_000;
@@ -62,7 +62,9 @@ export interface GatewayInit {
   readonly quietMs?: number;
   /** The delay between the end of a day and its compaction. */
   readonly graceMs?: number;
-  /** Only their limits apply, because a device sends LOINC codes and no flags. */
+  /**
+   * The institution's local codes. Only their limits apply, because devices send LOINC codes and no flags.
+   */
   readonly localCodes?: LocalCodes | undefined;
   readonly clock?: ClockSources;
   readonly fetch?: typeof fetch;
@@ -83,9 +85,9 @@ export interface GatewayInit {
 export type EnrolmentEvent = { readonly enrolment: string } & (
   | { readonly kind: 'taken-up' }
   | { readonly kind: 'left-out'; readonly error: unknown }
-  /** It accepts no more readings. `readings` must be sent before its keys are destroyed. */
+  /** The enrolment accepts no more readings. `readings` must be sent before its keys are destroyed. */
   | { readonly kind: 'withdrawn'; readonly readings: number }
-  /** It is removed, and its `givenUp` unsent readings are lost. */
+  /** The enrolment was removed, and its `givenUp` unsent readings are lost. */
   | { readonly kind: 'ended'; readonly givenUp: number }
   /** The network was restored from backups, and `readings` readings are sent again. */
   | { readonly kind: 'network-restarted'; readonly readings: number }

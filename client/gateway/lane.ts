@@ -62,7 +62,7 @@ export class GatewayLane {
   readonly #sender: QueueUploader;
   readonly #clock: GatewayClock;
   readonly #onRestart: GatewayLaneInit['onRestart'];
-  /** Urgent readings for which a segment was cut. */
+  /** Throttles the segments that urgent readings trigger. */
   readonly #hurried = new RunThrottle();
   #limits: WriterLimits = { limits: {} };
 
@@ -169,7 +169,7 @@ export class GatewayLane {
     this.#segmenter.compact(nowMs);
   }
 
-  /** Polls the node for viewers of the patient, and for her limits, for as long as this lane is served. */
+  /** Polls the node for the patient's viewers and limits while this lane is served. */
   async pollViewers(signal: AbortSignal, afterMs = 0): Promise<void> {
     await delay(afterMs, undefined, { signal }).catch(() => undefined);
     let limitsMs = Number.NEGATIVE_INFINITY;

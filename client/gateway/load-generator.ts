@@ -86,7 +86,7 @@ async function runWearable(init: GatewayLoadInit, index: number, begun: number, 
   }
 }
 
-/** @returns what the gateway has not confirmed */
+/** @returns the readings that the gateway has not confirmed */
 async function sendOnce(
   init: GatewayLoadInit,
   source: string,

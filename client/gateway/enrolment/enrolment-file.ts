@@ -164,7 +164,10 @@ export function readEnrolmentFile(directory: string): z.infer<typeof enrolmentFi
   return enrolmentFileSchema.safeParse(jsonOf(readFileSync(file, 'utf8'))).data;
 }
 
-/** A gateway's queue already has what it sent, and a journal for each of its patients would only take memory. */
+/**
+ * A no-op journal. The gateway's queue already tracks what it sent, and a journal per patient would only use
+ * memory.
+ */
 const NO_JOURNAL: ReportStore = { list: async () => new Map(), put: async () => {}, delete: async () => {} };
 
 /** Creates the gateway's client, which signs in as a device. */

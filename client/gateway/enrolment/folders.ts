@@ -9,7 +9,7 @@ export const ENROLMENT_FILE = 'gateway.json';
 const WITHDRAWAL_FILE = 'withdrawn';
 const GIVE_UP = 'give-up';
 const FOLDER = 'enrolments';
-/** Enough for a ward or a clinic. Use a second gateway for more. */
+/** Maximum enrolments per gateway: enough for a ward or a clinic. Use a second gateway for more. */
 export const ENROLMENTS_MAX = 256;
 
 /** What happens to an enrolment's unsent readings when it is withdrawn. */

@@ -24,7 +24,10 @@ export const READING_BEHIND_MS_MAX = 31 * DAY_MS;
 
 /** Glucose in blood as mass per volume. It is converted, and stored under the code of `GLUCOSE`. */
 const GLUCOSE_BY_MASS = '2339-0';
-/** No meter or sensor reads more than 600 mg/dL. A larger number without a unit is more likely in mg/dL, and low. */
+/**
+ * No meter or sensor reads above 600 mg/dL (33.3 mmol/L). A larger number without a unit is more likely a low
+ * value in mg/dL.
+ */
 const GLUCOSE_WITHOUT_UNIT_MAX = 33.4;
 
 export const READING_FLAGS = ['clock', 'implausible'] as const;
@@ -73,9 +76,8 @@ export function vitalSignsForCode(code: string): readonly VitalSign[] | undefine
 }
 
 /**
- * Parses a message `{"readings": [{n, timeMs, code, value | values, unit?}], "patient"?}`. A device that
- * knows its patient can name her, so that a band on the wrong person's wrist is detected.
- *
+ * Parses a message `{"readings": [{n, timeMs, code, value | values, unit?}], "patient"?}`. A device can
+ * include its patient's id, so that a band on the wrong person's wrist is detected.
  * @param patient the hex id of the patient whose lane receives the message
  * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`,
  * `unit-mismatch`, `out-of-order`
@@ -159,8 +161,8 @@ export const isCrossed = ([first = 0, second]: readonly number[]): boolean =>
   second !== undefined && first <= second;
 
 /**
- * Flags a reading that cannot be true, without dropping it. One with a wrong clock is filed under its time of
- * arrival.
+ * Flags an implausible reading without dropping it. A reading with a wrong clock is filed under its arrival
+ * time.
  */
 export function flagReading(reading: DeviceReading, nowMs: number): FlaggedReading {
   const { timeMs, code, values } = reading;

@@ -64,7 +64,7 @@ export class SourceSecrets {
   }
 }
 
-/** What a source sends over MQTT: `<authentication code>.<message>`. */
+/** Builds the payload that a source sends over MQTT: `<authentication code>.<message>`. */
 export function authenticateMqttMessage(secret: string, topic: string, message: Uint8Array): Uint8Array {
   return Buffer.concat([utf8(`${macOf(secret, topic, message)}.`), message]);
 }

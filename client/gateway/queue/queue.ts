@@ -247,7 +247,7 @@ export class EnrolmentQueue {
     )[0];
   }
 
-  /** The samples of a waiting object that no other object brings to the ledger. */
+  /** The samples of a waiting object that no other object uploads. */
   newSamples({ seq, object }: QueuedObject): readonly StreamSample[] {
     const covered = (state: string): StreamSample[] =>
       this.#objects(`SELECT * FROM objects WHERE covered = ? AND state ${state}`, seq).flatMap(
@@ -304,7 +304,7 @@ export class EnrolmentQueue {
       .map((row) => ({ seq: Number(row['seq']), recordId: this.#recordIdOf(bytesOf(row['nonce'])) }));
   }
 
-  /** Sequence numbers of the day objects that wait. */
+  /** Sequence numbers of the unsent day objects. */
   waitingDays(): number[] {
     return this.#file
       .all(
@@ -318,23 +318,23 @@ export class EnrolmentQueue {
     return this.#objects('SELECT * FROM objects WHERE seq = ?', seq)[0];
   }
 
-  /** Within a transaction. */
+  /** Call it within a transaction. */
   markProvisional(seq: number): void {
     this.#file.run("UPDATE objects SET state = 'provisional' WHERE seq = ?", seq);
   }
 
   /**
-   * Queues an object again that the network has lost, unless another one covers it. Call it within a
+   * Requeues an object that the network has lost, unless another object covers it. Call it within a
    * transaction.
-   *
    * @param nonce makes it a new record that replaces the lost one
-   * @returns the number of readings that were queued again
+   * @returns the number of readings that were requeued
    */
   sendAgain(seq: number, nonce?: Uint8Array): number {
     const [lost] = this.#objects('SELECT * FROM objects WHERE seq = ? AND coalesce(covered, 0) = 0', seq);
     if (lost === undefined) return 0;
     const { object, recordId, header } = lost;
-    // Not `ready`: such a segment may grow, while other objects may already name this id as covered.
+    // The state is not `ready`, because a ready segment may grow, and other objects may already list this id
+    // as covered.
     this.#file.run(
       "UPDATE objects SET state = 'sending', header = NULL, nonce = ? WHERE seq = ?",
       nonce ?? lost.nonce,
@@ -386,7 +386,10 @@ export class EnrolmentQueue {
     return this.#objects('SELECT * FROM objects WHERE stream = ? AND covered IS NULL ORDER BY seq', stream);
   }
 
-  /** Records that the object `by` contains the readings of these. Call it within a transaction. */
+  /**
+   * Records that the object `by` contains the readings of the objects in `seqs`. Call it within a
+   * transaction.
+   */
   cover(seqs: readonly number[], by: number): void {
     for (const seq of seqs) this.#file.run('UPDATE objects SET covered = ? WHERE seq = ?', by, seq);
   }

@@ -11,7 +11,7 @@ const RETRY_MS = 15_000;
 export interface FlushPolicyInit {
   /** The time between segments while somebody views the patient, and between alerts. */
   readonly segmentMs: number;
-  /** The time between segments while nobody does. */
+  /** The time between segments while nobody views the patient. */
   readonly quietMs: number;
 }
 
@@ -21,7 +21,7 @@ export interface FlushPolicyInit {
  * unknown. An abnormal value is sent at once, and again if it worsens. All times are monotonic.
  */
 export class FlushPolicy {
-  /** Also true while the node has not answered. */
+  /** Also true until the node has responded. */
   isWatched = true;
   readonly #init: FlushPolicyInit;
   #readings = 0;
@@ -53,7 +53,7 @@ export class FlushPolicy {
     }
   }
 
-  /** What waits is sealed at the next tick, however recently a segment went out. */
+  /** Seals the waiting readings at the next tick, even if a segment was just sent. */
   hurry(): void {
     this.#isUrgent = this.#readings > 0;
   }

@@ -1,4 +1,7 @@
-/** After a restart by agreement, queues again what the network has lost. The queue still has the readings of what it sent. */
+/**
+ * Requeues the objects that the network lost in a restart by agreement. The queue keeps the readings of sent
+ * objects for this purpose.
+ */
 import { RECORD_NONCE_BYTES } from '#crypto';
 import { provisionalFrom, type PhrClient } from '#client/sdk';
 import type { EnrolmentQueue } from '../queue/queue.ts';
@@ -17,10 +20,10 @@ export async function requeueLost(
   queue.transaction(() => {
     for (const [i, { seq }] of sent.entries()) {
       const [reason, entry] = [reasons[i], entries[i]];
-      // The upload that made it permanent is undone.
+      // The restart undid the upload that made this object permanent.
       if (from !== null && entry !== undefined && entry.sequence >= from) queue.markProvisional(seq);
       if (reason === undefined) continue;
-      // The ledger takes an id once, so a record that is still listed there needs a new one.
+      // The ledger accepts each id only once, so a record that is still listed there needs a new id.
       const nonce = reason === 'unavailable' ? client.backend.random(RECORD_NONCE_BYTES) : undefined;
       readings += queue.sendAgain(seq, nonce);
     }
@@ -30,7 +33,8 @@ export async function requeueLost(
     if (!day?.object.amends) continue;
     const { covers, amends } = day.object;
     const [previous] = await client.records.anchored([amends.recordId], { signal });
-    // A version cannot amend one that the ledger lacks. Covering it hides it just as well, should it be sent again.
+    // A version cannot amend a record that the ledger lacks. Covering that record also hides it if it is sent
+    // again.
     if (previous === undefined)
       queue.transaction(() =>
         queue.replace(day, { ...day.object, covers: [...covers, amends.recordId], amends: null }),

@@ -157,10 +157,10 @@ export class Segmenter {
   }
 }
 
-/** Whether no upload has begun of this segment or of any of its readings. */
+/** Whether a segment and all its readings have never been part of an upload attempt. */
 const isFresh = ({ state, object }: QueuedObject): boolean => state === 'ready' && object.covers.length === 0;
 
-/** Groups segments into as many as fit into one object. */
+/** Splits segments into groups that each fit into one object. */
 function partsOf(segments: readonly QueuedObject[]): QueuedObject[][] {
   const parts: QueuedObject[][] = [];
   let count = Number.POSITIVE_INFINITY;

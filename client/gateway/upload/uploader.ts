@@ -71,7 +71,7 @@ export class QueueUploader {
     return hasMore;
   }
 
-  /** @returns false when nothing of this month waits */
+  /** @returns false if this month has no pending objects */
   async #sendSome(month: string, signal: AbortSignal): Promise<boolean> {
     const { queue, client, patient, writer } = this.#init;
     const doubtful = queue.waiting(month, OBJECTS_MAX).filter(({ state }) => state === 'sending');
@@ -119,7 +119,10 @@ export class QueueUploader {
     return true;
   }
 
-  /** Screened here and not at intake, so that readings that waited through an outage meet the newest limits. */
+  /**
+   * Readings are screened here rather than at intake, so that readings delayed by an outage are checked
+   * against the newest limits.
+   */
   #peaksOf(queued: QueuedObject, limits: WriterLimits): UrgentPeak[] {
     const { queue, clock, monotonic } = this.#init;
     const { code, flags } = queued.object.stream;

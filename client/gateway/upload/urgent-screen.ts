@@ -8,9 +8,9 @@ import {
   type FlaggedReading,
 } from '../intake/device-reading.ts';
 
-/** A run of urgent readings raises again after this long. */
+/** A run of urgent readings raises another alert after this interval. */
 const REPEAT_MS = 15 * MINUTE_MS;
-/** It also raises again when it has become worse by this share of the value that raised last. */
+/** A run also raises another alert if it worsens by this fraction of the last alerted value. */
 const WORSE_SHARE = 0.05;
 
 /** The most extreme value of one measure on one side of its limits. */
@@ -37,7 +37,7 @@ export function urgentPeaks(
     if (isCrossed(values) || timeMs < wallMs - ALERT_AGE_MS_MAX) continue;
     for (const [i, sign] of (vitalSignsForCode(sent) ?? []).entries()) {
       const [code, value] = [sign.code, values[i]];
-      // One doubtful half of a pressure must not hide the other.
+      // An implausible systolic or diastolic value must not hide an urgent value in the other.
       if (value === undefined || !isWithinSensorLimits(value, sign)) continue;
       const side = sideOfValue({ code, value, timeMs }, limits);
       if (side === undefined) continue;
@@ -49,7 +49,10 @@ export function urgentPeaks(
   return [...peaks.values()];
 }
 
-/** Lets a run of urgent readings through once, and again when it lasts or gets worse. Times are of a monotonic clock. */
+/**
+ * Throttles alerts for a run of urgent readings: once at the start, then again if it persists or worsens.
+ * Times are monotonic.
+ */
 export class RunThrottle {
   readonly #last = new Map<string, { readonly value: number; readonly atMs: number }>();
 
