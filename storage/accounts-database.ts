@@ -15,19 +15,22 @@ import {
   verifyChecksums,
 } from './sqlite/table-checksums.ts';
 
-/** Every release has written this version. Later ones have added only what earlier ones can ignore. */
+/**
+ * Every release writes this version. Later releases have only made additions that earlier ones can ignore.
+ */
 const SCHEMA_VERSION = 1;
-/** In `mail.changed`: the row failed its checksum, so any copy that a member has replaces it. */
+/** A value of `mail.changed` that marks a row with a bad checksum, so that any member's copy replaces it. */
 export const UNVERIFIED_ADDRESS = -1;
 const SQLITE_CONSTRAINT = 19;
 /** Cached pages and OpenID logins. Losing them costs a slower first page or another sign-in, so they are not rebuilt. */
 const DISPOSABLE_FILES = ['views.sqlite', 'openid.sqlite'];
 
 /**
- * - `wraps`, `doors`: wrapped roots, and the hardened wraps of a passphrase, one for each institution that took part.
- * - `pages`: the revision of each page of the copy that the other members keep.
- * - `mail`, `mail_height`: sealed e-mail addresses, with the counts of what waits to be mailed.
- * - `alert_patients`, `alert_mails`: open urgent alerts, and the mails that were sent about them.
+ * - `wraps`, `doors`: wrapped roots, and the hardened wraps of a passphrase, one for each institution that
+ *   took part.
+ * - `pages`: the revision of each page of the backup that the other members keep.
+ * - `mail`, `mail_height`: sealed email addresses, with counts of pending notifications.
+ * - `alert_patients`, `alert_mails`: open urgent alerts, and the emails that were sent about them.
  */
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS wraps (
@@ -71,14 +74,14 @@ const SCHEMA = `
 `;
 
 /**
- * Creates or migrates the tables of `accounts.sqlite`, and keeps their checksums for this connection.
+ * Creates or migrates the tables of `accounts.sqlite`, and maintains their checksums on this connection.
  * @throws StorageError `schema-unknown`
  */
 export function prepareAccountsDatabase(database: DatabaseSync): void {
   const version = requireKnownVersion(database);
   database.exec(`BEGIN IMMEDIATE; ${SCHEMA}`);
   if (version === 0) database.exec(`PRAGMA user_version = ${SCHEMA_VERSION}`);
-  // Addresses of an earlier release count as changed now, so that they go to the other members.
+  // Mark addresses from an earlier release as changed, so that they are backed up to the other members.
   if (database.prepare("SELECT 1 FROM pragma_table_info('mail') WHERE name = 'changed'").get() === undefined)
     database.exec(
       `ALTER TABLE mail ADD COLUMN changed INTEGER NOT NULL DEFAULT 0; UPDATE mail SET changed = ${Date.now()}`,
@@ -94,8 +97,9 @@ export const accountsFolderFiles = (accountsFile: string): string[] =>
     .filter((file) => existsSync(file));
 
 /**
- * Verifies one of these databases, and yields after each row. Its structure is verified only at rest, since that takes one
- * long step, and a database of an earlier release has nothing else to verify.
+ * Verifies one database in the accounts folder, and yields after each row. The structural check takes one
+ * long step, so it runs only while nothing is writing. For a database from an earlier release, it is the only
+ * check.
  * @throws DamageError; StorageError `schema-unknown`
  */
 export function* verifyAccountsFile(file: string, options: ReadOptions = {}): Generator<string> {
@@ -118,8 +122,8 @@ export function asAccountsDamage(error: unknown, file: string): unknown {
 }
 
 /**
- * Writes the intact rows of a damaged `accounts.sqlite` to a new file. The revisions of the pages are left out, so that the
- * node takes every page back from the other members before it sends them any.
+ * Writes the intact rows of a damaged `accounts.sqlite` to a new file. Page revisions are omitted, so that
+ * the node restores every page from the other members before it sends them any.
  * @returns how many passphrases, passkeys and other wraps were kept
  */
 export function salvageAccounts(from: string, to: string): number {
@@ -128,7 +132,7 @@ export function salvageAccounts(from: string, to: string): number {
   prepareAccountsDatabase(fresh);
   fresh.exec('BEGIN');
   for (const table of tablesOf(fresh).filter((name) => name !== 'pages')) {
-    // A malformed page ends a scan, so the rows behind it are read from the other end.
+    // A malformed page ends a scan, so scan in both directions to reach the rows beyond it.
     for (const order of ['ASC', 'DESC']) {
       for (const row of usableRows(from, table, order)) {
         const columns = Object.keys(row);
@@ -160,7 +164,8 @@ function* usableRows(file: string, table: string, order: string): Generator<Row>
     const select = database.prepare(`SELECT * FROM ${table} ORDER BY 1 ${order}`);
     for (const row of select.iterate()) {
       const isIntact = verify?.(table, row);
-      // Dropping these would silence urgent mail, and an address is in an authenticated box anyway.
+      // Keep damaged mail rows: dropping them would stop urgent email, and the address is in an authenticated
+      // box anyway.
       if (table === 'mail' && !isIntact) yield { ...row, changed: UNVERIFIED_ADDRESS };
       else if (isIntact !== false || table === 'alert_patients') yield row;
     }

@@ -1,22 +1,22 @@
 import { StorageError } from './storage-error.ts';
 
 /**
- * The kind of data in a damaged file, which decides the remedy. `indexes` and `state` are rebuilt from the chain. The others come back
- * only from other members or a backup.
+ * The kind of data in a damaged file, which determines the repair. `indexes` and `state` are rebuilt from the
+ * chain. The others can be restored only from other members or a backup.
  */
 export const DAMAGED_PARTS = ['chain', 'indexes', 'state', 'records', 'accounts'] as const;
 
-/** Stored bytes that are not what was written. */
+/** Describes stored bytes that differ from what was written. */
 export interface Damage {
   readonly part: (typeof DAMAGED_PARTS)[number];
   readonly file: string;
-  /** Where in the file, such as "block 12". Never a key or contents. */
+  /** The location in the file, such as "block 12". It never includes a key or contents. */
   readonly place: string;
 }
 
 export type DamageListener = (damage: Damage) => void;
 
-/** A `read-failed` that says what is damaged. */
+/** A `read-failed` error that identifies the damage. */
 export class DamageError extends StorageError {
   readonly damage: Damage;
 

@@ -1,4 +1,7 @@
-/** #storage: everything that must survive a crash. One process per data directory (`lockDirectory`). */
+/**
+ * `#storage`: everything that must survive a crash. Only one process may use a data directory (see
+ * `lockDirectory`).
+ */
 export {
   accountsFolderFiles,
   asAccountsDamage,

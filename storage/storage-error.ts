@@ -51,7 +51,7 @@ export class StorageError extends CodedError<StorageErrorCode, StorageFacts> {
   }
 }
 
-/** For `catch`: treats a block that cannot be read just now as absent, so that another copy is used. */
+/** A `catch` handler that treats a temporarily unreadable block as absent, so that another copy is used. */
 export function absentIfUnreadable(error: unknown): undefined {
   if (error instanceof StorageError && error.code === 'read-failed') return undefined;
   throw error;

@@ -1,4 +1,4 @@
-/** Copies between block stores through their interface, whatever their layout on the disk. */
+/** Copies blocks between block stores through their interface, regardless of their layout on disk. */
 import type { CID } from 'multiformats/cid';
 import type { Block, DurableBlockstore } from './durable-blockstore.ts';
 
@@ -16,7 +16,7 @@ export interface CopyOptions {
   readonly onBlock?: (done: BlockCount) => void;
 }
 
-/** Works on several items at a time. Nothing is still running when it returns or throws. */
+/** Processes several items concurrently. No work is still running when it returns or throws. */
 export async function forEachBlock<T>(
   items: Iterable<T> | AsyncIterable<T>,
   work: (item: T) => Promise<void>,

@@ -34,7 +34,10 @@ export interface Block {
 }
 
 export interface BlockstoreOptions extends PackSetOptions {
-  /** Called with the number of blocks of an earlier release that have been moved into packs so far. */
+  /**
+   * Progress callback for migrating an earlier release's blocks into packs. It receives the number moved so
+   * far.
+   */
   readonly onMigration?: (blocks: number) => void;
   /** Called for every `put` that fails because of the disk. */
   readonly onWriteFailure?: (error: unknown) => void;
@@ -45,21 +48,23 @@ interface ReadOptions {
 }
 
 /**
- * Blocks in append-only CAR files (packs), found by the SHA-256 of their bytes whatever the codec of the CID.
+ * Stores blocks in append-only CAR files (packs), keyed by the SHA-256 of their bytes regardless of the CID's
+ * codec.
  *
- * - `put` returns when the block is on the disk, and the block is found only after that.
- * - Every read is hashed. A damaged block counts as absent, so that the caller fetches it again; a `put` repairs it.
+ * - `put` returns when the block is on disk, and the block is not visible before then.
+ * - Every read is hashed. A damaged block counts as absent, so that the caller fetches it again; a `put`
+ *   repairs it.
  * - `delete` is durable on return, but the bytes leave the disk only with the next `compact`.
- * - What `isErased` names is absent for readers and refused for writers, whether it is deleted yet or not.
+ * - A block for which `isErased` is true cannot be read or written, even if it has not been deleted yet.
  *
- * One process at a time may write to the directory (see `lockDirectory`).
+ * Only one process at a time may write to the directory (see `lockDirectory`).
  */
 export class DurableBlockstore extends BaseBlockstore {
   readonly #options: BlockstoreOptions;
   readonly #store: PackStore;
-  /** Keeps compaction and offloading of one pack apart. */
+  /** Prevents a pack from being compacted and offloaded at the same time. */
   readonly #maintenance = new KeyedQueue();
-  /** Only a reader leaves blocks in the earlier layout. */
+  /** Set only in read mode, which does not migrate blocks from the earlier layout. */
   #legacy: LegacyBlocks | undefined;
   #quarantined = 0;
 
@@ -101,7 +106,7 @@ export class DurableBlockstore extends BaseBlockstore {
     });
   }
 
-  /** Waits for writes under way. */
+  /** Waits for writes in progress, and closes the store. */
   async close(): Promise<void> {
     await this.#maintenance.drained();
     await this.#store.close();
@@ -119,7 +124,7 @@ export class DurableBlockstore extends BaseBlockstore {
     return cid;
   }
 
-  /** As `put`, with one sync. If it throws, some of the blocks may have been stored. */
+  /** Like `put`, but with one sync for the batch. If it throws, some of the blocks may have been stored. */
   async putBatch(blocks: readonly Block[]): Promise<void> {
     const writes = blocks.map(({ cid, bytes }) => {
       const key = keyOf(cid);
@@ -153,14 +158,17 @@ export class DurableBlockstore extends BaseBlockstore {
     return bytes;
   }
 
-  /** As `read`, but undefined when the block is absent or damaged. It costs one index lookup and one read. */
+  /**
+   * Like `read`, but returns undefined if the block is absent or damaged. It costs one index lookup and one
+   * read.
+   */
   async find(cid: CID): Promise<Uint8Array | undefined> {
     return this.isErased(cid) ? undefined : await this.findEvenErased(cid);
   }
 
   /**
-   * As `find`, but for retention, which needs an erased header to find the blocks that must be deleted with
-   * it.
+   * Like `find`, but includes erased blocks. Retention needs an erased header to find the blocks that must be
+   * deleted with it.
    */
   async findEvenErased(cid: CID): Promise<Uint8Array | undefined> {
     const key = keyOf(cid);
@@ -193,7 +201,7 @@ export class DurableBlockstore extends BaseBlockstore {
     await this.deleteBatch([cid]);
   }
 
-  /** As `delete`, with one sync for each pack concerned. */
+  /** Like `delete`, but with one sync for each affected pack. */
   async deleteBatch(cids: readonly CID[]): Promise<void> {
     await this.#writing(() => this.#store.delete(cids.map(keyOf)));
   }
@@ -220,9 +228,9 @@ export class DurableBlockstore extends BaseBlockstore {
   }
 
   /**
-   * Reads all intact blocks in the order of the disk, and reports damage. A block that compaction moves meanwhile may
-   * appear twice. Remote packs are skipped unless the store has a `remote`.
-   * @param withIndex also verifies the index; a reader may ask for that only while nobody writes
+   * Reads all intact blocks in disk order, and reports damage. A block that compaction moves during the scan
+   * may appear twice. Remote packs are skipped unless the store has a `remote`.
+   * @param withIndex also verifies the index; in read mode, use it only while no process is writing
    */
   async *scan({ withIndex = false } = {}): AsyncGenerator<Block[]> {
     for (const batch of inBatches(this.#legacy?.blocks() ?? [])) {
@@ -242,7 +250,7 @@ export class DurableBlockstore extends BaseBlockstore {
     }
   }
 
-  /** As `scan` with the index, for one pack. */
+  /** Like `scan` with `withIndex`, for one pack. */
   async *scanPack(name: string): AsyncGenerator<Block[]> {
     for await (const batch of verifyPack(this.#store, this.#pack(name))) yield batch.map(toBlock);
   }
@@ -260,7 +268,7 @@ export class DurableBlockstore extends BaseBlockstore {
     });
   }
 
-  /** Since when deleted bytes have been waiting for `compact`; undefined if there are none. */
+  /** The time since which deleted bytes have been waiting for `compact`; undefined if there are none. */
   get compactionPendingSinceMs(): number | undefined {
     return this.#packs()
       .flatMap((pack) => pack.dirtySinceMs() ?? [])
@@ -296,7 +304,7 @@ export class DurableBlockstore extends BaseBlockstore {
     await this.#maintenance.run(name, async () => {
       const isClosed = await this.#store.exclusive(async (set) => {
         if (!set.packs.has(pack.id) || set.active?.id === pack.id) return false;
-        // Replay cannot reach the end of a remote pack.
+        // Save the index first, because replay cannot read the tail of a remote pack.
         set.index.save();
         await pack.markRemote();
         return true;
@@ -305,12 +313,12 @@ export class DurableBlockstore extends BaseBlockstore {
     });
   }
 
-  /** Moves the intact blocks of a remote pack back to the disk, and removes it. */
+  /** Moves the intact blocks of a remote pack back to the disk, and removes the remote pack. */
   async recall(name: string): Promise<void> {
     await this.#writing(() => this.#maintenance.run(name, () => compactPack(this.#store, this.#pack(name))));
   }
 
-  /** Whether reading the block would take a request to `remote`. */
+  /** Whether reading the block would need a request to `remote`. */
   async isOffloaded(cid: CID): Promise<boolean> {
     const pack = (await this.#store.locate(keyOf(cid)))?.pack;
     return pack?.hasRemoteCopy() === true && pack.localBytes() === undefined;
@@ -322,13 +330,13 @@ export class DurableBlockstore extends BaseBlockstore {
     return { hasRemoteCopy: pack.hasRemoteCopy(), isDirty: pack.dirtySinceMs() !== undefined };
   }
 
-  /** As `forgetPack`, and a local pack no longer counts as having a remote copy. */
+  /** Like `forgetPack`, but also clears a local pack's remote-copy marker. */
   async forgetRemoteCopy(name: string): Promise<void> {
     await this.forgetPack(name);
     await this.#pack(name).unmarkRemote();
   }
 
-  /** Gives up the blocks of a remote pack that is lost, so that repair fetches them again. */
+  /** Drops the blocks of a lost remote pack, so that repair fetches them again. */
   async forgetPack(name: string): Promise<void> {
     const pack = this.#pack(name);
     await this.#maintenance.run(name, async () => {
@@ -336,7 +344,7 @@ export class DurableBlockstore extends BaseBlockstore {
     });
   }
 
-  /** Takes over the packs of a backup without using space for them, where hard links are possible. */
+  /** Imports the packs of a backup as hard links where possible, so that they use no extra space. */
   async sharePacks(other: DurableBlockstore, signal?: AbortSignal): Promise<void> {
     await linkPacks(this.#store, other.#store.directory, signal);
   }

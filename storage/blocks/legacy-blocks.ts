@@ -76,8 +76,9 @@ export class LegacyBlocks {
   }
 
   /**
-   * Deletes each batch of files once `store` has made it durable, so the migration needs little space and resumes after
-   * a crash. A plain file takes the place of the folder first, on which earlier releases fail.
+   * Deletes each batch of files once `store` has made it durable, so the migration needs little space and
+   * resumes after a crash. First, the folder is replaced by a plain file, so that earlier releases fail to
+   * open the store.
    */
   async migrate(store: (blocks: PackBlock[]) => Promise<void>): Promise<void> {
     const path = (name: string): string => join(this.#directory, name);

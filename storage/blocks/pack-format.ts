@@ -13,7 +13,7 @@ import { CID } from 'multiformats/cid';
 import { create as createDigest } from 'multiformats/hashes/digest';
 import { StorageError } from '../storage-error.ts';
 
-/** Largest block, in bytes: what Bitswap and Helia accept. */
+/** Maximum block size in bytes, which is the limit in Bitswap and Helia. */
 export const BLOCK_BYTES_MAX = 2 * 1024 * 1024;
 export const RAW = 0x55;
 const DAG_CBOR = 0x71;
@@ -21,7 +21,10 @@ const SHA2_256 = 0x12;
 const DIGEST_BYTES = 32;
 const CID_BYTES = 4 + DIGEST_BYTES;
 const PREFIX_BYTES_MAX = 4;
-/** A damaged block may be full of imitation sections. Once a scan has hashed this much in vain, it trusts their lengths. */
+/**
+ * A damaged block may be full of bytes that look like sections. After hashing this many bytes without a
+ * match, a scan trusts their lengths.
+ */
 const WASTED_BYTES_MAX = 64 * 1024 * 1024;
 const BATCH_BLOCKS_MAX = 1024;
 const BATCH_BYTES = 4 * 1024 * 1024;
@@ -51,7 +54,7 @@ export function keyOf({ multihash: { code, digest } }: CID): string {
   return Buffer.from(digest).toString('hex');
 }
 
-/** Records use two codecs. A block of any other is stored as raw. */
+/** Records use two codecs. A block with any other codec is stored as raw. */
 export const codecOf = (cid: CID): number => (cid.code === DAG_CBOR ? DAG_CBOR : RAW);
 
 export const cidOf = ({ key, codec }: Omit<PackBlock, 'bytes'>): CID =>
@@ -123,7 +126,10 @@ export function* scanPack(data: Buffer, base: number, onGap: (gap: Range) => voi
   if (end < data.length) onGap({ offset: base + end, length: data.length - end });
 }
 
-/** Groups blocks into batches that are worth one sync and do not hold up the event loop. */
+/**
+ * Groups blocks into batches that are large enough to justify a sync, but small enough not to block the event
+ * loop.
+ */
 export function* inBatches<T extends PackBlock>(blocks: Iterable<T>): Generator<T[]> {
   const batch: T[] = [];
   let bytes = 0;

@@ -6,7 +6,9 @@ import type { Range } from './pack-format.ts';
 import { checksumOf, type Row } from '../sqlite/row-checksum.ts';
 
 export const PACK_INDEX_FILE = 'index.sqlite';
-/** Unsaved changes at which a save is due. They bound both memory and the replay after a crash. */
+/**
+ * Limits on unsaved changes, at which a save is due. They bound both memory use and the replay after a crash.
+ */
 const UNSAVED_BLOCKS = 4096;
 const UNSAVED_BYTES = 16 * 1024 * 1024;
 const PAGE_ROWS = 1024;
@@ -17,7 +19,7 @@ const LOCATION_BYTES = 15;
 const DAMAGE_CODES = new Set([1, 8, 11, 18, 19, 26]);
 const [SQLITE_IOERR_READ, SQLITE_READONLY, SQLITE_CANTOPEN] = [266, 8, 14];
 
-/** Keys are hashes, so each saved row dirties a page of its own: pages are small. */
+/** Pages are small because keys are hashes, so each saved row dirties a separate page. */
 const SCHEMA = `
   PRAGMA page_size = 1024;
   BEGIN;
@@ -32,7 +34,7 @@ export interface Location extends Range {
   readonly codec: number;
 }
 
-/** The index contradicts its checksums or the packs. */
+/** Thrown when the index does not match its checksums or the packs. */
 export class IndexDamage extends Error {}
 
 const sqliteCode = (error: unknown): number =>
@@ -43,13 +45,17 @@ export const isIndexDamage = (error: unknown): boolean =>
   DAMAGE_CODES.has(sqliteCode(error) & 0xff) ||
   sqliteCode(error) === SQLITE_IOERR_READ;
 
-/** A reader meets this after a writer's crash, if it may not write the files that SQLite needs to recover. */
+/**
+ * A reader gets this error after a writer's crash, if it lacks write access to the files that SQLite needs
+ * for recovery.
+ */
 export const needsWriteAccess = (error: unknown): boolean =>
   [SQLITE_READONLY, SQLITE_CANTOPEN].includes(sqliteCode(error) & 0xff);
 
 /**
- * Maps each block to its place in a pack. Changes gather in memory and are saved in bulk, with the length of each pack
- * that they cover. No write waits for that: after a crash, the packs are replayed from those lengths.
+ * Maps each block to its location in a pack. Changes are buffered in memory and saved in bulk, with the
+ * length of each pack that they cover. Writes do not wait for a save: after a crash, the packs are replayed
+ * from those lengths.
  */
 export class PackIndex {
   readonly #database: DatabaseSync;
@@ -92,7 +98,7 @@ export class PackIndex {
     this.#unsavedBytes += location?.length ?? 0;
   }
 
-  /** The next keys in order, including some that were removed. Empty at the end. */
+  /** Returns the next page of keys in order, which may include removed keys. Empty after the last page. */
   keysAfter(after: string): string[] {
     const saved = this.#database
       .prepare(
@@ -133,7 +139,7 @@ export class PackIndex {
     return this.#blocks.size >= UNSAVED_BLOCKS || this.#unsavedBytes >= UNSAVED_BYTES;
   }
 
-  /** If this fails, the changes stay in memory. A reader's changes always do. */
+  /** Saves the buffered changes. They stay in memory if this fails, or if the index is read-only. */
   save(): void {
     if (this.#isReadOnly || this.#blocks.size + this.#packs.size === 0) return;
     const database = this.#database;

@@ -1,4 +1,6 @@
-/** Work on whole packs. It reads without a lock and goes batch by batch, so that the store keeps serving. */
+/**
+ * Operations on whole packs. They read without a lock and work in batches, so that the store stays available.
+ */
 import { link } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 import { inBatches, scanPack, type Range, type Section } from './pack-format.ts';
@@ -7,14 +9,14 @@ import { isAt, type PackSet } from './pack-set.ts';
 import type { PackStore } from './pack-store.ts';
 import { Pack } from './pack.ts';
 
-/** Yields the intact sections that have no tombstone, whatever the index says, and reports damage. */
+/** Yields the intact sections that have no tombstone, regardless of the index, and reports damage. */
 export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
   const durableBytes = await store.exclusive((set) => set.packs.get(pack.id)?.bytes ?? 0);
   const { dead, isDamaged } = await pack.tombstones();
   if (isDamaged) store.report(pack.tombstoneFile, 'an entry');
   const data = await pack.read();
   if (data === undefined) return await store.forget(pack);
-  // A reader goes on to the end, where the writer may have moved older blocks.
+  // In read mode, continue to the end of the file, where the writer may have moved older blocks.
   const readable = store.options.mode === 'read' ? data : data.subarray(0, durableBytes);
   const gaps: Range[] = [];
   for (const batch of inBatches(scanPack(readable, 0, (gap) => gaps.push(gap)))) {
@@ -28,13 +30,16 @@ export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGene
   });
 }
 
-/** As `readLiveSections`, and rebuilds the index if it lacks any of them: no checksum can reveal a vanished row. */
+/**
+ * Like `readLiveSections`, but rebuilds the index if any section is missing from it, since checksums cannot
+ * reveal a missing row.
+ */
 export async function* verifyPack(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
   for await (const batch of readLiveSections(store, pack)) {
     await store.exclusive(async (set) => {
       if (!set.packs.has(pack.id)) return;
       const { unindexed } = await compareWithIndex(set, pack, batch);
-      // A crash can leave two copies, and only a writer gives one of them a tombstone.
+      // A crash can leave two copies of a block, and only a writer can add a tombstone for one of them.
       if (unindexed.some(({ key }) => store.options.mode !== 'read' || !set.locate(key)))
         throw new IndexDamage('a block is missing');
     });
@@ -60,14 +65,14 @@ export async function compactPack(store: PackStore, pack: Pack, signal?: AbortSi
   try {
     await pack.removeRemoteCopy();
   } catch (error) {
-    // The pack stays due for compaction, but the local disk need not wait for the bucket.
+    // Free the local disk space without waiting for the bucket. The pack remains due for compaction.
     await store.exclusive((set) => set.empty(pack.id));
     throw error;
   }
   await store.exclusive((set) => set.remove(pack));
 }
 
-/** Takes over another store's packs by hard links, which need no space. Skips any that cannot be linked. */
+/** Imports another store's packs as hard links, which need no space. Skips any that cannot be linked. */
 export async function linkPacks(store: PackStore, from: string, signal?: AbortSignal): Promise<void> {
   for (const source of Pack.list(from)) {
     signal?.throwIfAborted();
@@ -90,7 +95,10 @@ export async function linkPacks(store: PackStore, from: string, signal?: AbortSi
   }
 }
 
-/** Leaves out the sections that have been deleted since they were read. If the tombstones are damaged, the index decides. */
+/**
+ * Filters out sections that have been deleted since they were read. If the tombstones are damaged, it relies
+ * on the index.
+ */
 async function compareWithIndex(
   set: PackSet,
   pack: Pack,

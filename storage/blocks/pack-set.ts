@@ -25,8 +25,8 @@ export interface PackSetOptions extends PackOptions {
   readonly mode?: 'live' | 'archive' | 'read';
   readonly onDamage?: DamageListener;
   /**
-   * Whether the block with this SHA-256 was erased, so that it is neither stored nor served. Default: none
-   * is.
+   * Whether the block with this SHA-256 was erased, so that it is neither stored nor served. By default, no
+   * block is erased.
    */
   readonly isErased?: (digest: Uint8Array, offered?: Uint8Array) => boolean;
   /** A pack is closed once it has reached this size. Default: 32 MiB. */
@@ -53,7 +53,7 @@ export const isAt = (copy: Copy | undefined, pack: Pack, offset: number): boolea
 export class PackSet {
   readonly index: PackIndex;
   readonly packs = new Map<number, Pack>();
-  /** The pack that takes new blocks. */
+  /** The pack to which new blocks are appended. */
   active: Pack | undefined;
   readonly #directory: string;
   readonly #options: PackSetOptions;
@@ -66,7 +66,7 @@ export class PackSet {
     this.#isWriter = options.mode !== 'read';
   }
 
-  /** Brings the index up to date with the local packs. A remote pack that it lacks keeps a length of 0. */
+  /** Brings the index up to date with the local packs. An unindexed remote pack keeps a length of 0. */
   async recover(): Promise<void> {
     const saved = this.index.savedLengths();
     // Tombstones are read before the packs are listed: a reader that sees a block leave one pack must see it in the next.
@@ -89,7 +89,7 @@ export class PackSet {
     }
     const last = packs.at(-1);
     for (const pack of packs) await this.#recoverPack(pack, tombstones.get(pack.name), pack === last);
-    // A tombstone may lie beyond the end of a damaged pack, where it would hit a new block.
+    // A tombstone may point beyond the end of a damaged pack, where it would match a newly appended block.
     if (last && !last.hasRemoteCopy() && last.dirtySinceMs() === undefined && !this.#isFull(last.bytes))
       this.active = last;
     this.trySave();
@@ -108,7 +108,10 @@ export class PackSet {
     }
   }
 
-  /** Indexes the bytes of a pack that follow `pack.bytes`. If it `mayBeTorn`, a broken end was never acknowledged. */
+  /**
+   * Indexes the bytes of a pack after `pack.bytes`. With `mayBeTorn`, a broken tail is treated as an
+   * unacknowledged write.
+   */
   async replay(
     pack: Pack,
     tail: Buffer,
@@ -149,7 +152,7 @@ export class PackSet {
     const location = this.index.get(key);
     const pack = location && this.packs.get(location.pack);
     if (location === undefined || pack === undefined) return undefined;
-    // A reader's index may be ahead of the lengths that it knows.
+    // In read mode, the index may be ahead of the known pack lengths.
     if (this.#isWriter && location.offset + location.length > pack.bytes) return undefined;
     return { key, pack, offset: location.offset, length: location.length, codec: location.codec };
   }
@@ -186,9 +189,10 @@ export class PackSet {
     try {
       await pack.append(encodeSections(blocks, pack.bytes));
     } catch (error) {
-      // After a failed sync the page cache may hold bytes that the disk lacks, so they are cut off, never synced again.
+      // After a failed sync, the page cache may hold bytes that are not on disk, so truncate them instead of
+      // syncing again.
       await pack.settle(pack.bytes).catch(() => undefined);
-      // If even that failed, compaction removes them.
+      // If the truncation failed too, compaction removes the extra bytes.
       if ((pack.localBytes() ?? 0) > pack.bytes) await pack.addTombstones([]).catch(() => undefined);
       if (pack.bytes === 0 && pack.localBytes() === undefined) this.packs.delete(pack.id);
       throw error;
@@ -212,7 +216,7 @@ export class PackSet {
     if (this.#isWriter) await pack.addTombstones(found);
   }
 
-  /** Cuts a local pack without live blocks down to its header. */
+  /** Truncates a local pack without live blocks to its header. */
   async empty(id: number): Promise<void> {
     const pack = this.packs.get(id);
     if (pack?.localBytes() === undefined) return;
@@ -266,7 +270,10 @@ export class PackSet {
   }
 }
 
-/** A change stopped halfway, as in a crash. The set can be read, but must be recovered before the next change. */
+/**
+ * Thrown when a change stopped halfway, as in a crash. The set can be read, but must be recovered before the
+ * next change.
+ */
 export class RecoveryNeeded extends Error {}
 
 const locationOf = ({ pack, offset, length, codec }: Copy): Location => ({

@@ -11,9 +11,9 @@ import { StorageError } from '../storage-error.ts';
 
 interface Write {
   readonly block: PackBlock;
-  /** A copy that does not count, because it could not be read. */
+  /** An existing copy that is ignored because it could not be read. */
   readonly unreadable?: Copy;
-  /** Checked just before the write, so that it cannot undo an erasure that happened meanwhile. */
+  /** Checked just before the write, so that the write cannot undo a concurrent erasure. */
   readonly isRefused?: () => boolean;
   outcome?: 'written' | 'refused' | Copy;
 }
@@ -94,7 +94,7 @@ export class PackStore {
     return await this.locate(key);
   }
 
-  /** A damaged copy is reported and deleted. @throws StorageError `read-failed` */
+  /** Reads a block. A damaged copy is reported and deleted. @throws StorageError `read-failed` */
   async find(key: string): Promise<Uint8Array | undefined> {
     for (let copy = await this.locate(key); copy !== undefined; copy = await this.locate(key)) {
       const data = await copy.pack.read(copy);
@@ -139,7 +139,7 @@ export class PackStore {
     }
   }
 
-  /** Gives up a pack that has vanished, unless compaction has removed it. */
+  /** Drops a pack that is missing, unless compaction has removed it. */
   async forget(pack: Pack): Promise<void> {
     if (this.options.mode === 'read' && !pack.hasRemoteCopy())
       await this.#reloadIf((set) => set.packs.has(pack.id), pack.id);
@@ -210,7 +210,7 @@ export class PackStore {
     const set = new PackSet(this.directory, this.#openIndex(isRebuild), this.options);
     try {
       await set.recover();
-      // A writer leaves this to `indexRemotePacks`: here, all writes would wait for the download.
+      // A writer leaves this to `indexRemotePacks`, because downloading here would block all writes.
       for (const pack of this.options.mode === 'read' ? unindexedPacks(set) : []) {
         const data = await pack.read().catch(() => 'unavailable' as const);
         if (data === 'unavailable') break;
@@ -240,7 +240,10 @@ export class PackStore {
     return new PackIndex(file, mode);
   }
 
-  /** Deletions could not reach the pack while it was not indexed, so its erased blocks are deleted here. */
+  /**
+   * Deletions could not be applied to the pack while it was not indexed, so its erased blocks are deleted
+   * here.
+   */
   async #indexRemotePack(set: PackSet, id: number, data: Buffer): Promise<void> {
     const pack = set.packs.get(id);
     if (pack?.bytes !== 0) return;

@@ -16,7 +16,7 @@ export const PACKS_DIRECTORY = 'packs';
 const PACK_NAME = /^\d{10}-[0-9a-f]{16}\.car(?=$|\.remote$)/;
 /** SHA-256, offset, and a CRC-32 of both. */
 const TOMBSTONE_BYTES = 40;
-/** Reads and writes up to this size cost less than a trip to another thread. */
+/** Reads and writes up to this size are synchronous, because that is cheaper than using the thread pool. */
 const INLINE_BYTES_MAX = 128 * 1024;
 const SECTOR_BYTES = 4096;
 
@@ -38,7 +38,7 @@ const systemDisk: JournalDisk = {
 export interface PackOptions {
   /** Where closed packs may be moved. */
   readonly remote?: RemotePacks | undefined;
-  /** Tests pass a disk that fails. */
+  /** Lets tests inject disk failures. */
   readonly disk?: JournalDisk;
 }
 
@@ -107,7 +107,7 @@ export class Pack {
     return fs.existsSync(this.#marker);
   }
 
-  /** False if the file is not as we left it, or if another backup shares it by a hard link. */
+  /** False if the file was changed externally, or if another backup shares it through a hard link. */
   isAppendable(): boolean {
     const stats = fs.statSync(this.file, { throwIfNoEntry: false });
     return stats?.size === this.bytes && stats.nlink <= 1;
@@ -120,8 +120,8 @@ export class Pack {
   }
 
   /**
-   * Reads a range, or the whole pack. Undefined if the pack is gone.
-   * @throws StorageError `read-failed` if it is only unavailable
+   * Reads a range, or the whole pack. Returns undefined if the pack no longer exists.
+   * @throws StorageError `read-failed` if it is temporarily unavailable
    */
   async read(range?: Range): Promise<Buffer | undefined> {
     try {
@@ -142,7 +142,7 @@ export class Pack {
     await this.#write(this.file, sections, this.bytes);
   }
 
-  /** Syncs what a killed process left in the page cache, and cuts off everything from `length` on. */
+  /** Syncs any data that a killed process left in the page cache, and truncates the pack to `length`. */
   async settle(length: number): Promise<void> {
     if (length !== this.localBytes()) fs.truncateSync(this.file, length);
     await this.#write(this.file, new Uint8Array(0), 0);
@@ -173,13 +173,17 @@ export class Pack {
     try {
       await this.#write(this.tombstoneFile, list, position);
     } catch (error) {
-      // The caller goes on treating these blocks as live, and may acknowledge them again.
+      // Roll back the tombstones: the caller still treats these blocks as live, and may acknowledge them
+      // again.
       if (fs.existsSync(this.tombstoneFile)) fs.truncateSync(this.tombstoneFile, position);
       throw error;
     }
   }
 
-  /** Comes before `offload`, so that no crash leaves a remote copy that compaction does not know of. */
+  /**
+   * Call this before `offload`, so that a crash cannot leave a remote copy that compaction does not know
+   * about.
+   */
   async markRemote(): Promise<void> {
     this.#requireRemote();
     await writeFile(this.#marker, '', { mode: 0o600, flush: true });
@@ -201,7 +205,7 @@ export class Pack {
     if (this.hasRemoteCopy()) await this.#requireRemote().remove(this.name);
   }
 
-  /** The tombstones go last: without them, a pack that survived a crash would bring deleted blocks back. */
+  /** Tombstones are deleted last. Otherwise, a pack that survived a crash would bring deleted blocks back. */
   async removeFiles(): Promise<void> {
     for (const file of [this.#marker, this.file]) await rm(file, { force: true });
     await syncDirectory(dirname(this.file));
@@ -225,7 +229,7 @@ export class Pack {
   }
 }
 
-/** Bad sectors read as zeros, so that they cost only the blocks in them. */
+/** Reads a range. Bad sectors read as zeros, so that only the blocks in them are lost. */
 async function readRange(file: string, range?: Range): Promise<Buffer | undefined> {
   let fd: number;
   try {

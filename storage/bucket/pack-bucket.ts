@@ -4,9 +4,12 @@ import type { RemotePacks } from '../blocks/remote-packs.ts';
 import { ReadAhead } from './read-ahead.ts';
 import { BucketError, isAbsence, isTransient, S3Client, type S3Options } from './s3-client.ts';
 
-/** Somebody is waiting for a block, and other members have it too. */
+/** A short timeout, because a user is waiting for the block and other members also have it. */
 const READ_TIMEOUT_MS = 2_000;
-/** One failed read may be a moment's throttling. After this many in a row, the others fail at once for `FAIL_FAST_MS`. */
+/**
+ * A single failed read may be brief throttling. After this many in a row, further reads fail immediately for
+ * `FAIL_FAST_MS`.
+ */
 const OUTAGE_READS = 3;
 const FAIL_FAST_MS = 30_000;
 const PART_BYTES = 4 * 1024 * 1024;
@@ -23,8 +26,8 @@ export interface PackBucketOptions extends S3Options {
 }
 
 /**
- * One node's packs in an S3 bucket. A read never reports a pack as lost, because a wrong setting or a server that is
- * starting also answers `NoSuchKey`. The node's offloader decides that, over time.
+ * One node's packs in an S3 bucket. A read never reports a pack as lost, because a misconfigured or starting
+ * server also returns `NoSuchKey`. The node's offloader makes that decision over time.
  */
 export class PackBucket implements RemotePacks {
   /** The URL of the node's folder. */
@@ -59,7 +62,7 @@ export class PackBucket implements RemotePacks {
 
   /** Reads the upload back, since not every server verifies checksums, and a key may be allowed to write but not to read. */
   async write(name: string, bytes: Uint8Array): Promise<void> {
-    // In a versioned bucket, failed attempts would otherwise pile up.
+    // Remove earlier attempts, which would otherwise accumulate in a versioned bucket.
     await this.remove(name);
     await this.#client.put(this.#key(name), bytes, this.#signal);
     let at = 0;
@@ -91,13 +94,18 @@ export class PackBucket implements RemotePacks {
     if ((await versions()).length > 0) throw new BucketError('DeleteRefused');
   }
 
-  /** Proves that an object can be written, read and deleted for good, which Object Lock or a policy may prevent. */
+  /**
+   * Checks that an object can be written, read and permanently deleted, which Object Lock or a policy may
+   * prevent.
+   */
   async probe(): Promise<void> {
     await this.write(PROBE_NAME, Buffer.from(PROBE_NAME));
     await this.remove(PROBE_NAME);
   }
 
-  /** The packs of which any version is stored, and those that are readable. Other objects are ignored. */
+  /**
+   * Lists the packs that have any stored version, and the packs that are readable. Other objects are ignored.
+   */
   async list(): Promise<{ stored: Set<string>; readable: Set<string> }> {
     const { folder } = this.#options;
     const [stored, readable] = [new Set<string>(), new Set<string>()];
@@ -110,7 +118,7 @@ export class PackBucket implements RemotePacks {
     return { stored, readable };
   }
 
-  /** Asks for the pack itself, in case the server's listings lag. */
+  /** Requests the pack directly, in case the server's listings are out of date. */
   async has(name: string): Promise<boolean> {
     try {
       await this.#client.get(this.#key(name), { offset: 0, length: 1 }, this.#signal);

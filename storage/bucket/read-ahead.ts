@@ -1,8 +1,8 @@
 import type { Range } from '../blocks/pack-format.ts';
 
-/** Fetched on both sides of a lone read: enough for the other block of a typical record. */
+/** Read-ahead on both sides of an isolated read: enough for the other block of a typical record. */
 const MARGIN_BYTES = 8 * 1024;
-/** The same for a read near an earlier one, which suggests a chart whose records were written together. */
+/** Read-ahead for a read near an earlier one, which suggests a chart whose records were written together. */
 const WIDE_MARGIN_BYTES = 512 * 1024;
 const CACHE_BYTES_MAX = 16 * 1024 * 1024;
 /** Kept short, so that the cache does not hide a lost pack. */
@@ -16,7 +16,7 @@ interface Window extends Range {
 
 type Fetch = (name: string, range: Range) => Promise<Uint8Array>;
 
-/** Serves neighbouring reads of a pack from one request, even while that request is under way. */
+/** Serves nearby reads of a pack from one request, even while that request is in flight. */
 export class ReadAhead {
   readonly #fetch: Fetch;
   readonly #now: () => number;

@@ -19,7 +19,7 @@ const XML_BYTES_MAX = 4 * 1024 * 1024;
 const LIST_PAGES_MAX = 2_000;
 const LIST_ENTRIES_MAX = 1_000_000;
 const HASH_STEP_BYTES = 1024 * 1024;
-/** 0 stands for no valid response. */
+/** Status 0 means that there was no valid response. */
 const TRANSIENT_STATUSES = new Set([0, 408, 429, 500, 502, 503, 504]);
 /** S3 sends these with status 400 or 409. */
 const TRANSIENT_CODES = new Set(['RequestTimeout', 'OperationAborted', 'BadDigest', 'IncompleteBody']);
@@ -53,7 +53,10 @@ export interface ObjectVersion {
   readonly isCurrent: boolean;
 }
 
-/** `code` is that of S3 (`AccessDenied`), of the system (`ECONNREFUSED`), or one of ours in docs/BUCKET.md. */
+/**
+ * `code` is an S3 code (`AccessDenied`), a system code (`ECONNREFUSED`), or one of our own from
+ * docs/BUCKET.md.
+ */
 export class BucketError extends CodedError<string> {
   override readonly name = 'BucketError';
   readonly status: number;
@@ -98,7 +101,10 @@ export class S3Client {
     await this.#send({ method: 'PUT', key, headers, body }, signal);
   }
 
-  /** Reads a range, which is short only where the object ends. A proxy's error page never passes for its contents. */
+  /**
+   * Reads a range, which is short only at the end of the object. A proxy's error page is never mistaken for
+   * the contents.
+   */
   async get(key: string, { offset, length }: Range, signal: AbortSignal): Promise<Buffer> {
     const range = `bytes=${offset}-${offset + length - 1}`;
     try {
@@ -116,7 +122,7 @@ export class S3Client {
     }
   }
 
-  /** Names the version, because a plain DELETE in a versioned bucket only hides the object. */
+  /** Deletes a specific version, because a plain DELETE in a versioned bucket only hides the object. */
   async delete({ key, versionId }: ObjectVersion, signal: AbortSignal): Promise<void> {
     try {
       await this.#send({ method: 'DELETE', key, query: versionId ? { versionId } : {} }, signal);
@@ -199,7 +205,7 @@ export class S3Client {
     });
     if (response.ok) return { headers: response.headers, body: await readBody(response, bytesMax) };
     const code = childText(parseXml(await readBody(response, XML_BYTES_MAX)), 'Code') ?? '';
-    // The code reaches logs and the status, so it must be a plain word.
+    // The code appears in logs and the node's status, so it must be a plain word.
     throw new BucketError(/^\w{1,64}$/.test(code) ? code : `Http${response.status}`, response.status);
   }
 }

@@ -10,7 +10,7 @@ const LOOK_MS = 1_000;
 const FILE_BYTES = 64 * 1024;
 
 /**
- * Free space, limited by free inodes, which small files use up first. A file system with dynamic inodes
+ * Free space, limited by free inodes, which small files exhaust first. A file system with dynamic inodes
  * reports 0 files.
  */
 export const availableBytes = ({

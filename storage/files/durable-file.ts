@@ -26,8 +26,9 @@ export function syncDirectoryNow(directory: string): void {
 }
 
 /**
- * Puts `bytes` at `path` so that after a crash the path holds either what it held before or all of `bytes`:
- * write to `temporary` (same file system), data sync, rename, directory sync. The temporary file is removed on failure.
+ * Atomically replaces the file at `path` with `bytes`, even across a crash. It writes to `temporary` (on the
+ * same file system), syncs the data, renames the file and syncs the directory. The temporary file is removed
+ * on failure.
  */
 export async function replaceFile(path: string, temporary: string, bytes: Uint8Array): Promise<void> {
   try {

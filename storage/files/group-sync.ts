@@ -45,7 +45,7 @@ export class GroupSync {
     return this.#next;
   }
 
-  /** As `sync`, but blocking. */
+  /** Like `sync`, but blocking. */
   now(): void {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.isDone) return;

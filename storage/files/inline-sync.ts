@@ -1,4 +1,4 @@
-// Imported rather than used as globals, because Node runs a getter on each use of those.
+// These are imported rather than used as globals, because Node runs a getter on each use of the global.
 import { Buffer } from 'node:buffer';
 import { performance } from 'node:perf_hooks';
 
@@ -10,8 +10,8 @@ const PREALLOCATION_BYTES = 256 * 1024;
 const SHORT_BYTES_MAX = PREALLOCATION_BYTES / 8;
 
 /**
- * Lets syncs block the process while the disk is fast, because a round trip to another thread costs more time
- * and processor. On a slow disk, all but an occasional sync go to another thread.
+ * Allows blocking syncs while the disk is fast, because a round trip to another thread costs more time and
+ * CPU. On a slow disk, nearly all syncs go to another thread.
  */
 export class InlineSyncBudget {
   #savedMs = 0;

@@ -22,7 +22,7 @@ import { StorageError } from '../storage-error.ts';
 export const GROUP_HEADER_BYTES = 32;
 const MAGIC = Buffer.from('PHRJ');
 const SUM_BYTES = 8;
-/** The unit in which the system writes, however little of it has changed. */
+/** The page size. The system always writes whole pages, however little has changed. */
 export const JOURNAL_PAGE_BYTES = 4096;
 /**
  * Padding, which no record length can equal. Zeros are not used, because they mark a sector that was never
@@ -86,7 +86,7 @@ export function scanJournal(file: Buffer): JournalScan {
   return { records, wholeBytes: offset, groups };
 }
 
-/** Where the whole, undamaged group at `offset` ends, or undefined. */
+/** The end offset of the complete, undamaged group at `offset`, or undefined if there is none. */
 function groupEnd(file: Buffer, offset: number, sequence: number): number | undefined {
   if (headerSequence(file, offset) !== sequence) return undefined;
   const end = offset + GROUP_HEADER_BYTES + file.readUInt32BE(offset + 12);
@@ -108,9 +108,9 @@ function headerSequence(file: Buffer, offset: number): number | undefined {
 }
 
 /**
- * Whether the unreadable bytes from `offset` on can be the last write, cut short: bytes are missing at the end, or a
- * sector was never written. Full-length bytes without a zero sector were damaged later, and cutting them could make
- * the node forget a vote, so they are not torn.
+ * Whether the unreadable bytes from `offset` on can be a torn last write: bytes are missing at the end, or a
+ * sector was never written. A full-length group without a zero sector was damaged later. Truncating it could
+ * make the node forget a vote, so it does not count as torn.
  */
 function isTorn(file: Buffer, offset: number, sequence: number): boolean {
   if (isFollowed(file, offset, sequence)) return false;
@@ -124,7 +124,9 @@ function isTorn(file: Buffer, offset: number, sequence: number): boolean {
   return hasZeroSector(file, offset);
 }
 
-/** Cuts off the zeros after the last written sector, which say nothing about the group before them. */
+/**
+ * Strips the zeros after the last written sector, which are no evidence that the preceding group was torn.
+ */
 function withoutPreallocation(file: Buffer): Buffer {
   const written = file.findLastIndex((byte) => byte !== 0) + 1;
   return file.subarray(0, Math.ceil(written / SECTOR_BYTES) * SECTOR_BYTES);

@@ -20,7 +20,7 @@ import { encodeGroup, scanJournal, type JournalScan } from './journal-format.ts'
 import { InlineSyncBudget, withPreallocation } from '../files/inline-sync.ts';
 import { StorageError } from '../storage-error.ts';
 
-/** Largest record, in bytes: a proposal with its justification fits. */
+/** Maximum record size in bytes, which fits a proposal with its justification. */
 export const JOURNAL_RECORD_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Linux can write and sync in one call, which saves a round trip to another thread. */
@@ -29,7 +29,7 @@ const DSYNC = process.platform === 'linux' ? constants.O_DSYNC : 0;
 export const JOURNAL_FILE = 'journal.log';
 const REWRITE_FILE = 'journal.rewrite';
 
-/** The disk operations that the journal needs. Tests pass a disk that fails. */
+/** The disk operations that the journal needs. Tests use this interface to inject failures. */
 export interface JournalDisk {
   /** Writes all of `bytes` at `position`. */
   write(fd: number, bytes: Uint8Array, position: number): Promise<void>;
@@ -37,11 +37,9 @@ export interface JournalDisk {
   datasync(fd: number): Promise<void>;
 }
 
-/**
- * The write-ahead log of consensus. A message that is synced here before it is sent is known after any crash.
- */
+/** The write-ahead log of consensus. A message that is synced here before it is sent survives any crash. */
 export interface Journal {
-  /** Adds a record (copied) to the open group; not durable before a later `sync` resolves. */
+  /** Adds a copy of a record to the open group. It is not durable until a later `sync` resolves. */
   append(record: Uint8Array): void;
   /**
    * Resolves when every record appended before the call is on the disk. Calls made while a sync runs share the next one.
@@ -231,7 +229,7 @@ function nodeDisk(wait: InlineSyncBudget): JournalDisk {
   };
 }
 
-/** Bytes written by one call of write(2), which may be fewer than asked. */
+/** Makes one write(2) call, and returns the number of bytes written, which may be fewer than requested. */
 async function writeSome(fd: number, bytes: Uint8Array, from: number, position: number): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<number>();
   write(fd, bytes, from, bytes.byteLength - from, position, (error, written) => {

@@ -36,12 +36,12 @@ export class SubmissionLog {
     this.#found = [...found.values()];
   }
 
-  /** Whether it is time for `replace`. */
+  /** Whether the log is long enough that `replace` should be called. */
   get isLong(): boolean {
     return this.#added > ADDED_BYTES_MAX;
   }
 
-  /** Returns the previous process's entries, only once. */
+  /** Returns the previous process's entries on the first call, and nothing afterwards. */
   takeFound(): Uint8Array[] {
     return this.#found.splice(0);
   }
@@ -51,8 +51,8 @@ export class SubmissionLog {
   }
 
   /**
-   * Marks a transaction as refused, so that the next start does not resubmit it. A committed one cannot
-   * return anyway.
+   * Marks a transaction as refused, so that the next start does not resubmit it. A committed transaction
+   * cannot be replayed anyway.
    */
   withdraw(wire: Uint8Array): void {
     this.#append(entryOf(wire, WITHDRAWN));
@@ -69,12 +69,12 @@ export class SubmissionLog {
       renameSync(`${this.#file}.new`, this.#file);
       this.#end = bytes.length;
     } catch {
-      // The former file stays in use.
+      // The old file stays in use.
     }
     try {
       if (this.#fd === -1) this.#fd = openSync(this.#file, constants.O_RDWR | constants.O_CREAT, 0o600);
     } catch {
-      // Nothing is logged until the next replacement opens it.
+      // Nothing is logged until the next `replace` opens the file.
     }
   }
 

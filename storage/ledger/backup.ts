@@ -39,7 +39,7 @@ interface LedgerCopyOptions {
 
 /**
  * Copies a consistent snapshot of a ledger, including its blocks, into one database. An interrupted copy
- * resumes: always once its rows are complete, and before that only if the ledger has not changed.
+ * resumes if its rows are complete, or if the ledger has not changed.
  * @throws StorageError `write-failed`
  */
 export async function copyLedger(
@@ -127,7 +127,7 @@ export async function hashFile(
   return { bytes, sha256: hash.digest('hex') };
 }
 
-/** Bad sectors read as zeros, so that they cost only what is in them. */
+/** Bad sectors read as zeros, so that only their own contents are lost. */
 async function* readChunks(handle: FileHandle): AsyncGenerator<Uint8Array> {
   for (let [at, slowUntil] = [0, 0]; ;) {
     const chunk = new Uint8Array(at < slowUntil ? SECTOR_BYTES : CHUNK_BYTES);

@@ -25,7 +25,9 @@ export interface ChainEntry {
 const HEADER_BYTES = 32;
 const SUM_AT = 16;
 
-/** Finds a ledger's chain file without its database. A crash may have left empty ones beside it. */
+/**
+ * Finds a ledger's chain file without using its database. A crash may have left empty chain files beside it.
+ */
 export function findChainFile(directory: string): string | undefined {
   return (existsSync(directory) ? readdirSync(directory) : [])
     .filter((name) => /^chain-[0-9a-f]{16}\.log$/.test(name))
@@ -56,7 +58,7 @@ export class ChainFile {
   readonly #sync: GroupSync;
   readonly #wait = new InlineSyncBudget();
   /**
-   * Where the next entry goes. Any bytes beyond it are preallocated space or the remains of an interrupted
+   * The offset of the next entry. Any bytes beyond it are preallocated space or the remains of an interrupted
    * write.
    */
   #end = 0;
@@ -69,11 +71,11 @@ export class ChainFile {
     this.#fd = openSync(file, flags, 0o600);
     this.#name = Buffer.from(basename(file));
     this.#sync = new GroupSync(file);
-    // A process that crashed can have left entries that are readable but not yet on the disk.
+    // A crashed process may have left entries that are readable but not yet synced.
     if (flags === 'r+') this.#sync.wrote();
   }
 
-  /** Where the next entry goes. */
+  /** The offset of the next entry. */
   get end(): number {
     return this.#end;
   }
@@ -90,8 +92,8 @@ export class ChainFile {
     const written = withPreallocation(bytes, at, size);
     this.#size = undefined;
     let done = 0;
-    // Only the entry must be written in full, so that a nearly full disk still takes the block without the
-    // padding.
+    // Only the entry must be written in full, so that a nearly full disk can still store the block without
+    // the padding.
     while (done < bytes.length) done += writeSync(this.#fd, written, done, written.length - done, at + done);
     this.#size = Math.max(size, at + done);
     this.#end += bytes.length;

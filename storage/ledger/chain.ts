@@ -51,7 +51,7 @@ export class Chain {
     const hasSnapshot = this.#height > reached;
     if (hasSnapshot) this.#newest = this.#file.follow(this.#file.end, this.#height + 1);
     this.#height = hasSnapshot ? this.#height + this.#newest.size : reached;
-    // The blocks that were found count as committed from here on.
+    // Sync the blocks that were found, because they count as committed from now on.
     this.#file.syncNow();
   }
 
@@ -173,7 +173,9 @@ export class Chain {
     return verifyRow(this.#database, table, this.#prepare(`SELECT * FROM ${table} ${clause}`).get(...values));
   }
 
-  /** Creates the file before the database names it, so that a crash in between leaves only an unused file. */
+  /**
+   * Creates the file before the database refers to it, so that a crash in between leaves only an unused file.
+   */
   #make(): ChainFile {
     const name = `chain-${randomBytes(8).toString('hex')}.log`;
     const file = new ChainFile(join(this.#directory, name), 'wx+');

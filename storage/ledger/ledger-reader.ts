@@ -49,7 +49,7 @@ function openReader(file: string, options?: ReadOptions): LedgerReader {
     throw new StorageError('schema-unknown', { facts: { version, known: LEDGER_SCHEMA_VERSION } });
   const rows = new PrivateRows(database);
   const chain = resources.adopt(new Chain(database, file, 'read'), (it) => it.close());
-  // An open transaction would keep the node from emptying its write-ahead log.
+  // An open transaction would prevent the node from truncating its write-ahead log.
   database.exec('COMMIT');
   const owned = resources.move();
   return {
@@ -63,7 +63,8 @@ function openReader(file: string, options?: ReadOptions): LedgerReader {
 }
 
 /**
- * Verifies every row and every block of a ledger, which its node may be writing. Yields after each, with what it is reading.
+ * Verifies every row and block of a ledger that its node may be writing. After each, it yields the name of
+ * the part being read.
  * @throws DamageError for the first damage
  */
 export function* verifyLedgerFiles(directory: string, options?: ReadOptions): Generator<string> {
@@ -83,7 +84,7 @@ export function* verifyLedgerFiles(directory: string, options?: ReadOptions): Ge
       if (table === 'recent' || table === 'private') verifyRowCount(database, table, count);
     }
     const chain = resources.adopt(new Chain(database, file, 'read'), (it) => it.close());
-    // Blocks that a snapshot skipped may still be on their way.
+    // Blocks that a snapshot skipped may not have been backfilled yet.
     const { baseHeight } = new StateRows(database, chain);
     database.exec('COMMIT');
     for (let height = 1; height <= chain.height; height += 1) {

@@ -16,7 +16,10 @@ import {
 import { removeCopy } from './row-copy.ts';
 import { decodeRows, type PrivateRow } from './row-log.ts';
 
-/** The last damaged database is set aside until the node is complete, since a damaged row may be one that the chain cannot restore. */
+/**
+ * The last damaged database is set aside until the node has fully recovered, since it may hold rows that the
+ * chain cannot restore.
+ */
 export const DAMAGED_DATABASE_FILE = 'damaged.sqlite';
 const REBUILT_FILE = 'rebuilt.sqlite';
 const CHAIN_TABLES = ['blocks', 'changes', 'state', 'base'] as const;
@@ -29,9 +32,9 @@ export interface RebuildOptions {
 }
 
 /**
- * Replaces the database of a closed ledger by one without derived rows. It is written as a new file, because SQLite cannot
- * delete from a malformed table. A crash leaves the old database or the new one.
- * @throws DamageError if the chain itself is damaged; nothing has changed then
+ * Replaces the database of a closed ledger with one that has no derived rows. It is written as a new file,
+ * because SQLite cannot delete from a malformed table. A crash leaves either the old database or the new one.
+ * @throws DamageError if the chain itself is damaged, in which case nothing has changed
  */
 export function rebuildLedgerDatabase(directory: string, options: RebuildOptions): void {
   const [file, rebuilt] = [join(directory, DATABASE_FILE), join(directory, REBUILT_FILE)];
@@ -67,7 +70,7 @@ export function createEmptyDatabase(file: string): DatabaseSync {
   return database;
 }
 
-/** Copies the intact private rows of the given namespaces, and adds others. */
+/** Copies the intact private rows of the given namespaces, and adds the extra rows. */
 export function copyLocalRows(
   old: DatabaseSync,
   fresh: DatabaseSync,

@@ -1,4 +1,4 @@
-/** Copies the part of a ledger that can still be trusted, for a restore or a repair that cannot take all of it. */
+/** Copies the intact part of a ledger, for a restore or repair that cannot use all of it. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -12,7 +12,7 @@ import { isRowIntact, verifyRow, withChecksum, type CheckedTable, type Row } fro
 const NONE = new Uint8Array(0);
 
 interface SalvageOptions extends RebuildOptions {
-  /** Asked for each readable block, oldest first. A refusal ends the chain before that block. */
+  /** Called for each readable block, oldest first. Returning false ends the chain before that block. */
   readonly accepts: (entry: ChainEntry) => boolean;
 }
 
@@ -69,7 +69,8 @@ function copyBaseState(old: DatabaseSync, fresh: DatabaseSync): number {
     fresh.prepare('INSERT INTO base VALUES (?, ?)').run(...withChecksum(base));
     return base;
   }
-  // The changes of the first blocks may all be there. The caller's comparison of the state root decides.
+  // Try without the base state, since the changes of the first blocks may all be present. The caller verifies
+  // the state root.
   fresh.exec('DELETE FROM state');
   return 0;
 }
@@ -78,7 +79,10 @@ const BASE_HEIGHT = `SELECT coalesce(
   (SELECT height FROM base), (SELECT min(height) - 1 FROM changes), (SELECT max(height) FROM blocks)
 ) AS height`;
 
-/** A block that changed nothing has no row, so a damaged row casts doubt on every height after the last intact one. */
+/**
+ * A block that changed nothing has no row, so after a damaged row, no height beyond the last intact one can
+ * be trusted.
+ */
 function endOfIntactChanges(old: DatabaseSync): number {
   let last = 0;
   const isIntact = tryScan(

@@ -12,9 +12,9 @@ export const COMPACTED_FILE = 'compacted.sqlite';
 export const BLOCKS_PER_WRITE = 16;
 
 /**
- * Whether a node does its maintenance before the block of this height. It is the same on every node, because
- * a quorum waits for its slowest member: four nodes that pause together delay one block, but in turn they
- * delay four.
+ * Whether a node runs maintenance before the block at this height. All nodes use the same heights, because a
+ * quorum waits for its slowest member: four nodes that pause together delay one block, whereas pausing in
+ * turn would delay four.
  */
 export const isMaintenanceHeight = (height: number): boolean => height % (BLOCKS_PER_WRITE - 1) === 0;
 
@@ -83,7 +83,7 @@ const FIFTH_SCHEMA = `
   INSERT INTO row_counts VALUES ((SELECT count(*) FROM recent), (SELECT count(*) FROM private));
 `;
 
-/** The statements that lead from each version to the next. */
+/** The statements that migrate each version to the next. */
 export const MIGRATIONS = [FIRST_SCHEMA, SECOND_SCHEMA, THIRD_SCHEMA, FOURTH_SCHEMA, FIFTH_SCHEMA];
 
 export const schemaVersionOf = (database: DatabaseSync): number =>
@@ -101,7 +101,8 @@ export function migratePageSize(database: DatabaseSync): void {
     // The page size cannot be changed in WAL mode.
     database.exec(`PRAGMA journal_mode = DELETE; PRAGMA page_size = ${PAGE_BYTES}; VACUUM`);
   } catch {
-    // Somebody is reading the database, or the disk has no room for a copy. The old page size still works.
+    // Another process is reading the database, or the disk has no room for a copy. The old page size still
+    // works.
   } finally {
     database.exec('PRAGMA journal_mode = WAL');
   }
@@ -113,7 +114,7 @@ export function migrate(database: DatabaseSync): void {
   if (version < 0 || version > LEDGER_SCHEMA_VERSION)
     throw new StorageError('schema-unknown', { facts: { version, known: LEDGER_SCHEMA_VERSION } });
   database.function('checksum_of', { varargs: true }, checksumOf);
-  // One transaction that includes the version, so that a crash leaves all of the migration or none of it.
+  // Set the version in the same transaction, so that the migration is atomic across a crash.
   const tables = MIGRATIONS.slice(version).join('');
   database.exec(`BEGIN IMMEDIATE; ${tables} PRAGMA user_version = ${LEDGER_SCHEMA_VERSION}; COMMIT;`);
 }

@@ -78,22 +78,22 @@ export interface LedgerStore {
   delete(namespace: string, key: Uint8Array): void;
   /** Sets rows, or removes them with null, in one transaction and so with one disk sync. */
   update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
-  /** As `update`, over several namespaces. It is atomic across a crash. */
+  /** Like `update`, but across several namespaces. It is atomic across a crash. */
   write(rows: Iterable<PrivateRow>): void;
   /**
-   * As `write`, without waiting for the disk. The rows are readable at once, and reach the disk together with
-   * the next `write` or a few blocks later. Use it for data that can be derived from the chain again or was
-   * promised to nobody.
+   * Like `write`, but does not wait for the disk. The rows are readable at once, and reach the disk with the
+   * next `write` or a few blocks later. Use it for data that can be derived from the chain again or need not
+   * be durable.
    */
   writeSoon(rows: Iterable<PrivateRow>): void;
   /**
-   * Increases whenever deferred rows are written. Rows deferred while it has one value reach the disk
-   * atomically.
+   * A counter that increases whenever deferred rows are written. Rows deferred under the same value reach the
+   * disk atomically.
    */
   readonly timesWritten: number;
   /** Resolves when all earlier commits and writes are on disk. @throws StorageError `write-failed` */
   synced(): Promise<void>;
-  /** As `synced`, and also for earlier calls of `writeSoon`. */
+  /** Like `synced`, but also covers earlier calls to `writeSoon`. */
   allSynced(): Promise<void>;
   /** The rows of a namespace, in key order. */
   list(namespace: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
@@ -166,8 +166,8 @@ class SqliteLedgerStore implements LedgerStore {
     if (commit.height !== expected) {
       throw new StorageError('height-out-of-order', { facts: { expected, height: commit.height } });
     }
-    // Flush before appending the block, which is not on disk yet. A young ledger flushes with every block,
-    // because its rows are needed to detect a lost part of the disk.
+    // Flush before appending the block, which is not on disk yet. A new ledger flushes with every block,
+    // because its rows are needed to detect data loss.
     const isDue = expected <= BLOCKS_PER_WRITE || isMaintenanceHeight(expected);
     if (isDue || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
       this.#unsynced(() => this.#rows.write([]));
@@ -409,7 +409,8 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
   try {
     database.exec(`PRAGMA page_size = ${PAGE_BYTES}`);
     database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA trusted_schema = OFF;');
-    // On macOS a plain sync leaves the data in the drive's cache; elsewhere these change nothing.
+    // On macOS, a plain sync leaves the data in the drive's cache. On other systems these pragmas have no
+    // effect.
     database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
     database.exec('PRAGMA secure_delete = ON');
     migratePageSize(database);
@@ -422,7 +423,7 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
   }
 }
 
-/** Tells the listener if an error means damage, and returns the error to throw. */
+/** Notifies the listener if an error indicates damage, and returns the error to throw. */
 function reported(cause: unknown, directory: string, onDamage: DamageListener | undefined): unknown {
   const error = asDatabaseDamage(cause, join(directory, DATABASE_FILE));
   if (error instanceof DamageError) onDamage?.(error.damage);

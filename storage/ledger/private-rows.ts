@@ -5,15 +5,15 @@ import { SortedMap } from './sorted-map.ts';
 
 /** Size of the row log at which its rows move to the table. A larger log costs memory and start-up time. */
 const ROW_LOG_BYTES_MAX = 16 * 1024 * 1024;
-/** Size of the deferred rows at which they should be written. */
+/** Size at which the deferred rows should be written. */
 const SOON_BYTES_MAX = 1024 * 1024;
 /** Rows moved to the table for each row written, so that moving ends long before the log is full again. */
 const PLACED_WITH_EACH = 4;
 const PLACED_MIN = 32;
 const ABSENT_NAMES_MAX = 16_384;
 /**
- * How much faster the old log is dropped if the new part is already full. Otherwise each cycle would outlast
- * the last.
+ * Speed-up factor for dropping the old log when the new part is already full. Without it, each cycle would
+ * take longer than the last.
  */
 const DROPPED_WITH_EACH = 4;
 /** Limits for one call of `settle`, which takes a few tenths of a second. */
@@ -93,7 +93,7 @@ export class PrivateRows {
     return [key as Uint8Array, value as Uint8Array];
   }
 
-  /** As `LedgerStore.range`. A negative limit means no limit. */
+  /** Like `LedgerStore.range`. A negative limit means no limit. */
   range(namespace: string, prefix: Uint8Array, limit: number, from: Uint8Array): [Uint8Array, Uint8Array][] {
     const found: [Uint8Array, Uint8Array][] = [];
     if (limit === 0) return found;
@@ -132,7 +132,7 @@ export class PrivateRows {
     return this.#moving?.areAllThere === false;
   }
 
-  /** Number of writes so far. Rows deferred while it has one value are written in one transaction. */
+  /** Number of writes so far. Rows deferred under the same value are written in one transaction. */
   get timesWritten(): number {
     return this.#timesWritten;
   }
@@ -149,7 +149,7 @@ export class PrivateRows {
     return this.#deferredBytes > SOON_BYTES_MAX;
   }
 
-  /** Writes the deferred rows, and then these. */
+  /** Writes the deferred rows, followed by the given rows. */
   write(later: readonly PrivateRow[]): void {
     for (const [namespace, key, value] of later) this.#change(nameOf(namespace, key), value && textOf(value));
     const rows = [...this.#deferred.values(), ...later];
@@ -251,7 +251,7 @@ export class PrivateRows {
 
   /**
    * Drops about as many bytes from the log as are appended, so that it reuses the same pages. The oldest
-   * entries go first, so whatever a crash leaves still ends with the newest value of each key.
+   * entries go first, so after a crash the log still ends with the newest value of each key.
    */
   #drop(through: number, bytes: number): void {
     const oldest = this.#prepare(

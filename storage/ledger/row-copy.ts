@@ -6,7 +6,8 @@ import { PAGE_BYTES } from './ledger-schema.ts';
 /** Approximate bytes committed in each step, which bounds the work that an interruption loses. */
 export const STEP_BYTES = 8 * 1024 * 1024;
 /**
- * Maximum rows in a step. Rows vary from megabytes to nothing, so the size of earlier ones is a poor guide.
+ * Maximum rows in a step. Rows range from empty to megabytes, so earlier rows do not predict the size of
+ * later ones.
  */
 const STEP_ROWS_MAX = 16_384;
 const BUSY_TIMEOUT_MS = 10_000;
@@ -14,7 +15,8 @@ const BUSY_TIMEOUT_MS = 10_000;
 const COPYING = 'copying';
 
 /**
- * The copy's size so far, and the size of the source's used pages, which the copy exceeds slightly at most.
+ * The copy's size so far, and the size of the source's used pages. The finished copy is at most slightly
+ * larger than that.
  */
 export interface CopyStep {
   readonly bytes: number;
@@ -108,10 +110,7 @@ function* copyTable(copy: DatabaseSync, table: string, stepBytes: number): Gener
   }
 }
 
-/**
- * Identifies the file's contents. Null while the write-ahead log holds part of them, since they cannot be
- * identified then.
- */
+/** A fingerprint of the file's contents. Null while part of them is still in the write-ahead log. */
 function stampOf(file: string): string | null {
   if ((statSync(`${file}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0) return null;
   const { dev, ino, size, mtimeNs } = statSync(file, { bigint: true });

@@ -3,9 +3,14 @@ import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 /** A row that is private to this node. A null value removes it. */
 export type PrivateRow = readonly [namespace: string, key: Uint8Array, value: Uint8Array | null];
 
-/** The first byte of compressed rows. No namespace is that long, so it cannot be a length. */
+/**
+ * The first byte of compressed rows. No namespace is 255 bytes long, so it cannot be mistaken for a length.
+ */
 const COMPRESSED = 0xff;
-/** Shorter input is mostly hashes, and setting up the compressor takes longer than writing it. */
+/**
+ * Shorter input is not compressed: it is mostly hashes, and setting up the compressor takes longer than
+ * writing it.
+ */
 const COMPRESSED_BYTES_MIN = 1024;
 const FAST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 

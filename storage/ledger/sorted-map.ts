@@ -1,6 +1,6 @@
 /** Maximum keys in a run, which bounds how many an insertion has to shift. */
 const RUN_KEYS_MAX = 512;
-/** New keys are inserted in batches, because one at a time each would load the runs from memory again. */
+/** New keys are inserted in batches, because each single insertion would load the runs from memory again. */
 const UNSORTED_MAX = 256;
 
 /** A map with string keys that can be iterated in key order from any key. */

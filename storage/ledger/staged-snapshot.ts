@@ -25,7 +25,7 @@ export class StagedSnapshot {
     this.#transact = transact;
   }
 
-  /** The rows from a key on, up to another one if it is given. Undefined if they exceed `bytesMax`. */
+  /** The rows from `from` up to the optional key `to`. Undefined if they exceed `bytesMax`. */
   between(from: Uint8Array, to: Uint8Array | undefined, bytesMax: number): StateRow[] | undefined {
     const select = this.#database.prepare(
       `SELECT key, value FROM coming WHERE key >= ? ${to ? 'AND key < ?' : ''} ORDER BY key`,
@@ -85,8 +85,8 @@ export class StagedSnapshot {
   }
 
   /**
-   * Makes the staged pages the ledger's, after `takeRows` has committed and the old pages are closed. If a
-   * crash comes first, the outdated pages are rebuilt.
+   * Makes the staged pages the ledger's pages, after `takeRows` has committed and the old pages are closed.
+   * After an earlier crash, the outdated pages are rebuilt.
    */
   takePages(): void {
     if (this.#pages === undefined) return;
@@ -105,8 +105,8 @@ export class StagedSnapshot {
   }
 
   /**
-   * Deletes without overwriting, which would write a whole state to the log. Every node and the chain have
-   * these rows.
+   * Deletes without `secure_delete`, which would write a whole state to the log. These rows are not private:
+   * every node and the chain have them.
    */
   #dropping(sql: string): void {
     this.#database.exec('PRAGMA secure_delete = FAST');

@@ -23,8 +23,9 @@ const SCRATCH_BYTES = 16 * SLOT_BYTES;
 /** The mark of heads and of the free list's pages; see `read`. */
 const OWN_MARK = 0x50485253;
 /**
- * Page numbers that the free list names directly. It is rewritten with every save, and serving a large snapshot holds back
- * millions of pages. Further numbers go into bundles: pages of one slot that list them, and are themselves listed negated.
+ * Maximum page numbers that the free list holds directly. The list is rewritten with every save, and serving
+ * a large snapshot can keep millions of pages reserved. Further numbers go into bundles: one-slot pages that
+ * list them, and whose own numbers are listed negated.
  */
 const LISTED_MAX = 65_536;
 const BUNDLE_NUMBERS_MAX = (SLOT_BYTES - FRAME_BYTES) / 8 - 1;
@@ -46,7 +47,7 @@ const NOTHING: Head = { turn: 0, height: 0, free: 0, slots: HEADS, name: new Uin
 
 interface StatePagesOptions {
   readonly onDamage?: DamageListener | undefined;
-  /** For checks: damage is thrown, and the file is left as it is. */
+  /** Used by checks: damage throws an error, and the file is left unchanged. */
   readonly isReadOnly?: boolean;
   readonly listedMax?: number;
 }
@@ -73,7 +74,7 @@ export class StatePages {
   #slots: number;
   /** Free pages, by their number of slots. */
   readonly #free = new Map<number, number[]>();
-  /** Saves whose heads are not on disk yet, so that their obsolete pages are still needed. */
+  /** Saves whose heads are not on disk yet. Their obsolete pages are still needed. */
   #unsaved: StateSave[] = [];
   /** Saves whose obsolete pages become free when their readers are gone, oldest first. */
   #waiting: StateSave[] = [];
@@ -96,7 +97,7 @@ export class StatePages {
     if (this.#head.free !== 0) this.#release(decodeNumbers(this.read(this.#head.free, OWN_MARK)));
   }
 
-  /** The state that was saved last; height 0 when none was. */
+  /** The last saved state; its height is 0 if there is none. */
   get saved(): { readonly height: number; readonly name: Uint8Array } {
     return this.#head;
   }
@@ -173,7 +174,7 @@ export class StatePages {
       });
   }
 
-  /** As `save`, but durable when it returns. */
+  /** Like `save`, but durable when it returns. */
   saveNow(save: StateSave): void {
     const head = this.#headOf(save);
     fdatasyncSync(this.#file);
@@ -209,7 +210,7 @@ export class StatePages {
     let obsolete = [...save.obsolete, ...this.#opened.splice(0), ...(list === 0 ? [] : [list])];
     while (obsolete.length > Math.max(1, room)) obsolete = this.#bundle(obsolete);
     const numbers = [...this.#listed(), ...obsolete];
-    // The list may take a free page for itself.
+    // The free list may itself use a free page.
     const free = this.#take(slotsFor(8 * (1 + numbers.length)));
     this.#writeSlots(
       Math.floor(free / SLOTS_MAX),

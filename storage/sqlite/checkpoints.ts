@@ -7,8 +7,8 @@ import { Worker } from 'node:worker_threads';
  */
 const LOG_BYTES_MAX = 16 * 1024 * 1024;
 /**
- * At this multiple of the limit, SQLite checkpoints during a write, in case the thread has failed or cannot
- * keep up.
+ * At this multiple of the limit, SQLite checkpoints during a write, in case the worker thread has failed or
+ * cannot keep up.
  */
 const LONGEST = 4;
 /** Size of the header before each page in the log. */

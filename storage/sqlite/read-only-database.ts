@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 const BUSY_TIMEOUT_MS = 10_000;
 
 export interface ReadOptions {
-  /** No process writes the database meanwhile. Reading then leaves no `-wal` or `-shm` file behind. */
+  /** Set this if no process is writing the database. Reading then leaves no `-wal` or `-shm` file behind. */
   readonly isAtRest?: boolean | undefined;
 }
 

@@ -21,13 +21,16 @@ export const CHECKED_TABLES = {
 } as const;
 export type CheckedTable = keyof typeof CHECKED_TABLES;
 
-/** Covers each column's type and length too, which SQLite keeps apart from its bytes. Signed, so that it takes four bytes. */
+/**
+ * Also covers each column's type and length, which SQLite stores separately from its bytes. The result is
+ * signed, so that it fits in four bytes.
+ */
 export function checksumOf(...columns: (Column | undefined)[]): number {
   let sum = 0;
   for (const column of columns) {
     const data = column instanceof Uint8Array ? column : `${typeof column} ${column}`;
     sum = (sum + data.length + 1) >>> 0;
-    // zlib resets the sum for an empty array that has no memory.
+    // zlib resets the sum when given an empty array without a backing buffer.
     if (data.length > 0) sum = crc32(data, sum);
   }
   return sum | 0;
@@ -43,7 +46,7 @@ export const isRowIntact = (table: CheckedTable, row: Row): boolean =>
 export function verifyRow<T extends Row | undefined>(database: DatabaseSync, table: CheckedTable, row: T): T {
   if (row === undefined || isRowIntact(table, row)) return row;
   const label = String(row['number'] ?? row['height'] ?? row['room'] ?? '');
-  // A damaged label may have run into the key.
+  // A damaged label may include bytes of the key, so report it only if it looks valid.
   throw tableDamage(database, table, /^[\w-]{1,32}$/.test(label) ? `row ${label}` : 'one row');
 }
 

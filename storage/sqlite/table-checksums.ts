@@ -1,9 +1,9 @@
 /**
- * Checksums for the rows of a small SQLite database, kept in one table beside the others. Each row has a digest there, so a
- * changed row lacks its digest, and a vanished row leaves one too many. Temporary triggers keep the digests current: the
- * tables stay as earlier releases know them, and the code that writes them needs no care.
- *
- * A digest covers the names of the table and its columns, so a migration that changes those must compute it again.
+ * Checksums for the rows of a small SQLite database, kept in a separate table. Each row has a digest there,
+ * so a changed row has no matching digest, and a missing row leaves an extra one. Temporary triggers keep the
+ * digests current, so the tables stay compatible with earlier releases and the code that writes them needs no
+ * changes. A digest covers the names of the table and its columns, so a migration that changes those must
+ * recompute it.
  */
 import { hash } from 'node:crypto';
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite';
@@ -12,13 +12,19 @@ import type { Row } from './row-checksum.ts';
 const TABLE = 'checksums';
 const DIGEST_BYTES = 12;
 
-/** A row that does not match its checksum, or a table that has lost one. The message names no key or contents. */
+/**
+ * Thrown for a row that does not match its checksum, or a table that has lost a row. The message includes no
+ * keys or contents.
+ */
 export class RowDamage extends Error {}
 
 export const hasChecksums = (database: DatabaseSync): boolean =>
   database.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?').get(TABLE) !== undefined;
 
-/** Keeps the checksums current for every write through this connection. The rows of an earlier release get theirs here. */
+/**
+ * Maintains the checksums for every write through this connection. It also adds checksums for rows from an
+ * earlier release.
+ */
 export function maintainChecksums(database: DatabaseSync): void {
   database.function('row_digest', { varargs: true }, digestOf);
   // Without this, the row that REPLACE removes fires no trigger.
@@ -47,7 +53,7 @@ export function maintainChecksums(database: DatabaseSync): void {
         BEGIN DELETE FROM ${TABLE} WHERE digest = ${digest('old')}; END`);
 }
 
-/** Returns the test for a row of `SELECT *`. */
+/** Returns a function that verifies a row from `SELECT *`. */
 export function createRowVerifier(database: DatabaseSync): (table: string, row: Row) => boolean {
   const select = database.prepare(`SELECT 1 FROM ${TABLE} WHERE digest = ?`);
   return (table, row) =>
