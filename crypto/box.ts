@@ -18,14 +18,14 @@ const AEAD_TAG_BYTES = 16;
 /** The bytes that a box adds to its plaintext: version, capsule, key commitment, signature and AEAD tag. */
 export const BOX_OVERHEAD_BYTES = 1 + KEM_BYTES + COMMITMENT_BYTES + SIGNATURE_BYTES + AEAD_TAG_BYTES;
 
-/** 16 MiB: boxes carry keys and terms, not documents. */
+/** The limit is 16 MiB, since boxes carry keys and terms rather than documents. */
 export const BOX_PLAINTEXT_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface SealBoxInit {
   readonly sender: { readonly id: Uint8Array; readonly secretKey: Uint8Array };
   /** X-Wing public key, 1216 bytes. */
   readonly recipientSeal: Uint8Array;
-  /** The context to which the box is bound. It does not open in any other. */
+  /** The context to which the box is bound. The box does not open in any other context. */
   readonly context: Uint8Array;
   readonly plaintext: Uint8Array;
 }
@@ -52,7 +52,7 @@ export interface UnsealedBox {
   readonly message: Uint8Array;
 }
 
-/** Nonce, key and commitment of one box; the key is used once, so the nonce may be derived as well. */
+/** Derives a box's nonce, key and commitment. The key is used only once, so a derived nonce is safe. */
 function boxKeys(shared: Uint8Array, parts: readonly Uint8Array[]) {
   const output = kdf(DOMAIN.box, shared, parts, 32 + 24 + COMMITMENT_BYTES);
   return { key: output.subarray(0, 32), nonce: output.subarray(32, 56), commitment: output.subarray(56) };
@@ -79,8 +79,8 @@ export function sealBox(backend: Backend, init: SealBoxInit): Uint8Array {
 }
 
 /**
- * Opens a box of at least 1233 bytes to its plaintext (SCHEME 2); throws CryptoError('open-failed') whatever is
- * wrong.
+ * Opens a box of at least 1233 bytes and returns its plaintext (SCHEME 2). Throws CryptoError('open-failed')
+ * for any failure.
  */
 export function openBox(backend: Backend, init: OpenBoxInit): Uint8Array {
   const { plaintext, signature, message } = unsealBox(init);
@@ -104,7 +104,7 @@ export function unsealBox(init: UnsealBoxInit): UnsealedBox {
     try {
       return unsealOrThrow(attempt);
     } catch {
-      // Damaged, or sealed to another key.
+      // The box is damaged, or sealed to another key.
     }
   }
   throw new CryptoError('open-failed');

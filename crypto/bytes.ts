@@ -13,7 +13,7 @@ export function utf8(text: string): Uint8Array {
   return bytes;
 }
 
-/** One array of bytes holding all parts in order: the `|` of SCHEME 1. Never throws. */
+/** Concatenates byte arrays: the `|` of SCHEME 1. Never throws. */
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const part of parts) length += part.length;
@@ -38,8 +38,8 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 /**
- * Lexicographic order of unsigned bytes, a proper prefix first: negative, zero or positive. The order of keys of one
- * length in canonical CBOR (RFC 8949, 4.2.1). Never throws.
+ * Compares unsigned bytes lexicographically, with a proper prefix first, and returns a negative, zero or
+ * positive number. This is the order of equal-length keys in canonical CBOR (RFC 8949, 4.2.1). Never throws.
  */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length);
@@ -79,7 +79,10 @@ export function uint32(value: number): Uint8Array {
   return Uint8Array.of(value >>> 24, value >>> 16, value >>> 8, value);
 }
 
-/** The `u64` of SCHEME 1: big-endian, 8 bytes, of a safe integer. Throws CryptoError('input-invalid') for any other. */
+/**
+ * The `u64` of SCHEME 1: a safe integer as 8 big-endian bytes. Throws CryptoError('input-invalid') for any
+ * other value.
+ */
 export function uint64(value: number): Uint8Array {
   if (!Number.isSafeInteger(value) || value < 0) {
     throw new CryptoError('input-invalid', 'not an unsigned safe integer');
@@ -149,8 +152,8 @@ export function toBase64Url(bytes: Uint8Array): string {
 }
 
 /**
- * Bytes of strict base64url (RFC 4648, 5): no padding, no other alphabet, unused bits zero; throws
- * CryptoError('encoding').
+ * Decodes strict base64url (RFC 4648, 5) into bytes: no padding, no other alphabet, and unused bits must be
+ * zero. Throws CryptoError('encoding').
  */
 export function fromBase64Url(text: string): Uint8Array {
   if (text.length % 4 === 1) throw new CryptoError('encoding', 'not base64url');

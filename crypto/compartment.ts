@@ -19,10 +19,10 @@ export interface CompartmentName {
   readonly period: string;
 }
 
-/** The keys that the patient and her custodians can derive. */
+/** The keys that the patient and the patient's custodians can derive. */
 export interface Compartment {
   readonly name: CompartmentName;
-  /** The opening scalar. Never leaves the patient's side. */
+  /** The opening scalar. Only the patient and custodians ever hold it. */
   readonly a: Uint8Array;
   /** A = a*G. */
   readonly A: Uint8Array;

@@ -18,7 +18,10 @@ export const CRYPTO_ERROR_CODES = [
 
 export type CryptoErrorCode = (typeof CRYPTO_ERROR_CODES)[number];
 
-/** The error of a failed cryptographic operation. `open-failed` is deliberately the same for every reason an opening fails. */
+/**
+ * The error of a failed cryptographic operation. `open-failed` deliberately does not reveal why decryption
+ * failed.
+ */
 export class CryptoError extends Error {
   override readonly name = 'CryptoError';
   readonly code: CryptoErrorCode;

@@ -1,6 +1,7 @@
 /**
- * Every domain tag of the project. A tag names one use of one primitive; no two uses share one, so that a value
- * made for one purpose can never be taken for another. `phr-mesh/v1/` is the suite: a new suite gets new tags.
+ * All domain separation tags in the project. Each tag identifies one use of one primitive, so that a value
+ * made for one purpose can never be accepted for another. `phr-mesh/v1/` is the suite; a new suite gets new
+ * tags.
  */
 const tag = <const Purpose extends string>(purpose: Purpose): `phr-mesh/v1/${Purpose}` =>
   `phr-mesh/v1/${purpose}`;
@@ -18,7 +19,7 @@ export const DOMAIN = {
   nodeSeal: tag('node-seal'),
   nodePeer: tag('node-peer'),
   nodeId: tag('node-id'),
-  // one person, several institutions
+  // identity matching across institutions
   nodeIdentity: tag('node-identity'),
   identityKey: tag('identity-key'),
   identityInput: tag('identity-input'),

@@ -5,8 +5,8 @@ import { CID, isLink } from './link.ts';
 import { plainCbor } from './plain-cbor.ts';
 
 /**
- * Bytes of canonical DAG-CBOR (SCHEME 1): map keys sorted by length, then bytes; shortest integers; CIDs as links.
- * Throws CryptoError('encoding') for a value without a form.
+ * Encodes a value as canonical DAG-CBOR bytes (SCHEME 1): map keys sorted by length and then by bytes,
+ * shortest integers, and CIDs as links. Throws CryptoError('encoding') for a value that cannot be encoded.
  */
 export function encode(value: unknown): Uint8Array {
   try {
@@ -26,7 +26,10 @@ function mayHaveLinks(bytes: Uint8Array): boolean {
   return false;
 }
 
-/** Nothing follows links in a form other than that of `linkOf`, so decoding rejects them. */
+/**
+ * Whether a value has a link that `linkOf` would not produce. Such links are never followed, so decoding
+ * rejects them.
+ */
 function hasForeignLink(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false;
   const cid = CID.asCID(value);

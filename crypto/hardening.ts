@@ -56,7 +56,7 @@ export interface Hardening {
 
 /**
  * Verifies and unblinds an evaluation, giving a tag of 32 bytes (SCHEME 7).
- * @throws CryptoError `evaluation-invalid` unless it was made with the key behind `publicKey`
+ * @throws CryptoError `evaluation-invalid` unless it was made with the secret key of `publicKey`
  */
 export function finishHardening(
   blinded: BlindedIdentity,

@@ -26,9 +26,9 @@ export const IDENTITY_PROOF_BYTES = 64;
 export const IDENTITY_INPUTS_MAX = 2;
 
 export interface IdentityKeys {
-  /** 32 bytes, a scalar: whoever has it can test guesses against this institution's tags. */
+  /** A 32-byte scalar. Anybody who has it can test guesses against this institution's tags. */
   readonly secretKey: Uint8Array;
-  /** 32 bytes, an element; published once. */
+  /** A 32-byte group element, which is published once. */
   readonly publicKey: Uint8Array;
 }
 
@@ -39,7 +39,7 @@ export interface BlindedIdentity {
   readonly blinded: Uint8Array;
 }
 
-/** Points multiplied by the institution's key, in the order asked, and one proof (64 bytes) for all of them. */
+/** Points multiplied by the institution's key, in request order, and one proof (64 bytes) for all of them. */
 export interface IdentityEvaluation {
   readonly evaluated: readonly Uint8Array[];
   readonly proof: Uint8Array;
@@ -99,8 +99,8 @@ export function evaluateIdentities(
 }
 
 /**
- * The institution's tags of the inputs, 32 bytes each, the same whoever asks (SCHEME 9).
- * @throws CryptoError `evaluation-invalid` unless the evaluation was made with the key behind `publicKey`
+ * The institution's tags for the inputs, 32 bytes each. They do not depend on the requester (SCHEME 9).
+ * @throws CryptoError `evaluation-invalid` unless the evaluation was made with the secret key of `publicKey`
  */
 export function identityTags(
   items: readonly BlindedIdentity[],

@@ -43,7 +43,7 @@ export function sealPadded(
   return concatBytes(salt, commitment, xchacha20poly1305(key, nonce).encrypt(padded));
 }
 
-/** The content; undefined for another key and a damaged box alike. Never throws. */
+/** Opens a box. Returns undefined if the key is wrong or the box is damaged. Never throws. */
 export function openPadded(boxKey: PaddedBoxKey, box: Uint8Array): Uint8Array | undefined {
   const { key, nonce, commitment } = deriveKeys(boxKey, box.subarray(0, SALT_BYTES));
   if (!equalBytes(commitment, box.subarray(SALT_BYTES, HEAD_BYTES))) return undefined;

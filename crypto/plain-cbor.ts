@@ -158,7 +158,7 @@ function encode(value: unknown): Uint8Array | undefined {
   try {
     return writeValue(value, 0) && length <= target.length ? target.slice(from, length) : undefined;
   } finally {
-    // The bytes may be secret.
+    // Wipe the buffer, since the bytes may be secret.
     target.fill(0, from, length);
     length = from;
   }

@@ -37,7 +37,7 @@ export function nonzeroScalarFromBytes(bytes: Uint8Array): bigint {
   return nonzeroScalar(scalarFromBytes(bytes));
 }
 
-/** The same reduced scalar; throws CryptoError('scalar-invalid') for zero. */
+/** Returns the reduced scalar unchanged; throws CryptoError('scalar-invalid') for zero. */
 export function nonzeroScalar(value: bigint): bigint {
   if (value === 0n) throw new CryptoError('scalar-invalid', 'zero');
   return value;

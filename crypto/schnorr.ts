@@ -20,7 +20,10 @@ export interface Claim {
 
 interface ProofContext {
   readonly tag: DomainTag;
-  /** What the proof is bound to besides bases and images, which are always part of the challenge. */
+  /**
+   * The data that the proof is bound to, in addition to the bases and images, which are always part of the
+   * challenge.
+   */
   readonly statement: Uint8Array;
 }
 
@@ -70,7 +73,9 @@ export function prove(
   return concatBytes(challenge, ...responses);
 }
 
-/** True when the proof holds for every claim. Never throws: a malformed point or scalar is a false proof. */
+/**
+ * True if the proof holds for every claim. Never throws: a malformed point or scalar makes the proof invalid.
+ */
 export function verifyProof(
   backend: Backend,
   context: ProofContext,

@@ -13,7 +13,10 @@ import { wordsOf } from './sha256-words.ts';
 /** The number of words in a key, and in each result of `searchTagsOf`, whose first four words are the tag. */
 export const LANE_KEY_WORDS = 8;
 
-/** The index key `ix` (SCHEME 3) of a category's generation, seed of 32 bytes, in each of the periods. Never throws. */
+/**
+ * The index key `ix` (SCHEME 3) for each period of a category's generation, from its seed of 32 bytes. Never
+ * throws.
+ */
 export function indexKeysOf(
   { category, generation, seed }: { category: string; generation: number; seed: Uint8Array },
   periods: readonly string[],
@@ -26,7 +29,9 @@ export function indexKeysOf(
   return prfOfEach(seeds, DOMAIN.index);
 }
 
-/** `laneIndexKey` (SCHEME 3) of one writer, id of 32 bytes, under each index key. Never throws. */
+/**
+ * `laneIndexKey` (SCHEME 3) of one writer under each index key. The writer's id has 32 bytes. Never throws.
+ */
 export function laneIndexKeysOf(indexKeys: Int32Array, writer: Uint8Array): Int32Array {
   return prfOfEach(indexKeys, DOMAIN.laneIndex, writer);
 }

@@ -35,7 +35,10 @@ const PREFIX_ALIASES: readonly (readonly [alias: string, prefix: string])[] = [
 const PASSES_MAX = 8;
 
 const RENAMED_PREFIXES = PREFIX_ALIASES.flatMap(([alias, prefix]) => (alias === prefix ? [] : alias));
-/** Keywords that `fold` leaves alone, as most are: printable ASCII without capitals, spaces, `|` or a renamed prefix. */
+/**
+ * Matches the keywords that `fold` leaves unchanged, as it does most: printable ASCII without capitals,
+ * spaces, `|` or a renamed prefix.
+ */
 const ALREADY_NORMAL = new RegExp(
   `^(?!(?:${RENAMED_PREFIXES.join('|')}):)[!-@[-{}~]{1,${KEYWORD_BYTES_MAX}}$`,
 );

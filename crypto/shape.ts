@@ -12,8 +12,8 @@ function refuse(field: string, expected: string): never {
 }
 
 /**
- * A map with exactly these keys (SCHEME 1); throws CryptoError('encoding') for a missing or an unknown one. Bounded
- * by the bytes that `decode` took.
+ * A map with exactly these keys (SCHEME 1); throws CryptoError('encoding') for a missing or unknown key. Its
+ * size is bounded by the bytes that `decode` accepted.
  */
 export function expectMap<const Key extends string>(
   value: unknown,
@@ -60,7 +60,10 @@ export function expectText(value: unknown, lengthMax: number, field: string): st
   return value;
 }
 
-/** A list of `min..max` items, bounded by the bytes that `decode` took (SCHEME 1); throws CryptoError('encoding'). */
+/**
+ * A list of `min..max` items, bounded by the bytes that `decode` accepted (SCHEME 1); throws
+ * CryptoError('encoding').
+ */
 export function expectList(value: unknown, min: number, max: number, field: string): readonly unknown[] {
   if (!Array.isArray(value) || value.length < min || value.length > max) {
     return refuse(field, `a list of ${min}..${max}`);

@@ -20,7 +20,10 @@ const SMALL_ORDER_Y = new Set([
  */
 const DOUBTFUL_ENDS = new Set([...SMALL_ORDER_Y].map((y) => Number.parseInt(y.slice(-4), 16)));
 
-/** A canonical y (below the field prime) that is not the y of a point of small order, with any sign bit. */
+/**
+ * Whether y is canonical (below the field prime) and does not belong to a point of small order. The sign bit
+ * is ignored.
+ */
 function isAcceptablePoint(bytes: Uint8Array): boolean {
   const end = (bytes[31] ?? 0) & 0x7f;
   if (!DOUBTFUL_ENDS.has(((bytes[30] ?? 0) << 8) | end)) return true;

@@ -17,7 +17,7 @@ export interface Conversion {
   readonly proof: Uint8Array;
 }
 
-/** The access request that a conversion answers. Its proof is valid for no other. */
+/** The access request that a conversion answers. The proof is not valid for any other request. */
 export interface ConversionContext {
   readonly chainId: Hash;
   readonly grantId: Hash;

@@ -1,6 +1,7 @@
 /**
- * A key generation: one random secret, from which the seed of every category follows (SCHEME 11). The ledger keeps a
- * commitment to each secret, so nobody can pass off another one. Never use a secret for a second attempt to start.
+ * A key generation: one random secret, from which the seed of every category is derived (SCHEME 11). The
+ * ledger keeps a commitment to each secret, so nobody can substitute another. Never reuse a secret when
+ * retrying `keyring.start`.
  */
 import { equalBytes, uint32, utf8, xorBytes } from '../bytes.ts';
 import { CryptoError } from '../crypto-error.ts';
@@ -11,7 +12,7 @@ export type Scope = 'full' | 'summary';
 /** 32 bytes for each scope. */
 export type ScopedBytes = Readonly<Record<Scope, Uint8Array>>;
 
-/** The public facts of a generation, as the ledger has them. Ids are 32 bytes. */
+/** A generation's public data, as stored on the ledger. Ids are 32 bytes. */
 export interface Generation {
   readonly chainId: Uint8Array;
   readonly patient: Uint8Array;
@@ -37,7 +38,7 @@ type GenerationName = Pick<Generation, 'chainId' | 'patient' | 'serial'>;
 
 const SUMMARY_CATEGORIES = new Set(['demographics', 'allergy', 'medication', 'condition', 'emergency']);
 
-/** The narrowest scope that has a category. */
+/** The narrowest scope that includes a category. */
 export const scopeOfCategory = (category: string): Scope =>
   SUMMARY_CATEGORIES.has(category) ? 'summary' : 'full';
 
@@ -74,12 +75,12 @@ export const fitsCommitment = (generation: Generation, scope: Scope, secret: Uin
 const backMask = (later: OpenGeneration, scope: Scope, serial: number): Uint8Array =>
   prf(DOMAIN.generationBack, secretOfScope(later, scope), later.commitments[scope], uint32(serial));
 
-/** Lets whoever has a scope of `later` compute the same scope of `earlier`. */
+/** Creates a back link, which lets anybody who has a scope of `later` compute the same scope of `earlier`. */
 export const sealBackLink = (later: OpenGeneration, earlier: OpenGeneration): BackLink => ({
   serial: earlier.serial,
   ...forEachScope((scope) => xorBytes(secretOfScope(earlier, scope), backMask(later, scope, earlier.serial))),
 });
 
-/** The earlier secret that a link claims for a scope. It counts only if it fits its commitment. */
+/** The earlier secret that a link claims for a scope. The caller must check it against its commitment. */
 export const openBackLink = (later: OpenGeneration, link: BackLink, scope: Scope): Uint8Array =>
   xorBytes(link[scope], backMask(later, scope, link.serial));

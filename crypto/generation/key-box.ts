@@ -13,7 +13,7 @@ export interface KeyBoxReader {
   readonly seal: Uint8Array;
 }
 
-/** The label L that binds a box to its place, 32 bytes. Only a box with two locks has a network key. */
+/** The 32-byte label L that binds a box to its context. Only a box with two locks has a network key. */
 export function boxLabel(
   { chainId, patient, serial, starter, commitments }: Generation,
   {
@@ -40,11 +40,16 @@ const computeBox = (generation: OpenGeneration, reader: KeyBoxReader, salt: Uint
 export const sealKeyBox = (backend: Backend, generation: OpenGeneration, reader: KeyBoxReader): Uint8Array =>
   computeBox(generation, reader, backend.random(SALT_BYTES));
 
-/** Whether the reader will find the generation's secret in this box. It needs no secret key of the reader. */
+/**
+ * Whether this box gives the reader the generation's secret. The check does not need the reader's secret key.
+ */
 export const verifyKeyBox = (generation: OpenGeneration, reader: KeyBoxReader, box: Uint8Array): boolean =>
   equalBytes(box, computeBox(generation, reader, saltOf(box)));
 
-/** The committed secret, opened with the reader's present or a former key; undefined for any other box. Never throws. */
+/**
+ * Opens the committed secret with the reader's current key or a former one. Returns undefined for any other
+ * box. Never throws.
+ */
 export const openKeyBox = (
   generation: Generation,
   { id, seal }: { readonly id: Uint8Array; readonly seal: SealKeyPair },

@@ -16,7 +16,7 @@ const CIPHERTEXT_OFFSET = OWNER_MARK_BYTES + SALT_BYTES;
 const MASKED_OFFSET = CIPHERTEXT_OFFSET + 1120;
 export const BOX_BYTES = MASKED_OFFSET + 32;
 
-/** Turns the inner key w into the mask. With one lock, w is the mask. */
+/** Derives the mask from the inner key w. With only one lock, w itself is the mask. */
 export type SecondLock = (innerKey: Uint8Array, cipherText: Uint8Array) => Uint8Array;
 const NO_SECOND_LOCK: SecondLock = (innerKey) => innerKey;
 
@@ -26,7 +26,7 @@ const cipherTextOf = (box: Uint8Array): Uint8Array => box.subarray(CIPHERTEXT_OF
 const innerKeyOf = (shared: Uint8Array, label: Uint8Array, cipherText: Uint8Array): Uint8Array =>
   kdf(DOMAIN.lockInner, shared, [label, cipherText], 32);
 
-/** The box of 1,208 bytes. `seal` must be a valid X-Wing public key. */
+/** Creates the 1,208-byte box. `seal` must be a valid X-Wing public key. */
 export function lock(
   { owner, secret, label, seal, salt }: Record<'owner' | 'secret' | 'label' | 'seal' | 'salt', Uint8Array>,
   secondLock = NO_SECOND_LOCK,
@@ -54,8 +54,9 @@ export async function openInnerLock(
 }
 
 /**
- * As `openInnerLock`, from an X-Wing seed alone; null for a malformed box. Nodes give out this w for the emergency service's
- * boxes. Unlike the shared secret it is bound to the label, so it is useless for a box that was copied from another patient.
+ * Like `openInnerLock`, but from an X-Wing seed alone; returns null for a malformed box. Nodes release this w
+ * for the emergency service's boxes. Unlike the shared secret, it is bound to the label, so it is useless for
+ * a box that was copied from another patient.
  */
 export function innerKeyFromSeed(seed: Uint8Array, label: Uint8Array, box: Uint8Array): Uint8Array | null {
   if (box.length !== BOX_BYTES) return null;
@@ -72,7 +73,10 @@ export function innerKeyFromSeed(seed: Uint8Array, label: Uint8Array, box: Uint8
 export const unmask = (box: Uint8Array, innerKey: Uint8Array, secondLock = NO_SECOND_LOCK): Uint8Array =>
   xorBytes(box.subarray(MASKED_OFFSET), secondLock(innerKey, cipherTextOf(box)));
 
-/** Opens a box of one lock with a person's present or a former key, and returns the secret that `fits`. */
+/**
+ * Opens a single-lock box with a person's current key or a former one, and returns the secret that `fits`
+ * accepts.
+ */
 export async function openWithAnyKey(
   seal: SealKeyPair,
   box: Uint8Array,

@@ -51,7 +51,9 @@ function compute(
   return { box, label, r, E };
 }
 
-/** Seals the secret of the reader's scope into a box of 1,208 bytes, with a capsule of 128 for the ledger. */
+/**
+ * Seals the secret of the reader's scope into a box of 1,208 bytes, with a 128-byte capsule for the ledger.
+ */
 export function sealLockedBox(
   backend: Backend,
   generation: OpenGeneration,
@@ -65,7 +67,10 @@ export function sealLockedBox(
   return { box, capsule: concatBytes(E, F, proof) };
 }
 
-/** The capsule's E, if its sender knew r when he bound it to this label and box. Never throws. */
+/**
+ * Returns the capsule's E if the proof shows that the sender knew r and bound it to this label and box. Never
+ * throws.
+ */
 export function verifyLockCapsule(
   backend: Backend,
   label: Uint8Array,
@@ -79,7 +84,10 @@ export function verifyLockCapsule(
   return isProven ? E : undefined;
 }
 
-/** Whether the reader and the nodes together will find the secret in this box. It needs no secret key of either. */
+/**
+ * Whether the reader and the nodes together can recover the secret from this box. The check needs no secret
+ * keys.
+ */
 export function verifyLockedBox(
   backend: Backend,
   generation: OpenGeneration,
@@ -90,7 +98,10 @@ export function verifyLockedBox(
   return equalBytes(box, expected.box) && equalBytes(E, expected.E);
 }
 
-/** The box's secret, given its inner key and the nodes' `point = k*E`. It counts only if it fits the commitment. */
+/**
+ * The box's secret, given its inner key and the nodes' `point = k*E`. The caller must check it against the
+ * commitment.
+ */
 export const openLockedBox = ({
   box,
   label,

@@ -7,7 +7,7 @@ import { concatBytes, equalBytes, utf8 } from '../bytes.ts';
 const PREFIX = utf8('phr-keys');
 export const OWNER_MARK_BYTES = PREFIX.length + 32;
 
-/** The mark of 40 bytes for an id of 32. */
+/** The 40-byte mark for a 32-byte id. */
 export const ownerMark = (owner: Uint8Array): Uint8Array => concatBytes(PREFIX, owner);
 
 /** The id of 32 bytes in a block's mark (SCHEME 11); undefined for a block without one. Never throws. */

@@ -1,11 +1,13 @@
-/** The recipient of a disclosure, encrypted for whoever can read the patient's demographics (SCHEME 11). */
+/**
+ * The recipient of a disclosure, encrypted for anybody who can read the patient's demographics (SCHEME 11).
+ */
 import type { Backend } from '../backend/backend.ts';
 import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { openPadded, sealPadded, type PaddedBoxKey } from '../padded-box.ts';
 
 const PADDED_BYTES = 320;
-/** All boxes have one size, so that a length does not tell recipients apart. */
+/** All boxes have the same size, so that the length does not identify the recipient. */
 export const RECIPIENT_BOX_BYTES = PADDED_BYTES + 80;
 
 interface RecipientKey {
@@ -21,14 +23,17 @@ const keyOf = ({ seed, sender }: RecipientKey): PaddedBoxKey => ({
   context: [sender],
 });
 
-/** Seals at most 316 bytes into 400 (SCHEME 11). @throws CryptoError `too-large` */
+/** Seals at most 316 bytes into a 400-byte box (SCHEME 11). @throws CryptoError `too-large` */
 export function sealRecipient(backend: Backend, key: RecipientKey, content: Uint8Array): Uint8Array {
   const box = sealPadded(backend, keyOf(key), content, PADDED_BYTES);
   if (box.length > RECIPIENT_BOX_BYTES) throw new CryptoError('too-large', 'recipient');
   return box;
 }
 
-/** The content of a 400-byte box; undefined for another key and a damaged box alike (SCHEME 11). Never throws. */
+/**
+ * Opens a box of 400 bytes (SCHEME 11). Returns undefined if the key is wrong or the box is damaged. Never
+ * throws.
+ */
 export function openRecipient(key: RecipientKey, box: Uint8Array): Uint8Array | undefined {
   return openPadded(keyOf(key), box);
 }

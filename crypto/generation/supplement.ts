@@ -1,6 +1,6 @@
 /**
- * Blocks with one sealed part for each scope (SCHEME 11): a supplement, which carries what a generation's secret cannot
- * derive, and a chart's checkpoint.
+ * Blocks with one sealed part for each scope (SCHEME 11). They are used for supplements, which carry keys
+ * that cannot be derived from a generation's secret, and for chart checkpoints.
  */
 import type { Backend } from '../backend/backend.ts';
 import { concatBytes, equalBytes, uint32 } from '../bytes.ts';
@@ -29,7 +29,7 @@ export const sealSupplement = (
     sealParts(backend, DOMAIN.generationSupplement, generation, parts),
   );
 
-/** The part of one scope; undefined if it does not open. Throws as `secretOfScope`. */
+/** Opens the part for one scope, or returns undefined if that fails. Throws as `secretOfScope`. */
 export const openSupplement = (
   generation: OpenGeneration,
   marked: Uint8Array,
@@ -39,14 +39,17 @@ export const openSupplement = (
     ? openPart(DOMAIN.generationSupplement, generation, marked.subarray(OWNER_MARK_BYTES), scope)
     : undefined;
 
-/** As `sealSupplement`, but without the owner's mark, for which nodes would keep a replaced checkpoint. */
+/**
+ * Like `sealSupplement`, but without the owner mark, which would make nodes keep a checkpoint after it is
+ * replaced.
+ */
 export const sealCheckpoint = (
   backend: Backend,
   generation: OpenGeneration,
   parts: Record<Scope, Uint8Array>,
 ): Uint8Array => sealParts(backend, DOMAIN.generationCheckpoint, generation, parts);
 
-/** As `openSupplement`, for a checkpoint. */
+/** Like `openSupplement`, for a checkpoint. */
 export const openCheckpoint = (
   generation: OpenGeneration,
   block: Uint8Array,

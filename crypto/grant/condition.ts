@@ -15,7 +15,7 @@ const SHORT_PADDED_BYTES = 4 * 1024;
 const OVERHEAD_BYTES = 80;
 const BOX_BYTES = PADDED_BYTES + OVERHEAD_BYTES;
 
-/** Every category of a selection is shared in every period of it. */
+/** Each selection shares all of its categories in all of its periods. */
 export type GrantCondition = readonly {
   readonly categories: readonly string[];
   readonly months: readonly string[];
@@ -53,7 +53,10 @@ export function sealCondition(
   return box;
 }
 
-/** Opens what `sealCondition` sealed (SCHEME 5). Undefined for another seed, another grant and a damaged box alike; never throws. */
+/**
+ * Opens a box from `sealCondition` (SCHEME 5). Returns undefined if the seed or grant is wrong, or the box is
+ * damaged. Never throws.
+ */
 export function openCondition(conditionKey: ConditionKey, box: Uint8Array): GrantCondition | undefined {
   const isSized = [PADDED_BYTES, SHORT_PADDED_BYTES].includes(box.length - OVERHEAD_BYTES);
   const bytes = isSized ? openPadded(keyOf(conditionKey), box) : undefined;

@@ -14,8 +14,8 @@ import { checkHolders, type ShareHolder } from './share-box.ts';
 import { sealTerms } from './terms.ts';
 
 /**
- * The minimum number of rekeys in a grant, unless `padTo` is given. Grants of one to four compartments look
- * alike.
+ * The minimum number of rekeys in a grant, unless `padTo` is given. Grants of one to four compartments are
+ * indistinguishable.
  */
 const REKEYS_MIN = 4;
 
@@ -24,7 +24,7 @@ export interface CreateGrantInit {
   readonly issuer: PersonKeys;
   readonly patient: Uint8Array;
   readonly delegate: PublicKeys;
-  /** 1 to 64, all different. */
+  /** 1 to 64 distinct compartments. */
   readonly compartments: readonly Compartment[];
   /** t, at most the number of nodes. The nodes must be distinct. */
   readonly threshold: number;
@@ -36,7 +36,7 @@ export interface CreateGrantInit {
   };
   /** 16 bytes; random when absent. */
   readonly nonce?: Uint8Array;
-  /** Number of rekeys, dummies included; the next power of two, at least 4, when absent. */
+  /** Number of rekeys, including dummies. Defaults to the next power of two, and at least 4. */
   readonly padTo?: number;
 }
 

@@ -12,7 +12,7 @@ function sharesContext(grantId: Hash, node: Uint8Array, index: number, rekeys: r
   return hash(DOMAIN.grantShares, grantId, node, uint32(index), frame(...publicParts));
 }
 
-/** All shares of one node in one box, bound to the grant, the node, its index and every commitment. */
+/** Seals all of a node's shares in one box, bound to the grant, the node, its index and every commitment. */
 export function sealShares(
   backend: Backend,
   issuer: PersonKeys,

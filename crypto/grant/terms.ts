@@ -41,11 +41,14 @@ export interface GrantTerms {
 }
 
 export interface OpenedTerms extends GrantTerms {
-  /** To compare with the commitment on the ledger. */
+  /** The commitment to the terms, which the caller compares with the one on the ledger. */
   readonly commitment: Hash;
 }
 
-/** All terms of grants with the same number of rekeys have the same length: content, then zeros. */
+/**
+ * Encodes the terms, padded with zeros so that all grants with the same number of rekeys have the same
+ * length.
+ */
 function encodeTerms(terms: GrantTerms, salt: Uint8Array, rekeyCount: number): Uint8Array {
   const content = encode({
     salt,
@@ -150,8 +153,8 @@ export interface SealTermsInit {
 }
 
 /**
- * Returns the terms as a box for the delegate and a commitment for the ledger. 32 random bytes in the terms
- * make it hiding.
+ * Returns the terms as a box for the delegate and a commitment for the ledger. The terms include 32 random
+ * bytes, which make the commitment hiding.
  */
 export function sealTerms(backend: Backend, init: SealTermsInit): { box: Uint8Array; commitment: Hash } {
   const { issuer, delegate, grantId, terms, rekeyCount } = init;
@@ -184,8 +187,8 @@ export interface OpenTermsInit {
 }
 
 /**
- * Opens a grant's terms (SCHEME 5), 6144 + 320 bytes a rekey and the overhead of a box; throws
- * CryptoError('open-failed') whatever is wrong.
+ * Opens a grant's terms (SCHEME 5). Their size is 6144 bytes, plus 320 per rekey and the box's overhead.
+ * Throws CryptoError('open-failed') for any failure.
  */
 export function openTerms(backend: Backend, init: OpenTermsInit): OpenedTerms {
   const { delegate, issuer, grantId, box } = init;

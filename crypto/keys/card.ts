@@ -1,4 +1,7 @@
-/** A patient's card (SCHEME 12). Its keys have tags of their own, so a card can never sign a transaction or a session. */
+/**
+ * A patient's card (SCHEME 12). Its keys use their own domain tags, so a card can never sign a transaction or
+ * a session.
+ */
 import type { Backend, SignatureKeyPair } from '../backend/backend.ts';
 import { isAcceptablePublicKey } from '../backend/ed25519-strict.ts';
 import { concatBytes, equalBytes } from '../bytes.ts';

@@ -4,7 +4,10 @@ export const SEAL_PUBLIC_KEY_BYTES = 1216;
 const ML_KEM_KEY_BYTES = 1152;
 const ML_KEM_MODULUS = 3329;
 
-/** u-coordinates of X25519 that give the same shared secret to everybody (RFC 7748, 7), top bit cleared. */
+/**
+ * The u-coordinates of X25519 points that give the same shared secret for every private key (RFC 7748, 7),
+ * with the top bit cleared.
+ */
 const X25519_LOW_ORDER = new Set([
   '0000000000000000000000000000000000000000000000000000000000000000',
   '0100000000000000000000000000000000000000000000000000000000000000',
@@ -16,9 +19,9 @@ const X25519_LOW_ORDER = new Set([
 ]);
 
 /**
- * An X-Wing public key that can be sealed to (SCHEME 2): 1184 bytes of ML-KEM-768 whose coefficients are reduced
- * (FIPS 203, 7.2, the modulus check) and 32 bytes of X25519 that are not of low order. Cheap: no group operation.
- * Never throws.
+ * Whether an X-Wing public key can be sealed to (SCHEME 2). It must have 1184 bytes of ML-KEM-768 with
+ * reduced coefficients (FIPS 203, 7.2, the modulus check) and 32 bytes of X25519 that are not of low order.
+ * The check needs no group operation, so it is cheap. Never throws.
  */
 export function isSealPublicKey(key: Uint8Array): boolean {
   if (key.length !== SEAL_PUBLIC_KEY_BYTES) return false;

@@ -25,7 +25,9 @@ export interface SealKeyPair {
   readonly publicKey: Uint8Array;
   /** The 32-byte X-Wing seed. */
   readonly secretKey: Uint8Array;
-  /** Pairs that this one replaced, newest first. Boxes that were sealed to them open too. */
+  /**
+   * The key pairs that this one replaced, newest first. Boxes that were sealed to them can still be opened.
+   */
   readonly former?: readonly SealKeyPair[];
 }
 
@@ -36,7 +38,7 @@ export interface PersonKeys {
   readonly delegate: { readonly public: Uint8Array; readonly secret: Uint8Array };
   readonly publicKeys: PublicKeys;
   readonly root: Uint8Array;
-  /** Keys that the person replaced with these, newest first. */
+  /** The person's previous keys, newest first. */
   readonly former?: readonly PersonKeys[];
 }
 

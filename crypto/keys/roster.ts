@@ -1,6 +1,6 @@
 /**
- * The keys of a team's sealed roster (SCHEME 12). Each comes one way from a team secret, so a receptionist who holds them
- * can read patients' names but opens none of the team's boxes.
+ * The keys of a team's sealed roster (SCHEME 12). Each is derived from a team secret by a one-way function,
+ * so a receptionist who holds them can read patients' names but cannot open the team's boxes.
  */
 import type { Backend } from '../backend/backend.ts';
 import { concatBytes, equalBytes, uint32 } from '../bytes.ts';
@@ -36,7 +36,10 @@ const entryKey = (name: RosterKeyName, key: Uint8Array, patient: Uint8Array): Pa
   context: [...partsOf(name), patient],
 });
 
-/** Encrypts one patient's entry into a multiple of 256 bytes, plus 120. Its mark has nodes erase it with the patient. */
+/**
+ * Encrypts one patient's entry into a multiple of 256 bytes, plus 120. Its owner mark makes nodes erase it
+ * with the patient.
+ */
 export const sealRosterEntry = (
   backend: Backend,
   name: RosterKeyName,
@@ -49,7 +52,10 @@ export const sealRosterEntry = (
     sealPadded(backend, entryKey(name, key, patient), content, ENTRY_STEP_BYTES),
   );
 
-/** The content; undefined for a damaged block and for one of another chain, team, key or patient. Never throws. */
+/**
+ * Opens a roster entry. Returns undefined if the block is damaged or belongs to another chain, team, key or
+ * patient. Never throws.
+ */
 export const openRosterEntry = (
   name: RosterKeyName,
   key: Uint8Array,
@@ -69,7 +75,10 @@ const earlierKeysKey = (name: RosterKeyName, key: Uint8Array): PaddedBoxKey => (
   context: partsOf(name),
 });
 
-/** Seals the roster key `name` and the earlier ones to a receptionist, in 1,324 bytes and 36 for each earlier key. */
+/**
+ * Seals the roster key `name` and the earlier ones to a receptionist. The box has 1,324 bytes, plus 36 for
+ * each earlier key.
+ */
 export function sealRosterKeys(
   backend: Backend,
   name: RosterKeyName,
@@ -84,7 +93,10 @@ export function sealRosterKeys(
   );
 }
 
-/** The keys in a box, opened with the reader's present or a former key; undefined for any other box. Never throws. */
+/**
+ * Opens a box of roster keys with the reader's current key or a former one. Returns undefined for any other
+ * box. Never throws.
+ */
 export async function openRosterKeys(
   name: RosterKeyName,
   { id, seal }: { readonly id: Uint8Array; readonly seal: SealKeyPair },

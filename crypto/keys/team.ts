@@ -1,4 +1,7 @@
-/** A care team's numbered keys (SCHEME 12). Each comes from a secret of 32 bytes, which opens the earlier ones too. */
+/**
+ * A care team's numbered keys (SCHEME 12). Each is derived from a secret of 32 bytes, which also opens the
+ * earlier keys.
+ */
 import type { Backend } from '../backend/backend.ts';
 import { equalBytes, uint32, xorBytes } from '../bytes.ts';
 import { DOMAIN } from '../domain-tags.ts';
@@ -12,12 +15,12 @@ export interface TeamKeyName {
   readonly number: number;
 }
 
-/** A team key as the ledger has it, with its X-Wing public key. */
+/** A team key as stored on the ledger, with its X-Wing public key. */
 export interface TeamPublicKey extends TeamKeyName {
   readonly seal: Uint8Array;
 }
 
-/** A team's id, 32 bytes, from a nonce of 16. */
+/** Derives a team's 32-byte id from a 16-byte nonce. */
 export const teamIdOf = (chainId: Uint8Array, home: Uint8Array, nonce: Uint8Array): Uint8Array =>
   hash(DOMAIN.team, chainId, home, nonce);
 
@@ -52,7 +55,7 @@ export const sealTeamSecret = (
     salt: backend.random(SALT_BYTES),
   });
 
-/** The secret, if the box opens and holds that of this key. Never throws. */
+/** Returns the secret if the box opens and the secret belongs to this key. Never throws. */
 export const openTeamSecret = (
   key: TeamPublicKey,
   { id, seal }: { readonly id: Uint8Array; readonly seal: SealKeyPair },

@@ -88,10 +88,8 @@ export function secretsFromPasskey(output: Uint8Array): AccountSecrets {
 }
 
 /**
- * Derives the secrets from the 32-byte root in a recovery code. Their box only adds the account's id (SCHEME
- * 7).
- *
- * @throws CryptoError `key-invalid`
+ * Derives the secrets from the 32-byte root in a recovery code. The box that they open only supplies the
+ * account's id (SCHEME 7). @throws CryptoError `key-invalid`
  */
 export function secretsFromRoot(root: Uint8Array): AccountSecrets {
   if (root.length !== ROOT_BYTES) throw new CryptoError('key-invalid', 'a root has 32 bytes');
@@ -99,8 +97,8 @@ export function secretsFromRoot(root: Uint8Array): AccountSecrets {
 }
 
 /**
- * The secrets of the box with a person's former roots, derived from her present 32-byte root (SCHEME 7).
- * Never throws.
+ * The secrets of the box that holds a person's former roots, derived from the current 32-byte root (SCHEME
+ * 7). Never throws.
  */
 export const secretsOfFormerRoots = (root: Uint8Array): AccountSecrets => secretsOf(root, 'former-roots');
 
@@ -128,7 +126,7 @@ export function sealAccountBox(
 
 /**
  * Opens a box made by `sealAccountBox`: at most 512 bytes, or `bytesMax` (SCHEME 7).
- * @throws CryptoError `open-failed` for a wrong key, another id and a damaged box alike
+ * @throws CryptoError `open-failed` if the key or id is wrong, or the box is damaged
  */
 export function openAccountBox(
   secrets: AccountSecrets,

@@ -1,4 +1,4 @@
-/** Codes that people write down or type. Their length in bytes must be a multiple of five. */
+/** Encodes codes that people write down or type. Their length in bytes must be a multiple of five. */
 
 /** Crockford's base 32: no I, L, O, U. */
 const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
@@ -18,11 +18,14 @@ export function encodeCrockford(bytes: Uint8Array): string {
   return letters;
 }
 
-/** Reads any case, white space or hyphens anywhere, O for 0, and I or L for 1. Undefined for a wrong letter or length. */
+/**
+ * Accepts either case, white space or hyphens anywhere, O for 0, and I or L for 1. Returns undefined for an
+ * invalid letter or length.
+ */
 export function decodeCrockford(code: string, byteCount: number): Uint8Array | undefined {
   const letterCount = (byteCount * 8) / 5;
   if (code.length > 4 * letterCount) return undefined;
-  // ASCII only: upper-casing by Unicode would turn letters of other alphabets into these.
+  // Convert only ASCII, because Unicode upper-casing would map letters of other alphabets to valid ones.
   const upper = code.replace(/[a-z]/g, (letter) => letter.toUpperCase());
   const letters = upper.replace(/[\s-]/g, '').replace(/O/g, '0').replace(/[IL]/g, '1');
   if (letters.length !== letterCount) return undefined;

@@ -16,7 +16,10 @@ const PADDED_BYTES = 1024;
 
 /** The keys that locate and decrypt one person's drafts on a device. */
 export interface DraftKeys {
-  /** A 32-byte pseudonym that groups her drafts. It reveals neither her identity nor her keys. */
+  /**
+   * A 32-byte pseudonym that groups a person's drafts. It reveals neither the person's identity nor their
+   * keys.
+   */
   readonly owner: Uint8Array;
   /** 32 bytes. */
   readonly secret: Uint8Array;
@@ -63,7 +66,7 @@ export function sealDraft(keys: DraftKeys, slot: Uint8Array, plaintext: Uint8Arr
 
 /**
  * Opens a box that `sealDraft` made for this slot, at most 262,144 bytes (SCHEME 7).
- * @throws CryptoError `open-failed` for another person, another slot and a damaged box alike
+ * @throws CryptoError `open-failed` if the person or slot is wrong, or the box is damaged
  */
 export function openDraft(keys: DraftKeys, slot: Uint8Array, box: Uint8Array): Uint8Array {
   const head = SALT_BYTES + COMMITMENT_BYTES;

@@ -106,9 +106,9 @@ async function uniformly<T>(work: () => T | Promise<T>): Promise<T> {
 }
 
 /**
- * Decrypts the 32-byte root key from a keystore of at most 512 bytes (SCHEME 7); throws CryptoError('open-failed') for a
- * wrong passphrase and for a damaged file alike. A failure to load the key derivation code is rethrown unchanged, because it
- * does not depend on the passphrase.
+ * Decrypts the 32-byte root key from a keystore of at most 512 bytes (SCHEME 7). Throws
+ * CryptoError('open-failed') if the passphrase is wrong or the file is damaged. A failure to load the key
+ * derivation code is rethrown unchanged, because it does not depend on the passphrase.
  */
 export async function unwrapRoot(init: {
   readonly wrapped: Uint8Array;

@@ -1,6 +1,7 @@
 /**
- * Creating the network key (SCHEME 12): a re-sharing in which every dealer shares a random scalar. The last dealer can choose
- * among keys that he does not know, so the public key must never be used as a source of randomness.
+ * Creates the network key (SCHEME 12), by a re-sharing in which every dealer shares a random scalar. The last
+ * dealer can bias the key without learning it, so the public key must never be used as a source of
+ * randomness.
  */
 import type { Backend } from '../backend/backend.ts';
 import { BOX_OVERHEAD_BYTES } from '../box.ts';
@@ -72,8 +73,8 @@ export function dealNewKey(
 }
 
 /**
- * Checks a dealer's commitments and his proof of 64 bytes (SCHEME 12). Without the proof, the last dealer could cancel the
- * other deals and choose the key. Never throws.
+ * Checks a dealer's commitments and proof of 64 bytes (SCHEME 12). Without the proof, the last dealer could
+ * cancel the other deals and choose the key. Never throws.
  */
 export function verifyNewKeyDeal(backend: Backend, claim: NewKeyClaim, proof: Uint8Array): boolean {
   const [image] = claim.commitments;

@@ -38,9 +38,14 @@ export interface UnlockAnswer {
 }
 
 export interface OpenedUnlockAnswer extends UnlockAnswer {
-  /** Does not cover the inner keys, so that evidence of a false answer need not publish them. */
+  /**
+   * The signature does not cover the inner keys, so that evidence of an invalid answer need not reveal them.
+   */
   readonly signature: Uint8Array;
-  /** For each item, w if it is a box of the emergency service that the node could read. */
+  /**
+   * For each item, the inner key w if it is an emergency service box that the node could read, and otherwise
+   * null.
+   */
   readonly innerKeys: readonly (Uint8Array | null)[];
 }
 

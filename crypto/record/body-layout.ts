@@ -12,7 +12,7 @@ export const BODY_BLOCK_BYTES_MAX = CHUNKS_PER_BLOCK * SEALED_CHUNK_BYTES;
 /** Largest sealed body: 1 GiB. */
 export const BODY_BYTES_MAX = 1024 ** 3;
 
-/** Smallest padded plaintext: the many small observations all look alike. */
+/** Minimum padded plaintext size, which makes the many small observations indistinguishable. */
 export const PADDED_BYTES_MIN = 512;
 
 /**
@@ -39,7 +39,7 @@ export function chunkCount(bodyLength: number): number {
   return Math.ceil(bodyLength / SEALED_CHUNK_BYTES);
 }
 
-/** Exact length of the padded plaintext: a plaintext is at least one byte shorter. */
+/** The exact length of the padded plaintext. The plaintext itself is at least one byte shorter. */
 export function paddedLength(bodyLength: number): number {
   return bodyLength - CHUNK_TAG_BYTES * chunkCount(bodyLength);
 }
@@ -48,7 +48,7 @@ export function blockCount(bodyLength: number): number {
   return Math.ceil(bodyLength / BODY_BLOCK_BYTES_MAX);
 }
 
-/** Exact length of block `index`: all full but the last. */
+/** The exact length of block `index`. Every block except the last is full. */
 export function blockLength(bodyLength: number, index: number): number {
   return Math.min(BODY_BLOCK_BYTES_MAX, bodyLength - index * BODY_BLOCK_BYTES_MAX);
 }

@@ -29,7 +29,7 @@ export interface SealedBody {
   readonly bodyLength: number;
 }
 
-/** Ends the plaintext; zeros follow up to the Padme length (ISO/IEC 7816-4). */
+/** Marks the end of the plaintext. Zeros follow, up to the Padme length (ISO/IEC 7816-4). */
 const PADDING_MARKER = 0x80;
 const ZEROS = new Uint8Array(CHUNK_BYTES);
 
@@ -42,7 +42,7 @@ export interface BodyOptions {
   readonly reuse?: boolean;
 }
 
-/** The plaintext, its marker and its zeros, in pieces of any size, each with whether it is the last. */
+/** Yields the plaintext, the marker and the padding zeros in pieces of any size, and flags the last piece. */
 async function* paddedPieces(source: AsyncIterable<Uint8Array>): AsyncGenerator<[Uint8Array, boolean]> {
   let length = 0;
   for await (const piece of source) {
@@ -163,8 +163,8 @@ export async function sealBody(
 }
 
 /**
- * The raw blocks of a body, in order (SCHEME 4): the root itself when it is raw, else the links of the root block;
- * each block of at most 983,280 bytes. A holder that keeps a body keeps the root and these. Throws
+ * The raw blocks of a body, in order (SCHEME 4): the root itself if it is raw, or else the root block's
+ * links. Each block has at most 983,280 bytes. A holder stores the root and these blocks. Throws
  * CryptoError('encoding').
  */
 export function bodyLeaves(bodyCid: CID, root: Uint8Array, bodyLength: number): readonly CID[] {
@@ -288,7 +288,7 @@ function createUnpadder() {
       else yield chunk.subarray(0, end);
       zeros = chunk.length - end;
     },
-    /** Throws when the stream did not end in a marker and as many zeros as a plaintext of this length gets. */
+    /** Throws unless the stream ended with a marker and the correct number of zeros for its length. */
     end(): void {
       if (!marked || padmeLength(total - zeros) !== total) throw new CryptoError('open-failed');
     },

@@ -20,7 +20,7 @@ export interface RecordSlot {
   readonly E: Uint8Array;
   /** 4 bytes by which a reader of the compartment finds the slot. */
   readonly hint: Uint8Array;
-  /** sigma behind both locks, 32 bytes. */
+  /** sigma, encrypted under both locks, 32 bytes. */
   readonly box: Uint8Array;
 }
 
@@ -43,7 +43,7 @@ export interface RecordStatement {
   readonly sequence: number;
   /** Header of the version that this one amends. */
   readonly previous: CID | null;
-  /** 1 to 8, all E different. */
+  /** 1 to 8 slots, each with a different E. */
   readonly slots: readonly RecordSlot[];
   /** Commitment to the body key, 32 bytes. */
   readonly commitment: Uint8Array;
@@ -82,7 +82,7 @@ export function proofContext(statement: RecordStatement) {
   return { tag: DOMAIN.recordProof, statement: encode(statementMap(statement)) };
 }
 
-/** Signs a proven statement and gives the header's bytes, at most 4096. */
+/** Signs a proven statement and returns the encoded header, at most 4096 bytes. */
 export function signHeader(
   backend: Backend,
   statement: RecordStatement,

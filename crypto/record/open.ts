@@ -27,8 +27,8 @@ const KEPT_BYTES_MIN = 1024 * 1024;
 class FetchFailure extends Error {}
 
 /**
- * One slot opened, or undefined. Checks that the capsule was made from this sigma (r*G = E) and that
- * the commitment fits, the same for owner, custodian and delegate.
+ * Opens one slot, or returns undefined. It checks that the capsule was made from this sigma (r*G = E) and
+ * that the commitment matches. Owners, custodians and delegates all run the same checks.
  */
 function openOneSlot(
   backend: Backend,
@@ -52,8 +52,8 @@ function openOneSlot(
 
 /**
  * Whether this key (a 32-byte scalar or element) opens a slot of the header, without reading the body. This
- * is the optimistic reader's check: false after combining means that a conversion was false (SCHEME 5).
- * Throws only on a platform failure, never a CryptoError.
+ * is the optimistic reader's check: a result of false after combining means that a conversion was invalid
+ * (SCHEME 5). Throws only on a platform failure, never a CryptoError.
  */
 export function canOpen(backend: Backend, header: RecordHeader, key: OpeningKey): boolean {
   return openSlot(backend, header, key) !== undefined;

@@ -24,7 +24,7 @@ interface RecordInit {
   /** Header of the version that this one amends. */
   readonly previous: CID | null;
   readonly writer: { readonly id: Uint8Array; readonly secretKey: Uint8Array };
-  /** 1 to 8 kits of this writer, of different compartments. */
+  /** 1 to 8 of this writer's kits, each for a different compartment. */
   readonly slots: readonly WriterKit[];
 }
 

@@ -29,7 +29,7 @@ export const EMERGENCY_BYTES = 64;
 /** The shared secret: some bytes, plus an opening scalar for emergency access (none for recovery). */
 export interface SharedSecret {
   readonly scalar?: Uint8Array;
-  /** 1 to 1024 bytes; 64 beside a scalar. */
+  /** 1 to 1024 bytes, or exactly 64 if there is a scalar. */
   readonly bytes: Uint8Array;
 }
 
@@ -59,7 +59,7 @@ export interface Opening {
 
 export interface CreateSharingInit {
   readonly issuer: PersonKeys;
-  /** Whose secret it is, 32 bytes. */
+  /** The 32-byte id of the secret's owner. */
   readonly patient: Uint8Array;
   readonly secret: SharedSecret;
   /** At least 2, so that no holder can open it alone. */
@@ -81,7 +81,8 @@ export interface Sharing {
 }
 
 /**
- * What emergency access shares of a compartment (SCHEME 7): `a` as a scalar, kappa and ix as 64 bytes. Never throws.
+ * The part of a compartment that is shared for emergency access (SCHEME 7): `a` as a scalar, and kappa and ix
+ * as 64 bytes. Never throws.
  */
 export function emergencySecret(compartment: Compartment): SharedSecret {
   return { scalar: compartment.a, bytes: concatBytes(compartment.kappa, compartment.ix) };

@@ -37,7 +37,7 @@ const RELEASE_BYTES_MAX = 64 * 1024;
 export interface ReleaseContext {
   readonly chainId: Hash;
   readonly sharingId: Hash;
-  /** Id of the doctor, or of the person who recovers. */
+  /** Id of the doctor, or of the person who is recovering an account. */
   readonly requester: Uint8Array;
   readonly accessId: Hash;
   readonly height: number;
@@ -67,17 +67,17 @@ export interface SealReleaseInit {
 export interface Release {
   readonly index: number;
   /**
-   * The canonical bytes of the request, capsules and deposit that it was checked against. Only releases with
-   * equal bases combine.
+   * The canonical bytes of the request, capsules and deposit that the release was checked against. Releases
+   * can be combined only if this is equal.
    */
   readonly basis: Uint8Array;
   readonly sharing: PublicSharing;
-  /** f(index) of r. */
+  /** The holder's share of r: f(index). */
   readonly share: Uint8Array;
-  /** z. */
+  /** The lock value z. */
   readonly lock: Uint8Array;
   readonly sealed: Uint8Array;
-  /** In the order of the capsules. */
+  /** One conversion for each capsule, in the same order. */
   readonly conversions: readonly Conversion[];
 }
 
@@ -137,7 +137,7 @@ export interface OpenReleaseInit {
     readonly signPublicKey: Uint8Array;
   };
   readonly context: ReleaseContext;
-  /** The sharing as the ledger has it, with the link of the sealed block. */
+  /** The sharing as stored on the ledger, with the link of the sealed block. */
   readonly sharing: PublicSharing & { readonly sealed: CID };
   readonly capsules: readonly ReleaseCapsule[];
   readonly box: Uint8Array;

@@ -130,7 +130,7 @@ export interface OpenSubSharesInit extends SubDealingContext {
    * anyway.
    */
   readonly commitments?: CommitmentLists;
-  /** H(owner, z) as the ledger has it, when the owner is a sharing. */
+  /** H(owner, z) as stored on the ledger, if the owner is a sharing. */
   readonly lock?: Hash | undefined;
   readonly box: Uint8Array;
 }

@@ -6,7 +6,7 @@ import type { Signatures } from '../backend.ts';
 import { hasStrictEncoding } from '../ed25519-strict.ts';
 import { nodeSha256 } from './node-digest.ts';
 
-/** The binding wants Buffers; this is a view, not a copy. */
+/** Returns a Buffer view, not a copy, because the binding requires Buffers. */
 function view(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
