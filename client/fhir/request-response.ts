@@ -19,7 +19,7 @@ export interface FhirRequest {
   /** The base URL without a token, for anything that is stored or sent to another party. */
   readonly publicBase: string;
   readonly signal: AbortSignal;
-  /** What the caller may do. */
+  /** The caller's permissions. */
   readonly access: AccessScopes;
   readonly header: (name: string) => string | undefined;
 }

@@ -25,7 +25,7 @@ interface LiveTeam {
 export class ArrivalLists {
   readonly #feed: Hl7Feed;
   readonly #init: Hl7FeedInit;
-  /** By team. */
+  /** The last list posted for each team. */
   readonly #posted = new Map<string, { readonly json: string; readonly atMs: number }>();
   /** Confirmations that are still on the node but need no further attempt. */
   #settled = new Set<string>();

@@ -14,7 +14,7 @@ export { isEnteredInError } from '../identity/versions.ts';
 
 /** Uncertainties about a resource's identity. Views still show the resource, with a warning. */
 export interface IdentityDoubts {
-  /** Its subject may not be the patient. */
+  /** Whether the resource's subject may be somebody other than the patient. */
   readonly isSubjectUnsure: boolean;
   /** Another resource has the same id, and it is unknown whether one replaces the other. */
   readonly hasIdClash: boolean;

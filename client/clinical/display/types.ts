@@ -1,6 +1,6 @@
 import type { Phrase } from './phrase.ts';
 
-/** What kind of statement a resource makes. */
+/** The kind of statement that a resource makes. */
 export type DisplayKind =
   | 'allergy'
   | 'condition'

@@ -9,7 +9,7 @@ export interface AppointmentEntry {
   readonly minutes: number;
   readonly who: string;
   readonly place: string;
-  /** What the patient has to do or bring. */
+  /** Instructions for the patient, such as what to bring. */
   readonly note: string;
 }
 

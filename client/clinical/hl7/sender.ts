@@ -1,4 +1,4 @@
-/** What is known about the sender while one of its messages is read. */
+/** The sender's context while one of its messages is parsed. */
 import type { ImportTimeZone } from '../import/table/time-zone.ts';
 import type { LocalCodes, SenderHabits } from '../measurement/local-codes.ts';
 

@@ -31,7 +31,7 @@ const CLASSES: Readonly<Record<string, JsonObject>> = {
 };
 
 export interface Visit {
-  /** The same in all messages about this visit. */
+  /** A key that is shared by all messages about this visit. */
   readonly key: unknown;
   /** Elements of an Encounter, with the period as `start` and `end`. `null` deletes one. */
   readonly elements: JsonObject;

@@ -11,7 +11,7 @@ export interface Resolution {
 }
 
 export class ReferenceResolver {
-  /** By `Type/id`, full URL and `urn:uuid:`. */
+  /** Resources keyed by `Type/id`, full URL and `urn:uuid:`. */
   readonly #byName = new Map<string, Set<Resource>>();
   /** Maps each contained resource to its container. */
   readonly #containers = new Map<unknown, Resource>();

@@ -47,7 +47,10 @@ export interface ImportOverview {
   readonly leftOut: readonly SkippedImportItem[];
   /** The number of values and records left out; `leftOut` lists the reasons. */
   readonly leftOutCount: number;
-  /** Of `records`: how many are converted from another FHIR version, and how many cannot be read safely. */
+  /**
+   * The number of `records` that are converted from another FHIR version, and the number that cannot be read
+   * safely.
+   */
   readonly readability?: Pick<Readability, 'converted' | 'unsafe'>;
   /** The error that stopped reading early. The counts cover only the part before it. */
   readonly failure?: {

@@ -37,7 +37,7 @@ export interface SenderHabits {
 
 /** An institution's own codes, flags and critical limits. `parseLocalCodes` reads them from their file. */
 export interface LocalCodes {
-  /** By `codeKey`. */
+  /** Local tests, keyed by `codeKey`. */
   readonly codes: ReadonlyMap<string, LocalTest>;
   readonly flags: readonly LocalFlag[];
   readonly limits: readonly LocalLimit[];

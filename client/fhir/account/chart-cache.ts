@@ -39,7 +39,7 @@ interface Indexed {
   /** Includes deleted resources. */
   readonly byKey: ReadonlyMap<string, ResourceView>;
   readonly byType: ReadonlyMap<string, readonly ResourceView[]>;
-  /** By the resource's id in its source system, as `Type/id`. */
+  /** Keyed by the resource's id in its source system, as `Type/id`. */
   readonly byOwnKey: ReadonlyMap<string, ResourceView>;
 }
 
@@ -57,7 +57,7 @@ export interface ChartView extends Indexed {
   readonly erased?: readonly ResourceView[];
 }
 
-/** By the patient's hex id. */
+/** Chart views, keyed by the patient's hex id. */
 export type ChartViews = ReadonlyMap<string, ChartView>;
 
 /** A patient's identity is in one category, and a patient list opens only that. */

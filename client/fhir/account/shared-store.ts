@@ -120,7 +120,7 @@ export function unseal(candidates: readonly DraftKeys[], name: string, file: Uin
         ...lines.map((line, i) => openDraft(keys, slotOf(keys, name, i, lines.length), fromBase64Url(line))),
       );
     } catch {
-      // It may have been sealed before the account's keys were replaced.
+      // Try the next key: the file may have been sealed before the account's keys were replaced.
     }
   }
   throw new CryptoError('open-failed');

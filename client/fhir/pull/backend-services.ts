@@ -17,9 +17,9 @@ export interface ClientKey {
 interface BackendClient {
   readonly clientId: string;
   readonly key: ClientKey;
-  /** By default, reading every type. */
+  /** Defaults to read access for every type. */
   readonly scope?: string | undefined;
-  /** By default, the one in the server's SMART configuration. */
+  /** Defaults to the token endpoint in the server's SMART configuration. */
   readonly tokenUrl?: string | undefined;
 }
 

@@ -14,7 +14,7 @@ const HEADERS_MAX = 8;
 /** The headers that a receiver may request, in order to authenticate the sender. */
 const HEADER = /^(authorization|x-[a-z0-9-]{1,64}): ?([\x21-\x7e][\x20-\x7e]{0,2047})$/i;
 
-/** What a subscriber wants to receive, and where. */
+/** A subscription's filters and delivery settings. */
 export interface SubscriptionSettings {
   readonly endpoint: string;
   readonly headers: Readonly<Record<string, string>>;

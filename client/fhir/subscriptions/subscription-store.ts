@@ -26,7 +26,7 @@ const keptSchema = z.object({
   patient: z.string().optional(),
   sinceMs: z.number(),
   endMs: z.number(),
-  /** By patient: the block time up to which changes were delivered. */
+  /** The block time up to which changes were delivered, keyed by patient. */
   told: z.record(z.string(), z.number()),
   /** The erasures that were delivered. */
   toldErased: z.array(z.string()).default([]),

@@ -265,7 +265,7 @@ export class WritePlanner {
         `${place} represents an uploaded file, which cannot be changed over FHIR`,
         place,
       );
-    // Of several Patients in a record, the pages show the one with the latest time.
+    // If a record has several Patients, the pages show the one with the latest time.
     return {
       ...planned,
       isNeeded,
@@ -355,7 +355,7 @@ const withTime = ({ meta, ...rest }: Resource): Resource => ({
 interface ChartIndex {
   /** The references in the resources that were written to this server. */
   readonly references: ReadonlySet<string>;
-  /** By key, for resources that are stored under a UUID which is not their public id. */
+  /** The stored UUIDs of resources whose public id is different, by resource key. */
   readonly uuids: ReadonlyMap<string, string>;
 }
 

@@ -125,7 +125,7 @@ export class QueueDatabase extends SqliteFile {
     return this.all(sql).map((row) => String(row['lane']));
   }
 
-  /** What a lane still has to send: the number of readings, and the number of queue rows of any kind. */
+  /** A lane's backlog: the number of unsent readings, and the number of queue rows of any kind. */
   unsentOf(lane: string): { readings: number; rows: number } {
     const count = (sql: string): number => this.count(sql, lane);
     return {

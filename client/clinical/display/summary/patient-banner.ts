@@ -30,7 +30,7 @@ export interface PatientBannerData {
    * allergy sections of documents.
    */
   readonly allergies: readonly Phrase[];
-  /** Who stated each of `allergies`, in the same order. */
+  /** The authors of each entry in `allergies`, in the same order. */
   readonly allergyAuthors?: readonly (readonly LineAuthor[])[];
   /** Texts from sections and entries that are coded as "none" or "no information". They are not allergies. */
   readonly allergyNotes: readonly Phrase[];

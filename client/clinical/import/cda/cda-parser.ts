@@ -33,8 +33,8 @@ function documentTime(value: string): Pick<Authored<'DocumentReference'>, 'date'
 }
 
 /**
- * The patient that a document names, as a contained resource. A mother may keep her child's letters, and they
- * must not appear to be about her. A document that names nobody, or several people, is attributed to the
+ * The patient that a document names, as a contained resource. A parent may keep a child's letters, which must
+ * not be attributed to the parent. A document that names nobody, or several people, is attributed to the
  * importer.
  */
 function documentPatient(

@@ -44,7 +44,7 @@ export async function* parseCsv(
   options: TableImportOptions,
   counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  // Of the possible encodings, the one with the most known headings wins.
+  // Pick the encoding that yields the most known headings.
   const pieces = decodeTextStream(source, counter, (text) =>
     Math.floor(detectSeparator(text, false, options).score / COLUMNS_MAX),
   );

@@ -26,10 +26,7 @@ export interface ImportColumn extends ColumnHeading {
   readonly date?: TimeCell;
 }
 
-/**
- * What is known about a table before it is read: the user's answers, and the names of its file and of its
- * sheet or list.
- */
+/** Hints for reading a table: the user's answers, and the names of its file and of its sheet or list. */
 export type TableHints = ImportAnswers & { readonly name?: string; readonly part?: string };
 
 /** Whether this is a valid answer for a column's meaning. */

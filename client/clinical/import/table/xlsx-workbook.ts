@@ -59,7 +59,7 @@ interface SheetLayout {
   readonly ranges: Omit<MergedCell, 'text'>[];
 }
 
-/** What all sheets of a workbook share. */
+/** The data shared by all sheets of a workbook. */
 interface WorkbookParts {
   readonly parts: OfficePackage;
   readonly texts: readonly string[];
